@@ -4,6 +4,7 @@ mod duration;
 mod examples;
 mod fleets;
 mod help;
+mod hub;
 mod inject;
 mod kubernetes;
 mod trust;
@@ -16,6 +17,7 @@ use crate::context::Context;
 
 use duration::parse_duration;
 pub(crate) use fleets::*;
+pub(crate) use hub::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
 pub(crate) use trust::*;
@@ -192,24 +194,6 @@ pub(crate) enum DemoNetworkMode {
     Loopback,
     /// Network namespaces and transparent capture
     Netns,
-}
-
-#[derive(Debug, Subcommand)]
-pub(crate) enum HubCommand {
-    /// Make the files of a new hub: its root, certificates of its nodes, the first operator's credential
-    Init {
-        /// The mesh
-        #[arg(long)]
-        mesh_id: String,
-        /// Where the files go
-        #[arg(long)]
-        dir: PathBuf,
-        /// `<id>=<api host:port>,<join host:port>`
-        #[arg(long = "member", required = true)]
-        members: Vec<String>,
-    },
-    /// Every node: role, revision, and whether its state equals the others'
-    Status,
 }
 
 #[derive(Debug, Subcommand)]
