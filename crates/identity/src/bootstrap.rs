@@ -7,7 +7,6 @@
 
 mod credential;
 mod error;
-mod json;
 mod pod;
 mod secret;
 
@@ -23,9 +22,9 @@ use serde::{Deserialize, Serialize};
 use crate::bundle::TrustBundle;
 use crate::crypto::{self, hex, random, sha256};
 use crate::files::{self, FileError};
+use crate::versioned;
 pub use credential::{Credential, CredentialFile, Proof};
 pub use error::{BootstrapError, IncompleteCredential};
-use json::{read_json, write_json};
 pub use pod::{POD_NAME_VARIABLE, POD_NAMESPACE_VARIABLE, TOKEN_AUDIENCE};
 pub use secret::Secret;
 
@@ -56,7 +55,6 @@ pub struct Registration {
 
 /// The agent's half of a registration.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct RegistrationRecord {
     /// `<namespace>/<name>` of the workload.
     pub workload: String,
@@ -117,8 +115,8 @@ pub fn register(
     if let Some(directory) = credential_path.parent() {
         files::create_private_dir(directory)?;
     }
-    write_json(&path, &registered)?;
-    write_json(credential_path, &file)?;
+    versioned::write(&path, &registered)?;
+    versioned::write(credential_path, &file)?;
     Credential::load(credential_path)
 }
 
@@ -138,8 +136,8 @@ impl RegistrationRecord {
     /// becomes a path.
     pub fn load(agent_dir: &Path, workload: &str) -> Result<Self, BootstrapError> {
         let path = registration_path(agent_dir, workload)?;
-        let registered: Self = match read_json(&path) {
-            Err(BootstrapError::File(error)) if error.is_not_found() => {
+        let registered: Self = match versioned::read(&path) {
+            Err(error) if error.is_not_found() => {
                 return Err(BootstrapError::NotRegistered(workload.to_owned()));
             }
             other => other?,

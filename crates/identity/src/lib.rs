@@ -43,6 +43,7 @@ mod verifier;
 
 pub mod bootstrap;
 pub mod files;
+pub mod versioned;
 
 pub use bundle::{BundleError, TrustBundle, TrustBundles, root_hash};
 pub use ca::{CaError, ClusterCa, IssueError, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};

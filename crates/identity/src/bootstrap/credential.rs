@@ -6,11 +6,10 @@ use mesh::model::{ClusterName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use super::error::{BootstrapError, IncompleteCredential};
-use super::json::read_json;
 use super::pod::{POD_NAME_VARIABLE, POD_NAMESPACE_VARIABLE};
 use super::secret::Secret;
 use crate::bundle::TrustBundle;
-use crate::files;
+use crate::{files, versioned};
 
 /// What a proxy starts with.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -42,7 +41,6 @@ pub enum Proof {
 
 /// The credential file, JSON. It has either `secret` or `token_file`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct CredentialFile {
     /// `<namespace>/<name>` of the workload. Without it that of the pod, so that all pods of a namespace can share a file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -68,7 +66,7 @@ pub struct CredentialFile {
 impl Credential {
     /// Reads a credential file. What it leaves out comes from the environment.
     pub fn load(path: &Path) -> Result<Self, BootstrapError> {
-        let file: CredentialFile = read_json(path)?;
+        let file: CredentialFile = versioned::read(path)?;
         let variable = |name: &str| std::env::var(name).ok();
         file.complete(variable).map_err(|why| BootstrapError::Incomplete { path: path.to_owned(), why })
     }

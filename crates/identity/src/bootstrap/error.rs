@@ -8,6 +8,7 @@ use super::pod::TOKEN_AUDIENCE;
 use crate::bundle::BundleError;
 use crate::crypto::RandomError;
 use crate::files::FileError;
+use crate::versioned::{FormatError, VersionedError};
 
 /// Why a registration or a credential is not usable.
 #[derive(Debug, thiserror::Error)]
@@ -25,7 +26,7 @@ pub enum BootstrapError {
         path: PathBuf,
         /// What is wrong.
         #[source]
-        source: serde_json::Error,
+        source: FormatError,
     },
     /// The file is about another workload than its name says.
     #[error("{} is about the workload {found}", path.display())]
@@ -61,6 +62,15 @@ pub enum BootstrapError {
     /// No secret could be made.
     #[error("cannot make a secret")]
     Random(#[from] RandomError),
+}
+
+impl From<VersionedError> for BootstrapError {
+    fn from(error: VersionedError) -> Self {
+        match error {
+            VersionedError::File(error) => Self::File(error),
+            VersionedError::Format { path, source } => Self::Format { path, source },
+        }
+    }
 }
 
 /// A field without which a credential file is not complete.
