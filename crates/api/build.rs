@@ -2,8 +2,8 @@
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let files =
-        ["trust", "hub", "hub_backup", "tunnel", "agent", "discovery"].map(|name| format!("isthmus/{name}.proto"));
+    let files = ["trust", "hub", "hub_backup", "hub_certificates", "tunnel", "agent", "discovery"]
+        .map(|name| format!("isthmus/{name}.proto"));
     let descriptors = protox::compile(files, ["proto"])?;
     tonic_prost_build::configure().btree_map(".").compile_fds(descriptors)?;
     Ok(())
