@@ -1,6 +1,7 @@
 //! The API for operators and agents. Every RPC begins with the role of its caller.
 
 mod membership;
+mod nodes;
 mod tokens;
 
 use api::hub as pb;
@@ -11,7 +12,6 @@ use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
 use crate::node::{Caller, Node, NodeRequest};
-use crate::raft_types::HubNode;
 use crate::signed_facts;
 use crate::watch::{self, WatchStream};
 use crate::wire;
@@ -62,35 +62,12 @@ impl HubService {
             Role::Hub => Err(Status::permission_denied("nodes of the hub do not read through the API")),
         }
     }
-
-    fn members(&self) -> Vec<pb::Member> {
-        let metrics = self.node.raft().server_metrics();
-        let known = metrics.borrow();
-        let membership = known.membership_config.membership();
-        let voters: Vec<u64> = membership.voter_ids().collect();
-        let member = |(id, node): (&u64, &HubNode)| pb::Member {
-            id: *id,
-            api_address: node.api.clone(),
-            join_address: node.join.clone(),
-            voter: voters.contains(id),
-            advertised_api_address: node.advertised.as_ref().map(|to| to.api.clone()).unwrap_or_default(),
-            advertised_join_address: node.advertised.as_ref().map(|to| to.join.clone()).unwrap_or_default(),
-        };
-        membership.nodes().map(member).collect()
-    }
-
-    async fn change_members(&self, caller: &Caller, request: NodeRequest) -> Result<Vec<pb::Member>, Status> {
-        let action = format!("{request:?}");
-        self.node.execute(request).await?;
-        tracing::info!(target: "audit", actor = %caller.id, action, "members changed");
-        self.node.barrier().await?;
-        Ok(self.members())
-    }
 }
 
 #[tonic::async_trait]
 impl Hub for HubService {
     type WatchStream = WatchStream;
+    type ReadPagesStream = tonic::codegen::BoxStream<pb::ReadResponse>;
 
     async fn transact(&self, request: Request<pb::TransactRequest>) -> Result<Response<pb::TransactResponse>, Status> {
         let caller = self.node.caller(&request)?;
@@ -198,21 +175,7 @@ impl Hub for HubService {
 
     async fn status(&self, request: Request<pb::StatusRequest>) -> Result<Response<pb::StatusResponse>, Status> {
         self.require_operator(&request)?;
-        let metrics = self.node.raft().metrics().borrow().clone();
-        let replica = self.node.replica().clone();
-        let digest = tokio::task::spawn_blocking(move || replica.digest()).await;
-        let (index, revision, state_digest) =
-            digest.map_err(|_| Status::internal("the digest could not be computed"))?;
-        Ok(Response::new(pb::StatusResponse {
-            node_id: self.node.id(),
-            leader_id: metrics.current_leader.unwrap_or_default(),
-            term: metrics.current_term,
-            last_log_index: metrics.last_log_index.unwrap_or_default(),
-            applied_index: index,
-            revision,
-            members: self.members(),
-            state_digest: state_digest.to_vec(),
-        }))
+        self.node_status(request.into_inner()).await.map(Response::new)
     }
 
     async fn list_audit(
@@ -240,9 +203,7 @@ impl Hub for HubService {
         request: Request<pb::AddMemberRequest>,
     ) -> Result<Response<pb::MembershipResponse>, Status> {
         let caller = self.require_operator(&request)?;
-        let (id, node) = wire::added_member(request.into_inner())?;
-        let members = self.change_members(&caller, NodeRequest::AddMember { id, node }).await?;
-        Ok(Response::new(pb::MembershipResponse { members }))
+        self.add_node(&caller, request.into_inner()).await.map(Response::new)
     }
 
     async fn remove_member(
@@ -250,8 +211,29 @@ impl Hub for HubService {
         request: Request<pb::RemoveMemberRequest>,
     ) -> Result<Response<pb::MembershipResponse>, Status> {
         let caller = self.require_operator(&request)?;
-        let id = request.into_inner().id;
-        let members = self.change_members(&caller, NodeRequest::RemoveMember { id }).await?;
-        Ok(Response::new(pb::MembershipResponse { members }))
+        self.remove_node(&caller, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn raise_feature_level(
+        &self,
+        request: Request<pb::RaiseFeatureLevelRequest>,
+    ) -> Result<Response<pb::RaiseFeatureLevelResponse>, Status> {
+        let caller = self.require_operator(&request)?;
+        self.raise_level(&caller, request.into_inner()).await.map(Response::new)
+    }
+
+    async fn read_pages(&self, _request: Request<pb::ReadRequest>) -> Result<Response<Self::ReadPagesStream>, Status> {
+        Err(Status::unimplemented("ReadPages"))
+    }
+
+    async fn list_quotas(
+        &self,
+        _request: Request<pb::ListQuotasRequest>,
+    ) -> Result<Response<pb::ListQuotasResponse>, Status> {
+        Err(Status::unimplemented("ListQuotas"))
+    }
+
+    async fn set_quota(&self, _request: Request<pb::SetQuotaRequest>) -> Result<Response<pb::ClusterQuota>, Status> {
+        Err(Status::unimplemented("SetQuota"))
     }
 }

@@ -137,7 +137,7 @@ impl Watcher {
             snapshot: false,
             put: delta.put.iter().map(|(key, resource)| to_resource(key, resource)).collect(),
             deleted: delta.deleted.iter().map(to_key).collect(),
-            hub_addresses: Vec::new(),
+            ..pb::WatchResponse::default()
         }
     }
 }

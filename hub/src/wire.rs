@@ -103,9 +103,11 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
         | Refusal::TokenExpired
         | Refusal::TokenRevoked
         | Refusal::TokenForOtherCluster { .. } => Code::PermissionDenied,
-        Refusal::Serial { .. } | Refusal::NotMember { .. } | Refusal::Leaving { .. } | Refusal::LastExporter { .. } => {
-            Code::FailedPrecondition
-        }
+        Refusal::FeatureLevel { .. }
+        | Refusal::Serial { .. }
+        | Refusal::NotMember { .. }
+        | Refusal::Leaving { .. }
+        | Refusal::LastExporter { .. } => Code::FailedPrecondition,
         Refusal::Quota { .. } | Refusal::AddressesExhausted => Code::ResourceExhausted,
         Refusal::Mismatch { .. } | Refusal::Invalid { .. } | Refusal::Reserved { .. } => Code::InvalidArgument,
         Refusal::AlreadyMember { .. } | Refusal::TrustDomainTaken { .. } => Code::AlreadyExists,
@@ -119,7 +121,7 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
 
 /// Reads the id and the addresses of a member.
 pub(crate) fn added_member(request: pb::AddMemberRequest) -> Result<(NodeId, HubNode), Status> {
-    let pb::AddMemberRequest { id, api_address, join_address, advertised_api_address, advertised_join_address } =
+    let pb::AddMemberRequest { id, api_address, join_address, advertised_api_address, advertised_join_address, .. } =
         request;
     if id == 0 {
         return Err(invalid("id: the ids of members begin at 1"));
@@ -175,6 +177,7 @@ mod tests {
             join_address: join.to_owned(),
             advertised_api_address: advertised_api.to_owned(),
             advertised_join_address: advertised_join.to_owned(),
+            learner: false,
         };
         let (id, node) = added_member(request(4, ["hub-3:1", "hub-3:2", "lb:1", "lb:2"])).unwrap();
         assert_eq!((id, node.api_for_clients().as_str(), node.join_for_clients().as_str()), (4, "lb:1", "lb:2"));

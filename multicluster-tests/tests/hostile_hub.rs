@@ -41,6 +41,7 @@ fn not_here<T>() -> Answer<T> {
 #[tonic::async_trait]
 impl Hub for HostileHub {
     type WatchStream = Pin<Box<dyn Stream<Item = Result<WatchResponse, Status>> + Send>>;
+    type ReadPagesStream = tonic::codegen::BoxStream<hub::ReadResponse>;
 
     async fn watch(&self, _request: Request<hub::WatchRequest>) -> Answer<Self::WatchStream> {
         let lie = WatchResponse { revision: HIGH, snapshot: true, put: self.lies.clone(), ..Default::default() };
@@ -59,6 +60,21 @@ impl Hub for HostileHub {
     }
 
     async fn read(&self, _request: Request<hub::ReadRequest>) -> Answer<hub::ReadResponse> {
+        not_here()
+    }
+    async fn read_pages(&self, _request: Request<hub::ReadRequest>) -> Answer<Self::ReadPagesStream> {
+        not_here()
+    }
+    async fn raise_feature_level(
+        &self,
+        _request: Request<hub::RaiseFeatureLevelRequest>,
+    ) -> Answer<hub::RaiseFeatureLevelResponse> {
+        not_here()
+    }
+    async fn list_quotas(&self, _request: Request<hub::ListQuotasRequest>) -> Answer<hub::ListQuotasResponse> {
+        not_here()
+    }
+    async fn set_quota(&self, _request: Request<hub::SetQuotaRequest>) -> Answer<hub::ClusterQuota> {
         not_here()
     }
     async fn drain_cluster(&self, _request: Request<hub::DrainClusterRequest>) -> Answer<hub::MembershipChange> {

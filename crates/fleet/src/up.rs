@@ -273,6 +273,7 @@ async fn join(fleet: &Fleet, hub: &HubClient, cluster: &ClusterPlan) -> Result<(
             cluster: name.to_string(),
             trust_domain: cluster.trust_domain.to_string(),
             ttl_seconds: 0,
+            reuse_name: false,
         })
         .await
         .with_context(|| format!("no token for cluster {name}"))?;

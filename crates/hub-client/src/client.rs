@@ -107,7 +107,7 @@ impl HubClient {
 
     /// Watches from a revision (0: from the beginning). The caller resumes when the watch ends.
     pub async fn watch(&self, revision: u64) -> Result<Watch, HubError> {
-        let request = WatchRequest { revision };
+        let request = WatchRequest { revision, ..WatchRequest::default() };
         let watching = |mut rpc: Rpc<Channel>, request| async move { rpc.watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
         Ok(Watch::new(self.clone(), node, stream))
@@ -155,7 +155,7 @@ impl HubClient {
 
     /// The status of whichever node answers first.
     pub async fn status(&self) -> Result<StatusResponse, HubError> {
-        self.call(StatusRequest {}, |mut rpc, request| async move { rpc.status(request).await }).await
+        self.call(StatusRequest::default(), |mut rpc, request| async move { rpc.status(request).await }).await
     }
 
     /// The status of one node, without retries.
@@ -165,7 +165,7 @@ impl HubClient {
             None => self.node(address.to_owned())?,
         };
         let mut rpc = rpc(node.channel);
-        match with_timeout(ATTEMPT_TIMEOUT, rpc.status(StatusRequest {})).await {
+        match with_timeout(ATTEMPT_TIMEOUT, rpc.status(StatusRequest::default())).await {
             Ok(response) => Ok(response.into_inner()),
             Err(status) if is_retriable(&status) => {
                 Err(HubError::Unreachable { address: node.address, within: ATTEMPT_TIMEOUT, source: Box::new(status) })

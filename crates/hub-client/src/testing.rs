@@ -186,6 +186,11 @@ macro_rules! fake {
         #[tonic::async_trait]
         impl Hub for FakeNode {
             type WatchStream = ReceiverStream<Result<WatchResponse, Status>>;
+            type ReadPagesStream = ReceiverStream<Result<ReadResponse, Status>>;
+
+            async fn read_pages(&self, _: Request<ReadRequest>) -> Result<Response<Self::ReadPagesStream>, Status> {
+                Err(Status::unimplemented("as in the first release"))
+            }
 
             async fn watch(&self, request: Request<WatchRequest>) -> Result<Response<Self::WatchStream>, Status> {
                 self.note(&format!("watch {}", request.get_ref().revision))?;
@@ -216,6 +221,9 @@ fake! {
     list_audit(ListAuditRequest) -> ListAuditResponse;
     add_member(AddMemberRequest) -> MembershipResponse;
     remove_member(RemoveMemberRequest) -> MembershipResponse;
+    raise_feature_level(api::hub::RaiseFeatureLevelRequest) -> api::hub::RaiseFeatureLevelResponse;
+    list_quotas(api::hub::ListQuotasRequest) -> api::hub::ListQuotasResponse;
+    set_quota(api::hub::SetQuotaRequest) -> api::hub::ClusterQuota;
 }
 
 #[tonic::async_trait]

@@ -138,17 +138,7 @@ impl Replica {
 
 /// One line for every write, on every node.
 fn audit(command: &hub_state::Command, outcome: &Result<hub_state::Outcome, Refusal>, changes: &[Change]) {
-    let action = match &command.action {
-        hub_state::Action::Transact { .. } => "transact",
-        hub_state::Action::CreateToken(_) => "create-token",
-        hub_state::Action::RevokeToken { .. } => "revoke-token",
-        hub_state::Action::Join(_) => "join",
-        hub_state::Action::ExpireLease { .. } => "expire-lease",
-        hub_state::Action::ReviveLease { .. } => "revive-lease",
-        hub_state::Action::Drain { .. } => "drain",
-        hub_state::Action::Undrain { .. } => "undrain",
-        hub_state::Action::Leave(_) => "leave",
-    };
+    let action = command.action.name();
     match outcome {
         Ok(outcome) => tracing::info!(
             target: "audit",

@@ -3,8 +3,8 @@
 use mesh::model::{ClusterName, MeshId, SpiffeId, TrustDomain};
 use serde::{Deserialize, Serialize};
 
-use crate::command::Refusal;
 use crate::key::{Key, Kind};
+use crate::refusal::Refusal;
 
 /// The role of a caller.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,7 +4,10 @@ use mesh::model::{ClusterName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::authorize::Role;
+use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
+use crate::record::NodeChange;
+use crate::refusal::Refusal;
 use crate::resource::{Resource, SignedFact};
 
 /// One requested change. `actor` and `now_ms` are stamped by the leader before the command is logged.
@@ -18,7 +21,7 @@ pub struct Command {
     pub action: Action,
 }
 
-/// A requested action.
+/// A requested action. New variants go at the end; see [`crate::format`].
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Action {
     /// Compare, then put and delete; all or nothing.
@@ -71,6 +74,56 @@ pub enum Action {
     },
     /// One step of a cluster's leaving the mesh.
     Leave(Leave),
+    /// Raises the feature level and migrates every row. Proposed only once every node supports the level.
+    RaiseFeatureLevel {
+        /// The new level.
+        level: FeatureLevel,
+        /// Random; used if the state has no history id yet.
+        history_id: HistoryId,
+    },
+    /// Records a change of the hub's own nodes.
+    ChangeNode {
+        /// The node.
+        id: u64,
+        /// What happens to it.
+        change: NodeChange,
+    },
+}
+
+impl Action {
+    /// The level that the state must have reached for this action.
+    pub fn feature_level(&self) -> FeatureLevel {
+        match self {
+            Self::Transact { .. }
+            | Self::CreateToken(_)
+            | Self::RevokeToken { .. }
+            | Self::Join(_)
+            | Self::ExpireLease { .. }
+            | Self::ReviveLease { .. }
+            | Self::Drain { .. }
+            | Self::Undrain { .. }
+            | Self::Leave(_)
+            | Self::RaiseFeatureLevel { .. } => FeatureLevel::INITIAL,
+            Self::ChangeNode { .. } => FeatureLevel::VERSIONED,
+        }
+    }
+
+    /// A stable word per action, for logs.
+    pub fn name(&self) -> &'static str {
+        match self {
+            Self::Transact { .. } => "transact",
+            Self::CreateToken(_) => "create-token",
+            Self::RevokeToken { .. } => "revoke-token",
+            Self::Join(_) => "join",
+            Self::ExpireLease { .. } => "expire-lease",
+            Self::ReviveLease { .. } => "revive-lease",
+            Self::Drain { .. } => "drain",
+            Self::Undrain { .. } => "undrain",
+            Self::Leave(_) => "leave",
+            Self::RaiseFeatureLevel { .. } => "raise-feature-level",
+            Self::ChangeNode { .. } => "change-node",
+        }
+    }
 }
 
 /// A condition on one key.
@@ -210,156 +263,4 @@ pub struct AuditEntry {
     pub actor: String,
     /// The action, as text.
     pub action: String,
-}
-
-/// Why a command was not applied. Nothing changed.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
-pub enum Refusal {
-    /// A compare failed.
-    #[error("{key} is at revision {actual}, not {expected}")]
-    Conflict {
-        /// The key that was compared.
-        key: Key,
-        /// The expected revision.
-        expected: u64,
-        /// The actual revision; 0 = absent.
-        actual: u64,
-    },
-    /// The role does not allow it.
-    #[error("the caller may not change {key}")]
-    Forbidden {
-        /// The key.
-        key: Key,
-    },
-    /// An older signed fact than the one that is stored.
-    #[error("serial {offered} of {key} is older than the stored {stored}")]
-    Serial {
-        /// The key.
-        key: Key,
-        /// The serial that is stored.
-        stored: u64,
-        /// The serial received.
-        offered: u64,
-    },
-    /// The signed message is not about the resource that the key names.
-    #[error("the message signed for {key} is about something else")]
-    Mismatch {
-        /// The key.
-        key: Key,
-    },
-    /// A cluster would exceed what it may store.
-    #[error("cluster {cluster} would exceed its quota of {limit} {what}")]
-    Quota {
-        /// The cluster.
-        cluster: ClusterName,
-        /// What is limited.
-        what: String,
-        /// The limit.
-        limit: u64,
-    },
-    /// The cluster is no member (any more).
-    #[error("cluster {cluster} is not a member")]
-    NotMember {
-        /// The cluster.
-        cluster: ClusterName,
-    },
-    /// No address is left.
-    #[error("all addresses of 243.0.0.0/8 are allocated")]
-    AddressesExhausted,
-    /// The request itself is malformed.
-    #[error("the request is not valid: {why}")]
-    Invalid {
-        /// The rule that it breaks.
-        why: String,
-    },
-    /// No such token, or the wrong secret; deliberately the same text.
-    #[error("the token is not known")]
-    TokenUnknown,
-    /// The token was used by another join.
-    #[error("the token was used before")]
-    TokenUsed,
-    /// The token's time has passed.
-    #[error("the token has expired")]
-    TokenExpired,
-    /// An operator withdrew the token.
-    #[error("the token was revoked")]
-    TokenRevoked,
-    /// The token is for another cluster or trust domain.
-    #[error("the token is for cluster {cluster} with trust domain {trust_domain}")]
-    TokenForOtherCluster {
-        /// The cluster that it is for.
-        cluster: ClusterName,
-        /// Its trust domain.
-        trust_domain: TrustDomain,
-    },
-    /// The name or trust domain belongs to the hub itself.
-    #[error("{name} is reserved for the hub")]
-    Reserved {
-        /// The name.
-        name: String,
-    },
-    /// A member of that name exists with another key.
-    #[error("cluster {cluster} is a member already, with another key")]
-    AlreadyMember {
-        /// The cluster.
-        cluster: ClusterName,
-    },
-    /// Another member has that trust domain.
-    #[error("trust domain {trust_domain} belongs to cluster {cluster}")]
-    TrustDomainTaken {
-        /// The trust domain.
-        trust_domain: TrustDomain,
-        /// Its owner.
-        cluster: ClusterName,
-    },
-    /// The cluster is leaving.
-    #[error("cluster {cluster} is leaving the mesh; hint: `hubctl cluster leave {cluster}` ends it")]
-    Leaving {
-        /// The cluster.
-        cluster: ClusterName,
-    },
-    /// The cluster is the only exporter of services.
-    #[error("nobody but {cluster} exports {services}{}; hint: export them elsewhere first, or leave with --force", more(*.count))]
-    LastExporter {
-        /// The cluster.
-        cluster: ClusterName,
-        /// The first of them.
-        services: String,
-        /// How many there are.
-        count: u64,
-    },
-}
-
-impl Refusal {
-    /// A stable word per reason, for metrics and machine-readable errors.
-    pub fn code(&self) -> &'static str {
-        match self {
-            Self::Conflict { .. } => "conflict",
-            Self::Forbidden { .. } => "forbidden",
-            Self::Serial { .. } => "serial",
-            Self::Mismatch { .. } => "mismatch",
-            Self::Quota { .. } => "quota",
-            Self::NotMember { .. } => "not-member",
-            Self::AddressesExhausted => "addresses-exhausted",
-            Self::Invalid { .. } => "invalid",
-            Self::TokenUnknown => "token-unknown",
-            Self::TokenUsed => "token-used",
-            Self::TokenExpired => "token-expired",
-            Self::TokenRevoked => "token-revoked",
-            Self::TokenForOtherCluster { .. } => "token-elsewhere",
-            Self::Reserved { .. } => "reserved",
-            Self::AlreadyMember { .. } => "already-member",
-            Self::TrustDomainTaken { .. } => "trust-domain-taken",
-            Self::Leaving { .. } => "leaving",
-            Self::LastExporter { .. } => "last-exporter",
-        }
-    }
-}
-
-/// The suffix for services that are not named.
-fn more(count: u64) -> String {
-    match count.saturating_sub(4) {
-        0 => String::new(),
-        others => format!(" and {others} more"),
-    }
 }

@@ -15,17 +15,21 @@
 //! * **an address is permanent**: once a service has an address it keeps it, and no two services share one;
 //! * **projections do not leak**: an agent sees an export of another cluster only if it was exported to its own.
 //!
-//! Start reading at [`Command`], then `state.rs` (the dispatch), `state/transact.rs` and `projection.rs`.
+//! Start reading at [`Command`], then `state/dispatch.rs`, `state/transact.rs` and `projection.rs`.
 
 mod address;
 mod authorize;
 mod command;
 mod drain;
+mod feature_level;
+pub mod format;
 mod history;
 mod key;
 mod lease;
 mod projection;
 mod quota;
+mod record;
+mod refusal;
 mod resource;
 mod row;
 mod state;
@@ -36,14 +40,18 @@ pub use address::AddressRecord;
 pub use authorize::{Role, Verb, authorize};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
-    Refusal, RowChange,
+    RowChange,
 };
 pub use drain::DrainRecord;
+pub use feature_level::{FeatureLevel, HistoryId};
+pub use format::FormatError;
 pub use history::History;
 pub use key::{Key, Kind};
 pub use lease::{LeaseClock, LeaseRecord};
 pub use projection::{Delta, Viewer, diff, patch, projection};
 pub use quota::{AUDIT_KEPT, ClusterQuota, REQUESTS_KEPT, TOKENS_KEPT, Usage};
+pub use record::NodeChange;
+pub use refusal::Refusal;
 pub use resource::{ClusterRecord, FactContent, Resource, Resources, SignedFact, Statement, Value};
 pub use row::RowError;
 pub use state::State;

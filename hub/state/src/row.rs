@@ -5,7 +5,10 @@ use mesh::model::{ClusterName, ServiceName};
 use serde::{Deserialize, Serialize};
 
 use crate::command::AuditEntry;
+use crate::feature_level::FeatureLevel;
+use crate::format::{self, FormatError};
 use crate::key::Key;
+use crate::record::{Record, RecordKey};
 use crate::resource::Resource;
 use crate::token::Token;
 
@@ -24,6 +27,9 @@ pub enum RowError {
     /// The rows were read, but contradict each other.
     #[error("the rows contradict each other: {0}")]
     Inconsistent(String),
+    /// A later release wrote the rows.
+    #[error("{}", FormatError::NewerLevel(*.0))]
+    NewerLevel(FeatureLevel),
 }
 
 /// Counters of the state.
@@ -63,6 +69,8 @@ pub(crate) enum Row {
     Request(u64, AppliedRequest),
     /// An audit entry by position.
     Audit(u64, AuditEntry),
+    /// A record.
+    Record(Record),
 }
 
 const META: u8 = b'm';
@@ -70,6 +78,7 @@ const RESOURCE: u8 = b'r';
 const TOKEN: u8 = b't';
 const REQUEST: u8 = b'q';
 const AUDIT: u8 = b'a';
+const RECORD: u8 = b'x';
 
 pub(crate) fn meta_key() -> Vec<u8> {
     vec![META]
@@ -104,14 +113,17 @@ pub(crate) fn audit_key(position: u64) -> Vec<u8> {
     [&[AUDIT][..], &position.to_be_bytes()].concat()
 }
 
-#[expect(clippy::expect_used, reason = "postcard fails only on types without a length, and there are none in a row")]
-pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
-    postcard::to_stdvec(value).expect("rows have lengths")
+pub(crate) fn record_key(key: &RecordKey) -> Vec<u8> {
+    // Keys have no version: a row keeps its key at every level.
+    format::encode(FeatureLevel::INITIAL, &(RECORD, key))
 }
 
 impl Row {
     /// Reads one row back.
     pub(crate) fn decode(key: &[u8], value: &[u8]) -> Result<Self, RowError> {
+        if let Err(FormatError::NewerLevel(level)) = format::level_of(value) {
+            return Err(RowError::NewerLevel(level));
+        }
         let bad = || RowError::Key(key.to_vec());
         let (table, rest) = key.split_first().ok_or_else(bad)?;
         let position = || rest.try_into().map(u64::from_be_bytes).map_err(|_| bad());
@@ -121,16 +133,17 @@ impl Row {
             TOKEN => Self::Token(String::from_utf8(rest.to_vec()).map_err(|_| bad())?, decode_value(key, value)?),
             REQUEST => Self::Request(position()?, decode_value(key, value)?),
             AUDIT => Self::Audit(position()?, decode_value(key, value)?),
+            RECORD => match decode_value::<Record>(key, value)? {
+                record if record_key(&record.key()) == key => Self::Record(record),
+                _ => return Err(bad()),
+            },
             _ => return Err(bad()),
         })
     }
 }
 
 fn decode_value<T: for<'a> Deserialize<'a>>(key: &[u8], value: &[u8]) -> Result<T, RowError> {
-    match postcard::take_from_bytes(value) {
-        Ok((decoded, [])) => Ok(decoded),
-        Ok(_) | Err(_) => Err(RowError::Value(key.to_vec())),
-    }
+    format::decode(value).map_err(|_| RowError::Value(key.to_vec()))
 }
 
 fn decode_resource_key(bytes: &[u8]) -> Option<Key> {

@@ -1,9 +1,13 @@
-//! The state and the dispatch of commands.
+//! The state, and its conversion to and from rows.
 
 mod apply_context;
+mod dispatch;
 mod join;
 mod leases;
 mod membership;
+mod nodes;
+mod raise;
+mod restore;
 mod tokens;
 mod transact;
 
@@ -11,9 +15,11 @@ use std::collections::BTreeMap;
 
 use mesh::model::{ClusterName, TrustDomain};
 
-use crate::command::{Action, ApplyResult, AuditEntry, Command};
+use crate::command::AuditEntry;
+use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
 use crate::quota::Usage;
+use crate::record::{Record, RecordKey};
 use crate::resource::{ClusterRecord, Resource, Resources, Value};
 use crate::row::{self, AppliedRequest, Meta, Row, RowError};
 use crate::token::Token;
@@ -31,6 +37,8 @@ pub struct State {
     pub(crate) requests: BTreeMap<u64, AppliedRequest>,
     /// The last audit entries, by position.
     pub(crate) audit: BTreeMap<u64, AuditEntry>,
+    /// What feature level 2 and later ones store besides.
+    pub(crate) records: BTreeMap<RecordKey, Record>,
     /// Derived: where in `requests` an (actor, request id) is.
     pub(crate) request_index: BTreeMap<(String, String), u64>,
     /// Derived: what each cluster uses of its quota.
@@ -38,26 +46,30 @@ pub struct State {
 }
 
 impl State {
-    /// Applies one command: completely, or not at all. The same commands in the same order give the same rows anywhere.
-    pub fn apply(&mut self, command: &Command) -> ApplyResult {
-        let mut context = apply_context::ApplyContext::begin(self);
-        let outcome = match &command.action {
-            Action::Transact { request_id, role, compares, operations } => {
-                let request = transact::Transaction { id: request_id, role, compares, operations };
-                transact::apply(&mut context, command, &request)
-            }
-            Action::CreateToken(token) => tokens::create(&mut context, token, command.now_ms),
-            Action::RevokeToken { id } => tokens::revoke(&mut context, id),
-            Action::Join(join) => join::apply(&mut context, join, command.now_ms),
-            Action::ExpireLease { cluster, epoch } => leases::expire(&mut context, cluster, *epoch, command.now_ms),
-            Action::ReviveLease { cluster } => leases::revive(&mut context, cluster, command.now_ms),
-            Action::Drain { cluster, role, over_ms } => {
-                membership::drain(&mut context, (role, cluster), *over_ms, command.now_ms)
-            }
-            Action::Undrain { cluster, role } => membership::undrain(&mut context, role, cluster),
-            Action::Leave(leave) => membership::leave(&mut context, leave, command.now_ms),
-        };
-        context.end(command, outcome)
+    /// The formats and rules in force.
+    pub fn feature_level(&self) -> FeatureLevel {
+        match self.records.get(&RecordKey::Version) {
+            Some(Record::Version { level, .. }) => *level,
+            _ => FeatureLevel::INITIAL,
+        }
+    }
+
+    /// The history that the revisions belong to; `None` at feature level 1.
+    pub fn history_id(&self) -> Option<HistoryId> {
+        match self.records.get(&RecordKey::Version) {
+            Some(Record::Version { history_id, .. }) => Some(*history_id),
+            _ => None,
+        }
+    }
+
+    /// Whether the rules of feature level 2 apply.
+    pub(crate) fn is_versioned(&self) -> bool {
+        self.feature_level() >= FeatureLevel::VERSIONED
+    }
+
+    /// The value of a row, in the format in force.
+    pub(crate) fn encode<T: serde::Serialize>(&self, value: &T) -> Vec<u8> {
+        crate::format::encode(self.feature_level(), value)
     }
 
     /// The revision of the last change; 0 = nothing ever changed.
@@ -107,12 +119,13 @@ impl State {
     pub fn rows(&self) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let mut rows = BTreeMap::new();
         if self.meta != Meta::default() {
-            rows.insert(row::meta_key(), row::encode(&self.meta));
+            rows.insert(row::meta_key(), self.encode(&self.meta));
         }
-        rows.extend(self.resources.iter().map(|(key, value)| (row::resource_key(key), row::encode(value))));
-        rows.extend(self.tokens.iter().map(|(id, token)| (row::token_key(id), row::encode(token))));
-        rows.extend(self.requests.iter().map(|(at, request)| (row::request_key(*at), row::encode(request))));
-        rows.extend(self.audit.iter().map(|(at, entry)| (row::audit_key(*at), row::encode(entry))));
+        rows.extend(self.resources.iter().map(|(key, value)| (row::resource_key(key), self.encode(value))));
+        rows.extend(self.tokens.iter().map(|(id, token)| (row::token_key(id), self.encode(token))));
+        rows.extend(self.requests.iter().map(|(at, request)| (row::request_key(*at), self.encode(request))));
+        rows.extend(self.audit.iter().map(|(at, entry)| (row::audit_key(*at), self.encode(entry))));
+        rows.extend(self.records.iter().map(|(key, record)| (row::record_key(key), self.encode(record))));
         rows
     }
 
@@ -139,6 +152,9 @@ impl State {
                 Row::Request(at, request) => {
                     state.request_index.insert((request.actor.clone(), request.id.clone()), at);
                     state.requests.insert(at, request);
+                }
+                Row::Record(record) => {
+                    state.records.insert(record.key(), record);
                 }
                 Row::Audit(at, entry) => {
                     state.audit.insert(at, entry);

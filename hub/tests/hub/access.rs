@@ -66,7 +66,7 @@ async fn codes(address: &str, credentials: &Credentials) -> Vec<(&'static str, C
         ("create_token", code(hub.create_token(create).await)),
         ("list_tokens", code(hub.list_tokens(pb::ListTokensRequest {}).await)),
         ("revoke_token", code(hub.revoke_token(pb::RevokeTokenRequest { id: "none".to_owned() }).await)),
-        ("status", code(hub.status(pb::StatusRequest {}).await)),
+        ("status", code(hub.status(pb::StatusRequest::default()).await)),
         ("list_audit", code(hub.list_audit(pb::ListAuditRequest::default()).await)),
         ("add_member", code(hub.add_member(pb::AddMemberRequest::default()).await)),
         ("remove_member", code(hub.remove_member(pb::RemoveMemberRequest { id: 77 }).await)),
@@ -195,7 +195,7 @@ async fn a_connection_ends_when_the_certificate_expires() {
         east.ca.issue_with_new_key(&id("east.demo", "agent"), Duration::from_secs(6), SystemTime::now()).unwrap();
     let credentials = Credentials::fixed(svid, hub.hub_bundles());
     let mut client = Rpc::new(channel(&hub.api(1), &credentials));
-    let mut stream = client.watch(pb::WatchRequest { revision: 0 }).await.unwrap().into_inner();
+    let mut stream = client.watch(pb::WatchRequest::default()).await.unwrap().into_inner();
     stream.message().await.unwrap();
     let ended =
         tokio::time::timeout(Duration::from_secs(11), async { while let Ok(Some(_)) = stream.message().await {} });

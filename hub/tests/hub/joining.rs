@@ -76,6 +76,7 @@ async fn the_hub_s_own_name_and_trust_domain_are_reserved() {
             cluster: cluster.to_owned(),
             trust_domain: trust_domain.to_owned(),
             ttl_seconds: 0,
+            reuse_name: false,
         };
         let error = hub.client.create_token(request).await.expect_err("reserved");
         assert_eq!(error.code(), Some(Code::InvalidArgument), "{cluster} {trust_domain}");

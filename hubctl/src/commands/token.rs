@@ -31,6 +31,7 @@ async fn create(context: &Context, cluster: ClusterName, trust_domain: Option<Tr
         cluster: cluster.to_string(),
         trust_domain: trust_domain.as_ref().map(ToString::to_string).unwrap_or_default(),
         ttl_seconds: ttl,
+        reuse_name: false,
     };
     let token = context.hub()?.create_token(request).await?;
     let mut line = format!(

@@ -4,9 +4,11 @@ use std::collections::BTreeMap;
 
 use mesh::model::ClusterName;
 
-use crate::command::{Action, ApplyResult, AuditEntry, Change, Command, Outcome, Refusal, RowChange};
+use crate::command::{Action, ApplyResult, AuditEntry, Change, Command, Outcome, RowChange};
 use crate::key::Key;
 use crate::quota::{AUDIT_KEPT, REQUESTS_KEPT};
+use crate::record::{Record, RecordKey};
+use crate::refusal::Refusal;
 use crate::resource::{Resource, Value};
 use crate::row::{self, AppliedRequest, Meta};
 use crate::state::State;
@@ -29,6 +31,8 @@ pub(super) struct ApplyContext<'a> {
     resources: BTreeMap<Key, Option<Resource>>,
     /// Tokens as they were before, first touch only.
     tokens: BTreeMap<String, Option<Token>>,
+    /// Records as they were before, first touch only.
+    records: BTreeMap<RecordKey, Option<Record>>,
 }
 
 impl<'a> ApplyContext<'a> {
@@ -36,7 +40,7 @@ impl<'a> ApplyContext<'a> {
     pub(super) fn begin(state: &'a mut State) -> Self {
         let meta = state.meta;
         state.meta.revision += 1;
-        Self { state, meta, resources: BTreeMap::new(), tokens: BTreeMap::new() }
+        Self { state, meta, resources: BTreeMap::new(), tokens: BTreeMap::new(), records: BTreeMap::new() }
     }
 
     /// The state as changed so far.
@@ -80,6 +84,20 @@ impl<'a> ApplyContext<'a> {
         }
     }
 
+    /// Stores a record.
+    pub(super) fn put_record(&mut self, record: Record) {
+        let key = record.key();
+        let before = self.state.records.insert(key.clone(), record);
+        self.records.entry(key).or_insert(before);
+    }
+
+    /// Removes a record, if it is there.
+    pub(super) fn delete_record(&mut self, key: RecordKey) {
+        if let Some(before) = self.state.records.remove(&key) {
+            self.records.entry(key).or_insert(Some(before));
+        }
+    }
+
     /// The next unused address number.
     pub(super) fn next_address(&mut self) -> u32 {
         self.state.meta.addresses += 1;
@@ -96,7 +114,10 @@ impl<'a> ApplyContext<'a> {
                 self.remember_request(command, &mut rows);
                 self.remember_audit(command, action, &mut rows);
                 let changes = self.changes(&mut rows);
-                rows.insert(row::meta_key(), Some(row::encode(&self.state.meta)));
+                rows.insert(row::meta_key(), Some(self.state.encode(&self.state.meta)));
+                if self.records.contains_key(&RecordKey::Version) {
+                    rows.extend(self.state.rows().into_iter().map(|(key, value)| (key, Some(value))));
+                }
                 let rows = rows.into_iter().map(|(key, value)| RowChange { key, value }).collect();
                 ApplyResult { outcome, revision, changes, rows }
             }
@@ -115,13 +136,22 @@ impl<'a> ApplyContext<'a> {
                 None => self.state.tokens.remove(&id),
             };
         }
+        for (key, before) in self.records {
+            match before {
+                Some(record) => self.state.records.insert(key, record),
+                None => self.state.records.remove(&key),
+            };
+        }
         self.state.meta = self.meta;
         ApplyResult { outcome, revision: self.meta.revision, changes: Vec::new(), rows: Vec::new() }
     }
 
     fn changes(&mut self, rows: &mut BTreeMap<Vec<u8>, Option<Vec<u8>>>) -> Vec<Change> {
+        for key in self.records.keys() {
+            rows.insert(row::record_key(key), self.state.records.get(key).map(|value| self.state.encode(value)));
+        }
         for id in self.tokens.keys() {
-            rows.insert(row::token_key(id), self.state.tokens.get(id).map(row::encode));
+            rows.insert(row::token_key(id), self.state.tokens.get(id).map(|value| self.state.encode(value)));
         }
         let revision = self.state.meta.revision;
         let touched = std::mem::take(&mut self.resources).into_iter();
@@ -131,7 +161,7 @@ impl<'a> ApplyContext<'a> {
         });
         let changes: Vec<Change> = with_after.filter(|change| change.before != change.after).collect();
         for change in &changes {
-            rows.insert(row::resource_key(&change.key), change.after.as_ref().map(row::encode));
+            rows.insert(row::resource_key(&change.key), change.after.as_ref().map(|value| self.state.encode(value)));
         }
         changes
     }
@@ -142,7 +172,7 @@ impl<'a> ApplyContext<'a> {
         self.state.meta.requests += 1;
         let request =
             AppliedRequest { actor: command.actor.clone(), id: request_id.clone(), revision: self.state.meta.revision };
-        rows.insert(row::request_key(position), Some(row::encode(&request)));
+        rows.insert(row::request_key(position), Some(self.state.encode(&request)));
         self.state.request_index.insert((request.actor.clone(), request.id.clone()), position);
         self.state.requests.insert(position, request);
         while self.state.requests.len() > REQUESTS_KEPT {
@@ -166,7 +196,7 @@ impl<'a> ApplyContext<'a> {
             actor: command.actor.clone(),
             action,
         };
-        rows.insert(row::audit_key(position), Some(row::encode(&entry)));
+        rows.insert(row::audit_key(position), Some(self.state.encode(&entry)));
         self.state.audit.insert(position, entry);
         while self.state.audit.len() > AUDIT_KEPT {
             if let Some((position, _)) = self.state.audit.pop_first() {

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::tokens::check_not_reserved;
-use crate::command::{Join, Refusal};
+use crate::command::Join;
 use crate::key::Key;
 use crate::lease::LeaseRecord;
 use crate::quota::ClusterQuota;
+use crate::refusal::Refusal;
 use crate::resource::{ClusterRecord, Statement, Value};
 use crate::state::State;
 use crate::token::{PresentedToken, Token, TokenUse};

@@ -3,9 +3,9 @@
 use mesh::model::ClusterName;
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use crate::command::Refusal;
 use crate::key::Key;
 use crate::lease::LeaseRecord;
+use crate::refusal::Refusal;
 use crate::resource::Value;
 
 pub(super) fn expire(

@@ -9,9 +9,10 @@ use mesh::model::{ClusterName, ServiceName};
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use crate::authorize::Role;
-use crate::command::{Leave, LeaveStep, Refusal};
+use crate::command::{Leave, LeaveStep};
 use crate::drain::DrainRecord;
 use crate::key::{Key, Kind};
+use crate::refusal::Refusal;
 use crate::resource::{Resources, Value};
 
 /// The longest drain, a week.

@@ -3,8 +3,9 @@
 use mesh::model::{ClusterName, TrustDomain};
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use crate::command::{NewToken, Refusal};
+use crate::command::NewToken;
 use crate::quota::TOKENS_KEPT;
+use crate::refusal::Refusal;
 use crate::token::{Token, TokenState};
 
 pub(super) fn create(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64) -> Result<CommandEffect, Refusal> {

@@ -8,9 +8,10 @@ use super::apply_context::{ApplyContext, CommandEffect};
 use super::membership;
 use crate::address::{ADDRESSES_MAX, AddressRecord};
 use crate::authorize::{Role, Verb, authorize};
-use crate::command::{Command, Compare, Operation, Refusal};
+use crate::command::{Command, Compare, Operation};
 use crate::key::{Key, Kind};
 use crate::quota::ClusterQuota;
+use crate::refusal::Refusal;
 use crate::resource::{SignedFact, Statement, Value};
 
 /// The parts of a transaction.

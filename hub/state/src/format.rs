@@ -1,0 +1,99 @@
+//! The encoding of everything that the hub stores or sends to its other nodes.
+//!
+//! Level 1 is plain postcard. Later levels are ten bytes 0xFF, the level as a varint, then postcard. No varint begins
+//! with those bytes, so the first release refuses newer data instead of misreading it.
+//!
+//! # Adding a field at a new level
+//!
+//! Postcard has neither tags nor defaults, so a released type never changes; the golden files in `tests/` see to that.
+//! Enums may grow at their end:
+//!
+//! 1. Add the level to [`FeatureLevel`] and make it `LATEST`.
+//! 2. For a command, append a variant with the field to `Action`, and give it the level in `Action::feature_level`.
+//! 3. For stored data, append a variant to `Record` or `Value`. Convert the old ones in `state/raise.rs`; all rows are
+//!    written again by that command.
+//! 4. Make every changed rule depend on `State::feature_level`: older log entries must apply as they did.
+//! 5. Add golden files for the new level. Those of older levels stay as they are.
+//!
+//! A type outside any enum keeps its old definition beside the new one, and its reader chooses by [`level_of`].
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::feature_level::FeatureLevel;
+
+const MARKER: [u8; 10] = [0xff; 10];
+
+/// Bytes that cannot be decoded.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum FormatError {
+    /// A later release wrote them.
+    #[error(
+        "the data has feature level {0}, this build supports up to {latest}; hint: run a newer release",
+        latest = FeatureLevel::LATEST
+    )]
+    NewerLevel(FeatureLevel),
+    /// This many bytes follow the value.
+    #[error("{0} unexpected bytes follow the data")]
+    TrailingBytes(usize),
+    /// They are damaged, or of another type.
+    #[error("the data is malformed")]
+    Malformed,
+}
+
+/// Encodes a value in the format of a level.
+#[expect(clippy::expect_used, reason = "postcard fails only on sequences without a length, and the hub has none")]
+pub fn encode<T: Serialize + ?Sized>(level: FeatureLevel, value: &T) -> Vec<u8> {
+    let encoded = match level > FeatureLevel::INITIAL {
+        true => postcard::to_stdvec(&(MARKER, level, value)),
+        false => postcard::to_stdvec(value),
+    };
+    encoded.expect("sequences have lengths")
+}
+
+/// Decodes a value of any level that this build supports.
+pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, FormatError> {
+    let (_, body) = split(bytes)?;
+    match postcard::take_from_bytes(body) {
+        Ok((value, [])) => Ok(value),
+        Ok((_, rest)) => Err(FormatError::TrailingBytes(rest.len())),
+        Err(_) => Err(FormatError::Malformed),
+    }
+}
+
+/// The level at which the bytes were encoded, if this build supports it.
+pub fn level_of(bytes: &[u8]) -> Result<FeatureLevel, FormatError> {
+    split(bytes).map(|(level, _)| level)
+}
+
+fn split(bytes: &[u8]) -> Result<(FeatureLevel, &[u8]), FormatError> {
+    let Some(rest) = bytes.strip_prefix(&MARKER) else { return Ok((FeatureLevel::INITIAL, bytes)) };
+    match postcard::take_from_bytes::<FeatureLevel>(rest) {
+        Ok((level, _)) if level > FeatureLevel::LATEST => Err(FormatError::NewerLevel(level)),
+        Ok((level, body)) if level > FeatureLevel::INITIAL => Ok((level, body)),
+        _ => Err(FormatError::Malformed),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn plain_postcard_reads_level_1_and_refuses_level_2() {
+        let read = |level| postcard::from_bytes::<u64>(&encode(level, &u64::MAX)).ok();
+        assert_eq!(read(FeatureLevel::INITIAL), Some(u64::MAX));
+        assert_eq!(read(FeatureLevel::VERSIONED), None);
+    }
+
+    #[test]
+    fn added_fields_missing_fields_and_newer_levels_are_distinct_errors() {
+        for level in [FeatureLevel::INITIAL, FeatureLevel::VERSIONED] {
+            assert_eq!(decode(&encode(level, &u64::MAX)), Ok(u64::MAX));
+            assert_eq!(decode::<u8>(&encode(level, &(1u8, 2u8))), Err(FormatError::TrailingBytes(1)));
+            assert_eq!(decode::<(u8, u8)>(&encode(level, &1u8)), Err(FormatError::Malformed));
+        }
+        let newer = FeatureLevel::new(FeatureLevel::LATEST.get() + 1);
+        assert_eq!(decode::<u8>(&encode(newer, &1u8)), Err(FormatError::NewerLevel(newer)));
+    }
+}

@@ -1,0 +1,49 @@
+//! Hands each command to the module that applies it.
+
+use super::apply_context::{ApplyContext, CommandEffect};
+use super::{join, leases, membership, nodes, raise, tokens, transact};
+use crate::command::{Action, ApplyResult, Command};
+use crate::refusal::Refusal;
+use crate::state::State;
+
+impl State {
+    /// Applies one command: completely, or not at all. The same commands in the same order give the same rows anywhere.
+    pub fn apply(&mut self, command: &Command) -> ApplyResult {
+        let mut context = ApplyContext::begin(self);
+        let outcome = dispatch(&mut context, command);
+        context.end(command, outcome)
+    }
+
+    /// Refuses what must not enter the log, because a node of an older release could not read it or would apply it
+    /// wrongly. For the leader.
+    pub fn check_before_proposing(&self, action: &Action) -> Result<(), Refusal> {
+        self.check_feature_level(action)
+    }
+
+    fn check_feature_level(&self, action: &Action) -> Result<(), Refusal> {
+        let (needed, current) = (action.feature_level(), self.feature_level());
+        if needed <= current { Ok(()) } else { Err(Refusal::FeatureLevel { needed, current }) }
+    }
+}
+
+fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<CommandEffect, Refusal> {
+    context.state().check_feature_level(&command.action)?;
+    match &command.action {
+        Action::Transact { request_id, role, compares, operations } => {
+            let request = transact::Transaction { id: request_id, role, compares, operations };
+            transact::apply(context, command, &request)
+        }
+        Action::CreateToken(token) => tokens::create(context, token, command.now_ms),
+        Action::RevokeToken { id } => tokens::revoke(context, id),
+        Action::Join(join) => join::apply(context, join, command.now_ms),
+        Action::ExpireLease { cluster, epoch } => leases::expire(context, cluster, *epoch, command.now_ms),
+        Action::ReviveLease { cluster } => leases::revive(context, cluster, command.now_ms),
+        Action::Drain { cluster, role, over_ms } => {
+            membership::drain(context, (role, cluster), *over_ms, command.now_ms)
+        }
+        Action::Undrain { cluster, role } => membership::undrain(context, role, cluster),
+        Action::Leave(leave) => membership::leave(context, leave, command.now_ms),
+        Action::RaiseFeatureLevel { level, history_id } => raise::apply(context, *level, *history_id),
+        Action::ChangeNode { id, change } => nodes::change(context, *id, *change),
+    }
+}

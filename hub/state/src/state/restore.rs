@@ -1,0 +1,47 @@
+//! A backup becomes the beginning of a new history.
+
+use super::apply_context::{ApplyContext, CommandEffect};
+use super::raise;
+use crate::address::ADDRESSES_MAX;
+use crate::command::{Action, Command};
+use crate::feature_level::{FeatureLevel, HistoryId};
+use crate::record::RecordKey;
+use crate::state::State;
+
+/// More than any hub writes in a millisecond, and few enough for revisions to stay exact in JSON.
+const REVISIONS_PER_MS: u64 = 1000;
+/// More addresses than are allocated between a backup and its restore.
+const ADDRESSES_SKIPPED_MIN: u32 = 1 << 20;
+/// Up to this many more are skipped at random, so that two restores of one backup continue at different addresses.
+const ADDRESSES_SKIPPED_SPREAD: u32 = 1 << 22;
+
+impl State {
+    /// The state with which a hub begins that is restored from this one.
+    #[must_use]
+    pub fn restored(mut self, history_id: HistoryId, now_ms: u64, actor: impl Into<String>) -> Self {
+        let description = format!("restore the backup of revision {} as history {history_id}", self.meta.revision);
+        self.meta.revision = revision_after_restore(self.meta.revision, now_ms);
+        let [a, b, c, d, ..] = history_id.0;
+        let skipped = ADDRESSES_SKIPPED_MIN + u32::from_be_bytes([a, b, c, d]) % ADDRESSES_SKIPPED_SPREAD;
+        self.meta.addresses = self.meta.addresses.saturating_add(skipped) % ADDRESSES_MAX;
+
+        let nodes: Vec<u64> = self.node_ids().collect();
+        let level = FeatureLevel::LATEST;
+        let command = Command { actor: actor.into(), now_ms, action: Action::RaiseFeatureLevel { level, history_id } };
+        let mut context = ApplyContext::begin(&mut self);
+        nodes.into_iter().for_each(|id| context.delete_record(RecordKey::Node(id)));
+        raise::migrate(&mut context, level, history_id);
+        context.end(&command, Ok(CommandEffect::Changed(description)));
+        self
+    }
+}
+
+/// Agents of the first release know no history id. They get a snapshot if their revision is not one of this history, so
+/// it begins above those of all earlier histories, about which only the clock tells.
+fn revision_after_restore(revision: u64, now_ms: u64) -> u64 {
+    match now_ms.saturating_mul(REVISIONS_PER_MS) {
+        by_clock if by_clock > revision => by_clock,
+        // The clock is behind that of an earlier restore.
+        by_clock => revision.saturating_add(by_clock).saturating_add(1 << 32),
+    }
+}
