@@ -60,7 +60,7 @@ impl FromStr for Member {
 
 impl Member {
     /// The addresses of API and join listener for agents and operators.
-    fn for_clients(&self) -> (&String, &String) {
+    pub fn for_clients(&self) -> (&String, &String) {
         match &self.advertised {
             Some(advertised) => (&advertised.api, &advertised.join),
             None => (&self.api, &self.join),
@@ -156,9 +156,14 @@ pub fn issue_node(dir: &Path, mesh_id: &MeshId, id: u64) -> Result<(), InitError
     if key.exists() {
         return Err(InitError::AlreadyInitialised { path: key });
     }
+    issue_node_tls(dir, mesh_id, &node)
+}
+
+/// Writes or replaces `node/tls/…` from the root in `dir`. The hub need not run.
+pub fn issue_node_tls(dir: &Path, mesh_id: &MeshId, node: &Path) -> Result<(), InitError> {
     let trust_domain = TrustDomain::of_hub(mesh_id);
     let ca = ClusterCa::load(&dir.join("ca"))?;
-    write_node(&ca, &trust_domain, &node)
+    write_node(&ca, &trust_domain, node)
 }
 
 /// `node.crt` holds the leaf *and* the root: the join listener presents both, which lets a joining cluster compare the
@@ -175,7 +180,8 @@ fn write_node(ca: &ClusterCa, trust_domain: &TrustDomain, node: &Path) -> Result
     Ok(())
 }
 
-fn check_members(members: &[Member]) -> Result<(), InitError> {
+/// Checks that ids and addresses are valid and that none is given twice.
+pub fn check_members(members: &[Member]) -> Result<(), InitError> {
     let wrong = |why: String| Err(InitError::Members { why });
     if members.is_empty() {
         return wrong("there is none\nhint: give --member at least once".to_owned());

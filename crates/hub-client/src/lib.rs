@@ -28,7 +28,10 @@ mod watch;
 
 pub use client::HubClient;
 pub use error::HubError;
-pub use init::{Advertised, InitError, InitRequest, Member, NODE_TTL, distinct, init, is_host_port, issue_node};
+pub use init::{
+    Advertised, InitError, InitRequest, Member, NODE_TTL, check_members, distinct, init, is_host_port, issue_node,
+    issue_node_tls,
+};
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
