@@ -164,11 +164,13 @@ fn lies(truth: &[Resource], before: &[Resource], thief: &ClusterCa) -> Vec<Resou
         trust_domain: "west.demo".into(),
         serial: HIGH,
         roots: vec![thief.root_der().to_vec()],
+        handovers: Vec::new(),
     };
     let gateways = GatewaySet {
         cluster: "west".into(),
         serial: HIGH,
         gateways: vec![Gateway { name: "gateway-1".into(), quic_address: "127.0.0.1:9".into() }],
+        revoked_ids: Vec::new(),
     };
     let lie = |resource: &Resource| {
         let key = resource.key.as_ref().expect("a key");

@@ -97,9 +97,10 @@ impl ClusterFixture {
             trust_domain: trust_domain.to_string(),
             serial: 3,
             roots: vec![root.as_ref().to_vec()],
+            handovers: Vec::new(),
         };
         let gateway = Gateway { name: "gateway-1".into(), quic_address: "127.2.0.2:15443".into() };
-        let set = GatewaySet { cluster: cluster.into(), serial: 4, gateways: vec![gateway] };
+        let set = GatewaySet { cluster: cluster.into(), serial: 4, gateways: vec![gateway], revoked_ids: Vec::new() };
         let exports = exports.into_iter().map(|export| {
             let name = format!("{}/{}", export.namespace, export.name).parse().unwrap();
             (name, AcceptedFact { signed: Signed::default(), value: export, present: true })

@@ -170,6 +170,7 @@ impl Exporter {
             trust_domain: self.ca.trust_domain().to_string(),
             serial: FIRST_BUNDLE_SERIAL,
             roots: vec![self.ca.root_der().as_ref().to_vec()],
+            handovers: Vec::new(),
         };
         let signed = sign(&self.ca, FactKind::Bundle, bundle.encode_to_vec())?;
         let key = Key { kind: Kind::Bundle.into(), cluster: own.to_owned(), name: String::new() };

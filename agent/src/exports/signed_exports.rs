@@ -127,7 +127,8 @@ impl SignedExports {
             return Ok(());
         }
         self.advance_serial(now_ms);
-        let value = GatewaySet { cluster: self.cluster.to_string(), serial: self.serial, gateways };
+        let value =
+            GatewaySet { cluster: self.cluster.to_string(), serial: self.serial, gateways, revoked_ids: Vec::new() };
         let signed = sign(ca, FactKind::Gateways, value.encode_to_vec())?;
         self.gateways = Some(SignedFact { signed, value });
         Ok(())

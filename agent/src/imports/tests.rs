@@ -33,7 +33,13 @@ impl Signer {
     }
 
     fn bundle_of(&self, serial: u64, roots: Vec<Vec<u8>>) -> Bundle {
-        Bundle { cluster: self.name.into(), trust_domain: self.ca.trust_domain().to_string(), serial, roots }
+        Bundle {
+            cluster: self.name.into(),
+            trust_domain: self.ca.trust_domain().to_string(),
+            serial,
+            roots,
+            handovers: Vec::new(),
+        }
     }
 
     pub(crate) fn bundle(&self, serial: u64) -> Resource {
@@ -42,7 +48,7 @@ impl Signer {
 
     pub(crate) fn gateways(&self, serial: u64, address: &str) -> Resource {
         let gateway = Gateway { name: "gateway-1".into(), quic_address: address.into() };
-        let set = GatewaySet { cluster: self.name.into(), serial, gateways: vec![gateway] };
+        let set = GatewaySet { cluster: self.name.into(), serial, gateways: vec![gateway], revoked_ids: Vec::new() };
         self.fact(FactKind::Gateways, "", &set)
     }
 

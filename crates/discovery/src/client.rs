@@ -128,6 +128,7 @@ impl Client {
             shutdown.clone(),
         );
         let issuer = issue::Issuer::new(config.credential.clone(), bundles_rx, svid_tx, metrics.clone(), config.dialer);
+        let missed_rotation = Arc::clone(&issuer.missed_rotation);
         tokio::spawn(issuer.run(shutdown.clone()));
         tokio::spawn(cache.run(saved_rx, shutdown.clone()));
         tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
@@ -136,6 +137,7 @@ impl Client {
             addresses: config.credential.discovery_addresses.clone(),
             credentials: credentials.clone(),
             anchors,
+            missed_rotation,
             senders: stream::StateSenders { view: view_tx, state: known_tx, bundles: bundles_tx, saved: saved_tx },
             shared: Arc::clone(&shared),
             dialer: config.dialer,

@@ -8,16 +8,15 @@ mod call;
 mod request_file;
 
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use api::hub::{JoinRequest, JoinResponse};
-use api::trust::{Bundle, Signed};
 use identity::{ClusterCa, files};
 use mesh::model::{ClusterName, MeshId, NameError, TrustDomain};
-use prost::Message as _;
 
 use crate::member_file::{MemberFile, MemberFileError};
 use crate::pinned::PinnedHub;
+use crate::signed_bundle::{next_serial, sign_bundle};
 
 /// The serial of the bundle that a cluster joins with; the next one is higher.
 pub const FIRST_BUNDLE_SERIAL: u64 = 1;
@@ -171,7 +170,7 @@ impl PreparedJoin {
             config.trust_domain.clone().unwrap_or_else(|| TrustDomain::of_cluster(&config.cluster, &mesh_id));
         refuse_other_membership(&config, &mesh_id, &trust_domain)?;
         files::create_private_dir(&config.data_dir)?;
-        ClusterCa::load_or_create(&config.data_dir.join("ca"), &trust_domain)?;
+        ClusterCa::of_cluster(&config.data_dir, &trust_domain)?;
         request_file::request_id(&config.data_dir, token_id(&config.token))?;
         Ok(Self { config, hub, mesh_id, trust_domain })
     }
@@ -225,28 +224,19 @@ fn refuse_other_membership(config: &JoinConfig, mesh_id: &MeshId, trust_domain: 
 }
 
 fn request(config: &JoinConfig, trust_domain: &TrustDomain) -> Result<JoinRequest, JoinError> {
-    let ca = ClusterCa::load_or_create(&config.data_dir.join("ca"), trust_domain)?;
+    let ca = ClusterCa::of_cluster(&config.data_dir, trust_domain)?;
     let id = token_id(&config.token);
     let request_id = request_file::request_id(&config.data_dir, id)?;
-    let bundle = Bundle {
-        cluster: config.cluster.to_string(),
-        trust_domain: trust_domain.to_string(),
-        serial: FIRST_BUNDLE_SERIAL,
-        roots: vec![ca.root_der().to_vec()],
-    };
-    let signed = ca.sign("bundle", bundle.encode_to_vec())?;
+    // Others know a CA that was rotated under a higher serial.
+    let serial = if ca.handovers().is_empty() { FIRST_BUNDLE_SERIAL } else { next_serial(0, SystemTime::now()) };
+    let bundle = sign_bundle(&ca, &config.cluster, serial, vec![ca.root_der().to_vec()])?;
     Ok(JoinRequest {
         token: config.token.clone(),
         cluster: config.cluster.to_string(),
         trust_domain: trust_domain.to_string(),
         proof: ca.prove_possession(&join_proof_message(id, &request_id))?,
         request_id,
-        bundle: Some(Signed {
-            kind: signed.kind,
-            payload: signed.payload,
-            signature: signed.signature,
-            signer: signed.signer,
-        }),
+        bundle: Some(bundle),
         min_version: api::PROTOCOL_MIN,
         max_version: api::PROTOCOL_MAX,
     })

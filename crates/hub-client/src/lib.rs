@@ -24,7 +24,10 @@ mod member_file;
 mod nodes;
 mod operator;
 mod pinned;
+mod signed_bundle;
 mod watch;
+
+pub mod ca_rotation;
 
 pub use client::HubClient;
 pub use error::HubError;
@@ -36,6 +39,7 @@ pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, Prepared
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
 pub use operator::{OperatorClientError, OperatorCredential, OperatorError};
+pub use signed_bundle::{SignedBundle, next_serial, sign_bundle};
 pub use watch::Watch;
 
 /// The system account of hub nodes in the hub's trust domain.

@@ -39,7 +39,7 @@ pub fn member_client(data_dir: &Path) -> Result<HubClient, MemberClientError> {
     let member = MemberFile::load(data_dir)?;
     let ca = ClusterCa::load(&data_dir.join("ca"))?;
     let id = SpiffeId::system(member.trust_domain.clone(), AGENT_ACCOUNT).map_err(|_| IssueError::Validity)?;
-    let svid = ca.issue_with_new_key(&id, TTL, SystemTime::now())?;
+    let svid = ca.cross_certified(usize::MAX).issue_with_new_key(&id, TTL, SystemTime::now())?;
     let credentials = Credentials::fixed(svid, TrustBundles::from(member.hub_bundle()?));
     Ok(HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain)?)
 }

@@ -10,6 +10,8 @@ use crate::credentials::Credentials;
 
 /// How often the wall clock is checked: often enough to notice a clock that jumps in time.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
+/// In a rotation gateways replace their connections first, so that no new connection runs inside an old one.
+const AFTER_GATEWAYS: Duration = Duration::from_secs(1);
 
 /// Why a connection must end.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -43,8 +45,13 @@ impl Credentials {
     /// Resolves when a connection to `peer` that was made just now should take no new requests: after three quarters of
     /// what is left of the shorter certificate, the peer's or the local one. Both are replaced at half of their lives,
     /// so that a new connection lives longer, and requests in flight have the last quarter to end by themselves.
+    /// A [rotation of a CA](Credentials::wait_for_rotation) ends the wait early.
     pub async fn wait_for_max_age(&self, peer: &PeerIdentity) {
-        tokio::time::sleep(self.time_to_max_age(peer)).await;
+        let rotated = async {
+            self.wait_for_rotation(peer).await;
+            tokio::time::sleep(AFTER_GATEWAYS).await;
+        };
+        let _too_old = tokio::time::timeout(self.time_to_max_age(peer), rotated).await;
     }
 
     /// How long [`Credentials::wait_for_max_age`] would take.

@@ -104,7 +104,8 @@ pub(crate) fn key_to_pem(pkcs8: &[u8]) -> String {
     pem("PRIVATE KEY", pkcs8)
 }
 
-fn pem(label: &str, der: &[u8]) -> String {
+/// One PEM section.
+pub(crate) fn pem(label: &str, der: &[u8]) -> String {
     let encoded = STANDARD.encode(der);
     let mut out = format!("-----BEGIN {label}-----\n");
     let mut rest = encoded.as_str();

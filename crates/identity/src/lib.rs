@@ -27,6 +27,8 @@ mod chain;
 mod policy;
 
 mod ca;
+mod handover;
+mod rotation;
 mod signed;
 mod svid;
 
@@ -46,17 +48,21 @@ pub mod files;
 pub mod versioned;
 
 pub use bundle::{BundleError, TrustBundle, TrustBundles, root_hash};
-pub use ca::{CaError, ClusterCa, IssueError, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};
+pub use ca::error::{CaError, IssueError, UnfitCa};
+pub use ca::provided::ProvidedCa;
+pub use ca::{ClusterCa, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};
 pub use chain::{PeerError, PeerIdentity, PeerUsage, peer_identity, validate_chain};
 pub use credentials::{Credentials, TlsConfigError};
 pub use crypto::{hex, install_crypto, provider, random, sha256};
 pub use expiring_stream::ExpiringStream;
 pub use expiry::EndReason;
+pub use handover::{Handover, predecessors};
 pub use handshake_limiter::{HandshakeLimiter, HandshakeLimits, HandshakePermit, run_in_cpu_slot};
 pub use key_pair::{KeyPairError, check_key_pair, load_key_pair};
 pub use keyed_semaphore::KeyedSemaphore;
 pub use pinned::pinned_client_config;
 pub use policy::PeerPolicy;
+pub use rotation::{is_from_other_ca, is_issued_by, not_after};
 pub use signed::{SIGNED_CONTEXT, SignatureError, SignedPayload, verify_proof, verify_signed};
 pub use svid::{KeyRequest, Svid, SvidError};
 pub use tls::{DUMMY_SERVER_NAME, TlsError, accept_tls, accept_tls_without_client_cert, connect_tls, quic_peer};

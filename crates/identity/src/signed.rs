@@ -1,6 +1,6 @@
 //! Facts that a cluster signs with its CA key, and the proof that somebody holds that key.
 
-use aws_lc_rs::signature::{ECDSA_P256_SHA256_ASN1, UnparsedPublicKey};
+use aws_lc_rs::signature::{self, UnparsedPublicKey, VerificationAlgorithm};
 use rustls_pki_types::CertificateDer;
 
 use crate::bundle::TrustBundle;
@@ -17,7 +17,7 @@ pub struct SignedPayload {
     pub kind: String,
     /// The encoded fact.
     pub payload: Vec<u8>,
-    /// ECDSA P-256 with SHA-256, ASN.1, over [`SIGNED_CONTEXT`] + kind + NUL + payload.
+    /// ECDSA (ASN.1) or RSA (PKCS #1 v1.5), over [`SIGNED_CONTEXT`] + kind + NUL + payload.
     pub signature: Vec<u8>,
     /// SHA-256 of the signing root certificate (DER).
     pub signer: Vec<u8>,
@@ -32,8 +32,8 @@ pub enum SignatureError {
     /// The bundle has no root with the hash that the fact names.
     #[error("the signer is not among the roots of {0}")]
     UnknownSigner(mesh::model::TrustDomain),
-    /// The root is not a certificate or its key is not ECDSA P-256.
-    #[error("the signer's certificate has no ECDSA P-256 key")]
+    /// The root is not a certificate or its key is neither ECDSA nor RSA.
+    #[error("the signer's certificate has no ECDSA or RSA key")]
     UnusableKey,
     /// The signature is not the signer's, or not over these bytes.
     #[error("the signature does not match")]
@@ -52,14 +52,16 @@ pub fn verify_signed(parts: &SignedPayload, bundle: &TrustBundle) -> Result<(), 
 pub fn verify_proof(root_der: &[u8], message: &[u8], signature: &[u8]) -> Result<(), SignatureError> {
     let der = CertificateDer::from(root_der);
     let root = leaf::parse(&der).map_err(|_| SignatureError::UnusableKey)?;
-    let point = root.public_key().subject_public_key.data.as_ref();
-    // An uncompressed P-256 point has 65 bytes; other curves and RSA do not.
-    if point.len() != 65 || point[0] != 4 {
-        return Err(SignatureError::UnusableKey);
-    }
-    UnparsedPublicKey::new(&ECDSA_P256_SHA256_ASN1, point)
-        .verify(message, signature)
-        .map_err(|_| SignatureError::Mismatch)
+    let key = root.public_key().subject_public_key.data.as_ref();
+    // An uncompressed point begins with 4, and its length tells the curve. An RSA key is a DER sequence.
+    let algorithm: &dyn VerificationAlgorithm = match (key.first(), key.len()) {
+        (Some(4), 65) => &signature::ECDSA_P256_SHA256_ASN1,
+        (Some(4), 97) => &signature::ECDSA_P384_SHA384_ASN1,
+        (Some(4), 133) => &signature::ECDSA_P521_SHA512_ASN1,
+        (Some(0x30), 256..) => &signature::RSA_PKCS1_2048_8192_SHA256,
+        _ => return Err(SignatureError::UnusableKey),
+    };
+    UnparsedPublicKey::new(algorithm, key).verify(message, signature).map_err(|_| SignatureError::Mismatch)
 }
 
 /// The bytes that a signature over a fact covers.

@@ -57,7 +57,7 @@ pub(crate) struct Connection {
     /// Smoothed RTT of probes in microseconds; for transports that do not measure it.
     probe_rtt: AtomicU64,
     /// When a new connection should replace it, before a certificate expires.
-    renew_at: Instant,
+    renew_at: Mutex<Instant>,
 }
 
 impl Connection {
@@ -75,7 +75,7 @@ impl Connection {
             streams: AtomicUsize::new(0),
             flows,
             probe_rtt: AtomicU64::new(0),
-            renew_at,
+            renew_at: Mutex::new(renew_at),
         }
     }
 
@@ -107,12 +107,21 @@ impl Connection {
     }
 
     pub(super) fn needs_renewal(&self, now: Instant) -> bool {
-        now >= self.renew_at
+        now >= *self.renew_at()
+    }
+
+    /// Has it replaced before its time.
+    pub(super) fn renew_early(&self, now: Instant) {
+        *self.renew_at() = now;
+    }
+
+    fn renew_at(&self) -> MutexGuard<'_, Instant> {
+        self.renew_at.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// For how many milliseconds it takes new flows, 1 at least.
     pub(crate) fn usable_for_ms(&self, now: Instant) -> u64 {
-        u64::try_from(self.renew_at.saturating_duration_since(now).as_millis()).unwrap_or(u64::MAX).max(1)
+        u64::try_from(self.renew_at().saturating_duration_since(now).as_millis()).unwrap_or(u64::MAX).max(1)
     }
 
     pub(crate) fn state(&self) -> ConnectionState {

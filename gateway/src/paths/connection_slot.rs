@@ -192,6 +192,7 @@ impl Supervisor {
             let connection = Arc::new(Connection::new(self.slot.id.clone(), self.peer.labels.clone(), wire, renew_at));
             // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
             probe(self.paths.context(), &self.peer.target, &connection).await?;
+            self.renew_in_rotation(&connection, peer.clone());
             self.close_when_untrusted(&connection, peer);
             Ok(connection)
         };
@@ -199,6 +200,17 @@ impl Supervisor {
             Ok(result) => result,
             Err(_) => Err("connecting took too long".to_owned()),
         }
+    }
+
+    /// Has the connection replaced before a root that it depends on is withdrawn.
+    fn renew_in_rotation(&self, connection: &Arc<Connection>, peer: identity::PeerIdentity) {
+        let (credentials, connection) = (self.paths.context().credentials.clone(), Arc::clone(connection));
+        tokio::spawn(async move {
+            tokio::select! {
+                () = credentials.wait_for_rotation(&peer) => connection.renew_early(Instant::now()),
+                _ = connection.closed() => {}
+            }
+        });
     }
 
     fn close_when_untrusted(&self, connection: &Arc<Connection>, peer: identity::PeerIdentity) {

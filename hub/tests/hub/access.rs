@@ -226,7 +226,8 @@ async fn a_cluster_cannot_write_another_s_keys_nor_what_it_did_not_sign() {
     // East's name, but another key: what a compromised agent without the CA could try.
     let domain = TrustDomain::new("east.demo").unwrap();
     let impostor = ClusterCa::create(&hub.directory.path().join("impostor"), &domain).unwrap();
-    let gateways = api::trust::GatewaySet { cluster: "east".to_owned(), serial: 1, gateways: vec![] };
+    let gateways =
+        api::trust::GatewaySet { cluster: "east".to_owned(), serial: 1, gateways: vec![], revoked_ids: Vec::new() };
     let forged = signed(&impostor, "gateways", prost::Message::encode_to_vec(&gateways));
     assert_eq!(refused(&east, "6", put(key(pb::Kind::Gateways, "east", ""), forged)).await, Code::InvalidArgument);
 }
@@ -242,6 +243,7 @@ async fn a_new_bundle_must_be_signed_by_an_old_root_and_is_trusted_then() {
         trust_domain: "east.demo".to_owned(),
         serial,
         roots: vec![east.ca.root_der().to_vec(), next.root_der().to_vec()],
+        handovers: Vec::new(),
     };
     let encode = |ca: &ClusterCa, serial| signed(ca, "bundle", prost::Message::encode_to_vec(&bundle(serial)));
     let write = async |name: &str, value| east.write(name, vec![put(key(pb::Kind::Bundle, "east", ""), value)]).await;

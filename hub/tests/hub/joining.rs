@@ -107,6 +107,7 @@ impl RawJoin {
             trust_domain: "east.demo".to_owned(),
             serial: 1,
             roots: vec![ca.root_der().to_vec()],
+            handovers: Vec::new(),
         };
         let request = pb::JoinRequest {
             token: token.token.clone(),
@@ -166,6 +167,7 @@ async fn a_join_without_possession_of_the_root_key_is_refused() {
         trust_domain: "east.demo".to_owned(),
         serial: 1,
         roots: vec![hand.ca.root_der().to_vec()],
+        handovers: Vec::new(),
     };
     let bundle_of_west = signed(&hand.ca, "bundle", bundle_of_west.encode_to_vec());
     let bundle_of_west = trust::Signed::decode(bundle_of_west.as_slice()).unwrap();

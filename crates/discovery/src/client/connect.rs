@@ -9,6 +9,7 @@ use dial::Dialer;
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, ExpiringStream};
 use tokio::net::TcpStream;
+use tokio::sync::Notify;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tonic::transport::{Channel, Endpoint, Uri};
@@ -32,12 +33,14 @@ pub(crate) enum ConnectError {
 }
 
 /// Connects to `ip:port` and verifies the peer by `config`, which was made of `credentials`. The channel breaks when
-/// the agent's certificate expires or is no longer trusted.
+/// the agent's certificate expires or is no longer trusted. `other_ca` is notified if that certificate is not from the
+/// CA that issues as far as the proxy knows.
 pub(crate) async fn connect(
     dialer: Dialer,
     address: &str,
     config: Arc<ClientConfig>,
     credentials: &Credentials,
+    other_ca: Option<Arc<Notify>>,
 ) -> Result<Channel, ConnectError> {
     let endpoint = Endpoint::from_shared(format!("http://{address}"))
         .map_err(|source| ConnectError::Address { address: address.to_owned(), source })?
@@ -46,8 +49,9 @@ pub(crate) async fn connect(
         .keep_alive_timeout(KEEP_ALIVE)
         .keep_alive_while_idle(true);
     let (target, credentials) = (address.to_owned(), credentials.clone());
-    let connector =
-        tower::service_fn(move |_: Uri| dial(dialer, target.clone(), Arc::clone(&config), credentials.clone()));
+    let connector = tower::service_fn(move |_: Uri| {
+        dial(dialer, target.clone(), Arc::clone(&config), credentials.clone(), other_ca.clone())
+    });
     endpoint
         .connect_with_connector(connector)
         .await
@@ -59,10 +63,16 @@ async fn dial(
     address: String,
     config: Arc<ClientConfig>,
     credentials: Credentials,
+    other_ca: Option<Arc<Notify>>,
 ) -> io::Result<TokioIo<ExpiringStream<TlsStream<TcpStream>>>> {
     let tcp = tokio::time::timeout(TIMEOUT, dialer.connect_to(&address)).await??;
     tcp.set_nodelay(true)?;
     let (tls, peer) = identity::connect_tls(config, tcp, TIMEOUT).await.map_err(io::Error::other)?;
+    if let Some(other_ca) = other_ca
+        && identity::is_from_other_ca(&peer.id, peer.chain(), &credentials.bundles())
+    {
+        other_ca.notify_waiters();
+    }
     Ok(TokioIo::new(ExpiringStream::while_trusted(tls, credentials, peer)))
 }
 
@@ -98,7 +108,7 @@ mod tests {
             drop(held);
         });
         let config = proxy.client_config(PeerPolicy::AnyKnown, ALPN).unwrap();
-        let mut connection = dial(Dialer::unmarked(), address, config, proxy).await.unwrap().into_inner();
+        let mut connection = dial(Dialer::unmarked(), address, config, proxy, None).await.unwrap().into_inner();
         let read = tokio::time::timeout(Duration::from_secs(11), connection.read_u8()).await;
         assert_eq!(read.expect("it ends in time").unwrap_err().kind(), io::ErrorKind::ConnectionAborted);
     }

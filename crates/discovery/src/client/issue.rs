@@ -1,4 +1,4 @@
-//! Gets the proxy's SVID from the cluster's CA and replaces it at half of its life.
+//! Gets the proxy's SVID from the cluster's CA and replaces it at half of its life, or when the CA is replaced.
 
 use std::ops::Range;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use identity::bootstrap::{BootstrapError, Credential};
 use identity::{Credentials, KeyRequest, NOT_BEFORE_ALLOWANCE, PeerPolicy, Svid, TrustBundles};
 use mesh::model::SpiffeId;
 use rand::RngExt;
-use tokio::sync::watch;
+use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
 
 use super::connect::{self, ALPN, BACKOFF, ConnectError};
@@ -19,6 +19,8 @@ use super::metrics::Metrics;
 
 /// Bound on one whole attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(15);
+/// Spreads the requests of all proxies when the CA is replaced.
+const REISSUE_DELAY: Range<Duration> = Duration::from_millis(500)..Duration::from_secs(3);
 
 /// Why no SVID was issued.
 #[derive(Debug, thiserror::Error)]
@@ -49,6 +51,8 @@ pub(super) struct Issuer {
     dialer: Dialer,
     /// The identity of unmeshed pods to request, instead of the proxy's own.
     unmeshed_identity: Option<SpiffeId>,
+    /// Notified when the agent has a CA that discovery has not told of, and so may refuse the SVID.
+    pub(super) missed_rotation: Arc<Notify>,
 }
 
 impl Issuer {
@@ -60,7 +64,15 @@ impl Issuer {
         dialer: Dialer,
     ) -> Self {
         let (_, none) = watch::channel(None);
-        Self { credential, anonymous: Credentials::new(none, bundles), svid, metrics, dialer, unmeshed_identity: None }
+        Self {
+            credential,
+            anonymous: Credentials::new(none, bundles),
+            svid,
+            metrics,
+            dialer,
+            unmeshed_identity: None,
+            missed_rotation: Arc::default(),
+        }
     }
 
     /// For an identity under which the proxy serves unmeshed pods.
@@ -75,6 +87,7 @@ impl Issuer {
                 () = shutdown.cancelled() => return,
                 outcome = tokio::time::timeout(ATTEMPT_TIMEOUT, self.issue(attempt)) => outcome,
             };
+            let is_issued = matches!(outcome, Ok(Ok(_)));
             let wait = match outcome.unwrap_or(Err(IssueError::TimedOut)) {
                 Ok(svid) => {
                     backoff.reset();
@@ -97,8 +110,28 @@ impl Issuer {
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 () = tokio::time::sleep(wait) => {}
+                () = self.until_superseded(), if is_issued => {}
             }
         }
+    }
+
+    /// Resolves soon after the cluster has begun to issue from another CA than that of the SVID.
+    async fn until_superseded(&self) {
+        let svid = self.svid.borrow().clone();
+        let is_superseded = |bundles: &Arc<TrustBundles>| {
+            svid.as_ref().is_some_and(|it| identity::is_from_other_ca(it.id(), it.chain(), bundles))
+        };
+        let mut bundles = self.anonymous.watch_bundles();
+        tokio::select! {
+            true = async { bundles.wait_for(is_superseded).await.is_ok() } => {}
+            () = self.missed_rotation.notified() => {}
+        }
+        // The agent sees only the proxy's own SVID, so that one is replaced last.
+        let delay = match self.unmeshed_identity {
+            Some(_) => REISSUE_DELAY.start / 2,
+            None => rand::rng().random_range(REISSUE_DELAY),
+        };
+        tokio::time::sleep(delay).await;
     }
 
     async fn issue(&self, attempt: usize) -> Result<Svid, IssueError> {
@@ -107,7 +140,7 @@ impl Issuer {
         let trust_domain = self.credential.trust_domain.clone();
         let policy = PeerPolicy::System { account: "agent", trust_domain: Some(trust_domain) };
         let config = self.anonymous.client_config_without_client_cert(policy, ALPN).map_err(IssueError::Tls)?;
-        let channel = connect::connect(self.dialer, address, config, &self.anonymous).await?;
+        let channel = connect::connect(self.dialer, address, config, &self.anonymous, None).await?;
         let request = KeyRequest::generate()?;
         let secret = self.credential.proof.secret()?;
         let response = CertificateAuthorityClient::new(channel)

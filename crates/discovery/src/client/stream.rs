@@ -7,9 +7,9 @@ use std::time::Duration;
 use backoff::Backoff;
 use envoy_types::pb::envoy::service::discovery::v3::aggregated_discovery_service_client::AggregatedDiscoveryServiceClient;
 use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
-use identity::{Credentials, PeerPolicy, TrustBundles};
+use identity::{Credentials, PeerPolicy, Svid, TrustBundles};
 use mesh::model::View;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::Instant;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tokio_util::sync::CancellationToken;
@@ -43,6 +43,7 @@ pub(super) struct StreamTask {
     pub(super) addresses: Vec<String>,
     pub(super) credentials: Credentials,
     pub(super) anchors: TrustAnchors,
+    pub(super) missed_rotation: Arc<Notify>,
     pub(super) senders: StateSenders,
     pub(super) shared: Arc<Shared>,
     pub(super) metrics: Metrics,
@@ -76,6 +77,8 @@ struct OpenStream {
     responses: Streaming<DeltaDiscoveryResponse>,
     /// The agent's.
     level: u32,
+    /// The SVID from before the handshake, which used this one or a later one.
+    svid: Option<Arc<Svid>>,
 }
 
 /// Why the task wakes while a stream is open.
@@ -114,7 +117,13 @@ impl StreamTask {
             return StreamEnd::Shutdown;
         }
         let address = self.addresses.get(attempt % self.addresses.len().max(1)).cloned();
-        let opening = open_stream(self.dialer, address, self.credentials.clone(), self.anchors.trust_domain().clone());
+        let opening = open_stream(
+            self.dialer,
+            address,
+            self.credentials.clone(),
+            self.anchors.trust_domain().clone(),
+            Arc::clone(&self.missed_rotation),
+        );
         let open = match self.run_disconnected(tokio::time::timeout(CONNECT_TIMEOUT, opening)).await {
             None => return StreamEnd::Shutdown,
             Some(Err(_elapsed)) => return StreamEnd::TimedOut,
@@ -141,9 +150,7 @@ impl StreamTask {
             // A closed stream shows as an error of `responses`.
             let _closed = open.requests.send(request);
         }
-        let credentials = self.credentials.clone();
-        let used = credentials.svid().map(|svid| svid.not_after());
-        let rotated = svid_rotated(credentials, used);
+        let rotated = svid_rotated(self.credentials.clone(), open.svid.take());
         tokio::pin!(rotated);
         loop {
             let event = tokio::select! {
@@ -244,24 +251,26 @@ async fn open_stream(
     address: Option<String>,
     credentials: Credentials,
     trust_domain: mesh::model::TrustDomain,
+    missed_rotation: Arc<Notify>,
 ) -> Result<OpenStream, StreamEnd> {
     let address = address.ok_or(StreamEnd::NoAddress)?;
     let policy = PeerPolicy::System { account: "agent", trust_domain: Some(trust_domain) };
     let config = credentials.client_config(policy, ALPN).map_err(StreamEnd::Tls)?;
-    let channel = connect::connect(dialer, &address, config, &credentials).await?;
+    let svid = credentials.svid();
+    let channel = connect::connect(dialer, &address, config, &credentials, Some(missed_rotation)).await?;
     let mut client = AggregatedDiscoveryServiceClient::new(channel).max_decoding_message_size(MAX_MESSAGE);
     let (requests, outgoing) = mpsc::unbounded_channel();
     let mut request = tonic::Request::new(UnboundedReceiverStream::new(outgoing));
     announce_level(request.metadata_mut());
     let response = client.delta_aggregated_resources(request).await.map_err(Box::new)?;
     let level = announced_level(response.metadata());
-    Ok(OpenStream { requests, responses: response.into_inner(), level })
+    Ok(OpenStream { requests, responses: response.into_inner(), level, svid })
 }
 
 /// Resolves when the SVID is another one than the stream was opened with.
-async fn svid_rotated(credentials: Credentials, used: Option<std::time::SystemTime>) {
+async fn svid_rotated(credentials: Credentials, used: Option<Arc<Svid>>) {
     let mut svids = credentials.watch_svid();
-    let gone = svids.wait_for(|svid| svid.as_ref().map(|svid| svid.not_after()) != used).await.is_err();
+    let gone = svids.wait_for(|svid| svid.as_ref().map(Arc::as_ptr) != used.as_ref().map(Arc::as_ptr)).await.is_err();
     if gone {
         // The issuer ended, which only shutdown does.
         std::future::pending::<()>().await;

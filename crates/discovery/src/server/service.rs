@@ -32,6 +32,8 @@ pub struct ClientState {
     pub node: String,
     /// Authenticated by TLS.
     pub identity: String,
+    /// The certificate with which it connected, DER.
+    pub certificate: Arc<[u8]>,
     /// Its [level](crate::types::LEVEL).
     pub level: u32,
     /// How far it has come with each kind.
@@ -51,9 +53,9 @@ impl ConnectedClients {
         self.clients.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
     }
 
-    fn register(&self) -> ClientRegistration {
+    fn register(&self, certificate: Arc<[u8]>) -> ClientRegistration {
         let id = self.next.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
-        ClientRegistration { clients: self.clone(), id }
+        ClientRegistration { clients: self.clone(), id, certificate }
     }
 }
 
@@ -61,6 +63,7 @@ impl ConnectedClients {
 struct ClientRegistration {
     clients: ConnectedClients,
     id: u64,
+    certificate: Arc<[u8]>,
 }
 
 impl ClientRegistration {
@@ -68,6 +71,7 @@ impl ClientRegistration {
         let state = ClientState {
             node: session.peer().node.to_string(),
             identity: session.peer().identity.to_string(),
+            certificate: Arc::clone(&self.certificate),
             level,
             progress: session.progress().clone(),
         };
@@ -131,7 +135,9 @@ impl AggregatedDiscoveryService for Server {
             requests: request.into_inner(),
             responses: tx,
             snapshots: self.snapshots.clone(),
-            registration: self.clients.register(),
+            registration: self
+                .clients
+                .register(peer.chain().first().map(|der| der.as_ref().into()).unwrap_or_default()),
             level,
         };
         tokio::spawn(stream.run(peer.id.clone()));

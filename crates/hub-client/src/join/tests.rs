@@ -1,4 +1,6 @@
+use api::trust::Bundle;
 use identity::SignedPayload;
+use prost::Message as _;
 use tonic::{Code, Status};
 
 use super::*;

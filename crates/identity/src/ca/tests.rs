@@ -2,9 +2,11 @@ use std::os::unix::fs::PermissionsExt;
 
 use rustls::client::danger::ServerCertVerifier as _;
 
+use super::error::CaError;
 use super::*;
 use crate::testing::{HOUR, TestCa, domain, id};
 use crate::{KeyRequest, PeerUsage, TrustBundles, validate_chain, verify_proof, verify_signed};
+use std::path::Path;
 
 const WEB: &str = "spiffe://east.demo/ns/default/sa/web";
 
