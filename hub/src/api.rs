@@ -11,7 +11,8 @@ use mesh::model::ClusterName;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
 
-use crate::node::{Caller, Node, NodeRequest};
+use crate::node::{Caller, Node};
+use crate::peer::NodeRequest;
 use crate::signed_facts;
 use crate::watch::{self, WatchStream};
 use crate::wire;
@@ -117,9 +118,9 @@ impl Hub for HubService {
         let cluster = self.require_agent(&request)?;
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
-        self.node.execute(NodeRequest::RenewLease { cluster }).await?;
+        self.node.consensus().execute(NodeRequest::RenewLease { cluster }).await?;
         Ok(Response::new(pb::RenewLeaseResponse {
-            ttl_ms: u64::try_from(self.node.inner.lease_ttl.as_millis()).unwrap_or(u64::MAX),
+            ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             version,
         }))

@@ -6,16 +6,20 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use hub_client::{Advertised, is_host_port};
+use hub_state::FeatureLevel;
 use mesh::model::MeshId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use settings::{ConfigError, InvalidField, address};
 
+use crate::consensus::Settings;
 use crate::raft_types::HubNode;
+use crate::timing::TimingConfig;
 
 const LEASE_TTL_DEFAULT_MS: u64 = 10_000;
 /// With less, a short pause of the leader would expire every lease.
 const LEASE_TTL_MIN_MS: u64 = 500;
+const ELECTION_TIMEOUT_MAX_MS: u64 = 20_000;
 
 /// A node's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,6 +42,10 @@ pub struct Config {
     pub lease_ttl: Duration,
     /// Log entries between two snapshots.
     pub snapshot_every: u64,
+    /// Heartbeats and elections.
+    pub timing: TimingConfig,
+    /// The feature level at which a new hub begins.
+    pub initial_feature_level: FeatureLevel,
 }
 
 /// Where a member is reached.
@@ -69,7 +77,7 @@ struct Raw {
     data_dir: PathBuf,
     /// Addresses of the listeners.
     listen: RawListen,
-    /// The nodes that a new hub begins with, the same list on each of them. Of a running hub, each node reads only its own `advertised`.
+    /// The nodes that a new hub begins with, the same list on each of them. A node that is added later asks them whether its id is new. After that, each node reads only its own `advertised`.
     members: Vec<RawMember>,
     /// Milliseconds after which a lease expires that its agent does not renew. The cluster's exports are stale from then on.
     #[schemars(range(min = LEASE_TTL_MIN_MS), extend("default" = LEASE_TTL_DEFAULT_MS))]
@@ -77,6 +85,14 @@ struct Raw {
     /// Entries of the Raft log between two snapshots.
     #[schemars(range(min = 1), extend("default" = Config::SNAPSHOT_EVERY))]
     snapshot_every: Option<u64>,
+    /// Milliseconds between two heartbeats of the leader. The same on all nodes.
+    #[schemars(range(min = 10, max = 2500), extend("default" = 150))]
+    heartbeat_interval_ms: Option<u64>,
+    /// Milliseconds without a leader before an election, at least four heartbeat intervals. By default eight of them, or eight round trips to the farthest voter if that is longer.
+    #[schemars(range(max = ELECTION_TIMEOUT_MAX_MS))]
+    election_timeout_ms: Option<u64>,
+    /// Feature level at which a new hub begins, by default the highest. With 1, nodes of the first release can take part.
+    initial_feature_level: Option<u32>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -126,7 +142,24 @@ impl Config {
         settings::load(path, Self::check)
     }
 
+    pub(crate) fn consensus(&self) -> Settings {
+        Settings {
+            id: self.node_id,
+            members: self.members.iter().map(|(id, member)| (*id, member.into())).collect(),
+            timing: self.timing,
+            lease_ttl: self.lease_ttl,
+            snapshot_every: self.snapshot_every,
+            initial_feature_level: self.initial_feature_level,
+        }
+    }
+
     fn check(raw: Raw) -> Result<Self, InvalidField> {
+        let timing = timing(&raw)?;
+        let initial_feature_level = raw.initial_feature_level.map_or(FeatureLevel::LATEST, FeatureLevel::new);
+        if !(FeatureLevel::INITIAL..=FeatureLevel::LATEST).contains(&initial_feature_level) {
+            let what = format!("{initial_feature_level} is not between 1 and {}", FeatureLevel::LATEST);
+            return Err(InvalidField::new("initial_feature_level", what, "leave it out"));
+        }
         let lease_ttl_ms = raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS);
         if lease_ttl_ms < LEASE_TTL_MIN_MS {
             return Err(InvalidField::new("lease_ttl_ms", format!("{lease_ttl_ms} is too short"), "use at least 500"));
@@ -148,8 +181,26 @@ impl Config {
             members: members(raw.node_id, raw.members)?,
             lease_ttl: Duration::from_millis(lease_ttl_ms),
             snapshot_every,
+            timing,
+            initial_feature_level,
         })
     }
+}
+
+fn timing(raw: &Raw) -> Result<TimingConfig, InvalidField> {
+    let default = TimingConfig::default().heartbeat_interval;
+    let heartbeat_interval = raw.heartbeat_interval_ms.map_or(default, Duration::from_millis);
+    let heartbeat_ms = heartbeat_interval.as_millis();
+    if !(10..=2500).contains(&heartbeat_ms) {
+        let what = format!("{heartbeat_ms} is not between 10 and 2500");
+        return Err(InvalidField::new("heartbeat_interval_ms", what, "leave it out; distant nodes need no other"));
+    }
+    let allowed = 4 * heartbeat_ms..=ELECTION_TIMEOUT_MAX_MS.into();
+    if let Some(timeout) = raw.election_timeout_ms.filter(|timeout| !allowed.contains(&u128::from(*timeout))) {
+        let what = format!("{timeout} is not between {} (four heartbeats) and {}", allowed.start(), allowed.end());
+        return Err(InvalidField::new("election_timeout_ms", what, "leave it out, and it follows the round trips"));
+    }
+    Ok(TimingConfig { heartbeat_interval, election_timeout: raw.election_timeout_ms.map(Duration::from_millis) })
 }
 
 fn members(node_id: u64, raw: Vec<RawMember>) -> Result<BTreeMap<u64, Member>, InvalidField> {
@@ -233,6 +284,9 @@ members:
         check("id: 2", "id: 1", "members: id 1 is listed twice");
         check("node_id: 1", "node_id: 1\nnode_name: x", "node_name");
         check("node_id: 1", "node_id: 1\nlease_ttl_ms: 1", "lease_ttl_ms: 1 is too short");
+        check("node_id: 1", "node_id: 1\nheartbeat_interval_ms: 0", "heartbeat_interval_ms: 0 is not between");
+        check("node_id: 1", "node_id: 1\nelection_timeout_ms: 200", "election_timeout_ms: 200 is not between 600");
+        check("node_id: 1", "node_id: 1\ninitial_feature_level: 99", "initial_feature_level: 99");
         check("node_id: 1\n", "", "node_id");
         let second = "join: '127.9.0.2:7444'";
         let advertised = |api: &str| format!("{second}, advertised: {{api: {api}, join: 'lb:7444'}}");

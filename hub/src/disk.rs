@@ -8,16 +8,12 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
+use std::sync::{Mutex, PoisonError};
 
 use rustix::fs::{FallocateFlags, fallocate, statvfs};
-use tokio::time::Instant;
-use tokio_util::sync::CancellationToken;
 
 use crate::metrics::Metrics;
-use crate::raft_types::{NodeId, Raft};
+use crate::raft_types::NodeId;
 
 const MIB: u64 = 1024 * 1024;
 /// With less free space, beyond the reserve, a node stops writing.
@@ -26,26 +22,12 @@ const FULL_THRESHOLD: u64 = 8 * MIB;
 const RESERVE: u64 = 16 * MIB;
 /// With this much free it writes again: enough for the reserve and twice [`FULL_THRESHOLD`].
 const RECOVERED_THRESHOLD: u64 = RESERVE + 2 * FULL_THRESHOLD;
-/// Between two checks when nothing is written.
-const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// A leader with a full disk yields leadership for this long …
-const YIELD_TIME: Duration = Duration::from_secs(4);
-/// … once in this interval.
-const YIELD_INTERVAL: Duration = Duration::from_secs(30);
-/// Without a leader for this long, a node with a full disk stands for election: it can serve reads.
-const LEADERLESS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// The disk status of a node; clones share it.
-#[derive(Clone)]
+/// The disk status of a node.
 pub(crate) struct Disk {
-    inner: Arc<Inner>,
-}
-
-struct Inner {
     node: NodeId,
     directory: PathBuf,
     full: Mutex<bool>,
-    yields_leadership: AtomicBool,
     metrics: Metrics,
 }
 
@@ -53,14 +35,7 @@ impl Disk {
     /// Checks the disk of a data directory for the first time.
     pub(crate) fn new(node: NodeId, directory: &Path, metrics: Metrics) -> Self {
         let _ = fs::create_dir_all(directory);
-        let inner = Inner {
-            node,
-            directory: directory.to_owned(),
-            full: Mutex::new(false),
-            yields_leadership: AtomicBool::new(false),
-            metrics,
-        };
-        let disk = Self { inner: Arc::new(inner) };
+        let disk = Self { node, directory: directory.to_owned(), full: Mutex::new(false), metrics };
         if disk.full_reason().is_none() {
             disk.keep_reserve();
         }
@@ -69,29 +44,24 @@ impl Disk {
 
     /// Why nothing may be written now; `None` if there is space. Calls `statvfs`, which takes microseconds.
     pub(crate) fn full_reason(&self) -> Option<String> {
-        let free = match statvfs(&self.inner.directory) {
+        let free = match statvfs(&self.directory) {
             Ok(stat) => stat.f_bavail.saturating_mul(stat.f_frsize),
             // An unknown size is no reason to stop.
             Err(_) => return None,
         };
-        let mut full = self.inner.full.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut full = self.full.lock().unwrap_or_else(PoisonError::into_inner);
         let now = is_full(*full, free);
         if now != *full {
             *full = now;
             self.changed(now, free);
         }
-        self.inner.metrics.disk_free.set(i64::try_from(free).unwrap_or(i64::MAX));
-        self.inner.metrics.disk_full.set(i64::from(now));
+        self.metrics.disk_free.set(i64::try_from(free).unwrap_or(i64::MAX));
+        self.metrics.disk_full.set(i64::from(now));
         now.then(|| self.reason(free))
     }
 
-    /// Whether this node yields leadership at the moment.
-    pub(crate) fn yields_leadership(&self) -> bool {
-        self.inner.yields_leadership.load(Ordering::Relaxed)
-    }
-
     fn reason(&self, free: u64) -> String {
-        let (node, path) = (self.inner.node, self.inner.directory.display());
+        let (node, path) = (self.node, self.directory.display());
         let (free, enough) = (free / MIB, RECOVERED_THRESHOLD / MIB);
         format!(
             "the disk of hub node {node} is full: {free} MiB are free; hint: free {enough} MiB where {path} lies; it goes on by itself"
@@ -122,58 +92,13 @@ impl Disk {
     }
 
     fn reserve_path(&self) -> PathBuf {
-        self.inner.directory.join("reserve")
-    }
-
-    /// Checks the disk and adjusts the node's part in Raft, until the node stops.
-    pub(crate) async fn watch(self, raft: Raft, ended: CancellationToken) {
-        let metrics = raft.server_metrics();
-        let (mut full_since, mut led_at) = (None, Instant::now());
-        while ended.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
-            let now = Instant::now();
-            let leader = metrics.borrow().current_leader;
-            led_at = if leader.is_some() { now } else { led_at };
-            let leads = leader == Some(self.inner.node);
-            full_since = match self.full_reason().is_some() && leads {
-                true => full_since.or(Some(now)),
-                false => None,
-            };
-            let full = *self.inner.full.lock().unwrap_or_else(PoisonError::into_inner);
-            let status =
-                DiskStatus { full, leading_while_full: full_since.map(|since| now - since), leaderless: now - led_at };
-            let participation = raft_participation(&status);
-            self.inner.yields_leadership.store(!participation.heartbeat, Ordering::Relaxed);
-            raft.runtime_config().heartbeat(participation.heartbeat);
-            raft.runtime_config().elect(participation.elect);
-        }
+        self.directory.join("reserve")
     }
 }
 
 /// Recovery needs more free space, so that the state does not flap.
 fn is_full(was: bool, free: u64) -> bool {
     free < if was { RECOVERED_THRESHOLD } else { FULL_THRESHOLD }
-}
-
-struct DiskStatus {
-    full: bool,
-    /// How long it has been leader with a full disk.
-    leading_while_full: Option<Duration>,
-    leaderless: Duration,
-}
-
-#[derive(Debug, PartialEq, Eq)]
-struct RaftParticipation {
-    /// Whether to stand for election.
-    elect: bool,
-    /// Whether to send heartbeats as leader.
-    heartbeat: bool,
-}
-
-fn raft_participation(status: &DiskStatus) -> RaftParticipation {
-    let yields = status
-        .leading_while_full
-        .is_some_and(|time| time.as_millis() % YIELD_INTERVAL.as_millis() < YIELD_TIME.as_millis());
-    RaftParticipation { elect: !status.full || status.leaderless >= LEADERLESS_TIMEOUT, heartbeat: !yields }
 }
 
 #[cfg(test)]
@@ -192,30 +117,6 @@ mod tests {
         ] {
             assert_eq!(is_full(was, free_mib * MIB), expected, "{was} {free_mib}");
         }
-    }
-
-    #[test]
-    fn a_node_with_a_full_disk_leads_only_if_no_other_does() {
-        let check = |full, full_since: Option<u64>, leaderless, elect, heartbeat| {
-            let full_since = full_since.map(Duration::from_secs);
-            let status =
-                DiskStatus { full, leading_while_full: full_since, leaderless: Duration::from_secs(leaderless) };
-            assert_eq!(
-                raft_participation(&status),
-                RaftParticipation { elect, heartbeat },
-                "{full} {full_since:?} {leaderless}"
-            );
-        };
-        check(false, None, 0, true, true);
-        check(false, None, 60, true, true);
-        check(true, None, 0, false, true);
-        check(true, None, 4, false, true);
-        check(true, None, 5, true, true);
-        check(true, Some(0), 0, false, false);
-        check(true, Some(3), 0, false, false);
-        check(true, Some(4), 0, false, true);
-        check(true, Some(29), 0, false, true);
-        check(true, Some(31), 0, false, false);
     }
 
     #[test]

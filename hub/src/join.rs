@@ -13,8 +13,8 @@ use prost::Message as _;
 use tonic::{Request, Response, Status};
 
 use crate::api::negotiate;
+use crate::environment::now_ms;
 use crate::node::Node;
-use crate::proposer::now_ms;
 use crate::signed_facts;
 use crate::wire::{invalid, refusal_status as refused_status};
 

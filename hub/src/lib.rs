@@ -11,22 +11,25 @@
 //! * Every RPC has a role that follows from the certificate, and every projection is for one viewer.
 //! * A connection ends when its peer's certificate expires, or its cluster leaves.
 //!
-//! Start reading at [`serve`](serve()), then `node.rs` (commands), `api.rs` (the RPCs), `watch.rs` and `storage.rs`.
+//! Start reading at [`serve`](serve()), then `consensus.rs` (Raft), `api.rs` (the RPCs), `watch.rs` and `storage.rs`.
 
 mod api;
 mod config;
+mod consensus;
 mod disk;
+mod environment;
 mod hub_node;
 mod join;
-mod leases;
 mod metrics;
 mod node;
 mod peer;
-mod proposer;
+mod peer_service;
+mod raft_runtime;
 mod raft_types;
 mod serve;
 mod signed_facts;
 mod storage;
+mod timing;
 mod trust;
 mod watch;
 mod wire;
@@ -34,3 +37,4 @@ mod wire;
 pub use config::{Config, Member};
 pub use hub_client::Advertised;
 pub use serve::{Listeners, run, serve};
+pub use timing::TimingConfig;

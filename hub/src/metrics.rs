@@ -1,5 +1,7 @@
 //! The hub's metrics.
 
+use std::sync::atomic::AtomicU64;
+
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 use telemetry::Registry;
@@ -21,6 +23,16 @@ pub(crate) struct Metrics {
     pub(crate) revision: Gauge,
     /// 1 on the leader.
     pub(crate) is_leader: Gauge,
+    /// 1 while the node hears a leader, or as leader a quorum.
+    pub(crate) has_quorum: Gauge,
+    /// Elections in which this node stood.
+    pub(crate) elections: Counter,
+    /// The election timeout in force, in seconds.
+    pub(crate) election_timeout: Gauge<f64, AtomicU64>,
+    /// The round trip to the farthest voter, in seconds.
+    pub(crate) voter_rtt: Gauge<f64, AtomicU64>,
+    /// The feature level of the applied state.
+    pub(crate) feature_level: Gauge,
     /// Open watches.
     pub(crate) watches: Gauge,
     /// Free bytes on the disk of the data directory.
@@ -42,6 +54,11 @@ impl Metrics {
             rebuilds: registry.make("isthmus_hub_state_rebuilds", "Rebuilds of the applied state on start"),
             revision: registry.make("isthmus_hub_revision", "Revision that this node has applied"),
             is_leader: registry.make("isthmus_hub_is_leader", "1 on the leader"),
+            has_quorum: registry.make("isthmus_hub_has_quorum", "1 while this node hears a leader, or leads a quorum"),
+            elections: registry.make("isthmus_hub_elections", "Elections in which this node stood"),
+            election_timeout: registry.make("isthmus_hub_election_timeout_seconds", "Election timeout in force"),
+            voter_rtt: registry.make("isthmus_hub_voter_rtt_seconds", "Round-trip time to the farthest voter"),
+            feature_level: registry.make("isthmus_hub_feature_level", "Feature level of the applied state"),
             watches: registry.make("isthmus_hub_watches", "Agents that watch this node for changes"),
             disk_free: registry.make("isthmus_hub_disk_free_bytes", "Free bytes on the disk of the data directory"),
             disk_full: registry.make("isthmus_hub_disk_full", "1 while the disk is too full to write"),

@@ -1,8 +1,6 @@
 //! Assembles a node, runs it, and shuts it down.
 
 mod admin;
-mod advertising;
-mod formation;
 mod listeners;
 
 use std::sync::Arc;
@@ -16,7 +14,6 @@ use hub_state::Role;
 use identity::{Credentials, TrustBundle};
 use mesh::model::TrustDomain;
 use mesh::request::HTTP2_BOUNDS;
-use openraft::SnapshotPolicy;
 use telemetry::{Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -28,15 +25,15 @@ use tonic::{Request, Status};
 
 use crate::api::HubService;
 use crate::config::Config;
+use crate::consensus::Consensus;
 use crate::disk::Disk;
+use crate::environment::Machine;
 use crate::join::JoinService;
-use crate::leases::Leases;
 use crate::metrics::Metrics;
 use crate::node::{Inner, Node};
-use crate::peer::{self, Network, PeerChannels, PeerService};
-use crate::proposer::Proposer;
-use crate::raft_types::Raft;
-use crate::storage::{self, OpenedStorage};
+use crate::peer::{self, PeerChannels};
+use crate::peer_service::PeerService;
+use crate::storage::{self, DataDir};
 use crate::trust::{self, NodeFiles};
 
 /// How long open calls may take after the drain began.
@@ -85,36 +82,21 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let own = files.bundle()?;
     let svid = watch::Sender::new(Some(Arc::new(files.svid()?)));
     let disk = Disk::new(config.node_id, &config.data_dir, metrics.clone());
-    let data_dir = config.data_dir.clone();
-    let opened = tokio::task::spawn_blocking(move || storage::open(&data_dir)).await??;
+    let (data_dir, id) = (DataDir(config.data_dir.clone()), config.node_id);
+    let opened = tokio::task::spawn_blocking(move || storage::open(&data_dir, id)).await??;
     metrics.rebuilds.inc_by(u64::from(opened.rebuild_reason.is_some()));
 
     let bundles = watch::Sender::new(Arc::new(trust::bundles(&own, &opened.state_machine.replica())));
     let credentials = Credentials::new(svid.subscribe(), bundles.subscribe());
-    let pristine = opened.pristine;
-    let log = opened.log.clone();
-    let close_rows = opened.state_machine.closer();
-    let node = start_raft(&config, opened, credentials, disk.clone(), metrics).await?;
+    let transport = PeerChannels::new(credentials.clone(), TrustDomain::of_hub(&config.mesh_id))?;
+    let consensus =
+        Consensus::start(config.consensus(), opened, transport, Arc::new(Machine(disk)), metrics.clone()).await?;
+    let node = Node { inner: Arc::new(Inner { mesh: config.mesh_id.clone(), consensus, credentials, metrics }) };
 
     let background = CancellationToken::new();
     tokio::spawn(trust::sync_bundles(own.clone(), node.replica().clone(), bundles, background.clone()));
-    tokio::spawn(disk.watch(node.raft().clone(), background.clone()));
     tokio::spawn(files.reload_certificate(svid, background.clone()));
     tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
-    tokio::spawn(node.inner.leases.clone().watch(
-        node.id(),
-        node.raft().clone(),
-        node.replica().clone(),
-        node.inner.proposer.clone(),
-        background.clone(),
-    ));
-    if pristine {
-        tokio::spawn(formation::initialise(node.clone(), config.members.clone(), background.clone()));
-    }
-    if let Some(advertised) = config.members.get(&config.node_id).and_then(|member| member.advertised.clone()) {
-        let advertising = advertising::advertise(node.clone(), advertised);
-        tokio::spawn(background.clone().run_until_cancelled_owned(advertising));
-    }
     let ready = tokio::spawn({
         let node = node.clone();
         async move {
@@ -128,56 +110,9 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let served = Box::pin(serve_listeners(&config, listeners, &node, &own, (registry, readiness), &shutdown)).await;
     ready.abort();
     background.cancel();
-    if let Err(error) = node.raft().shutdown().await {
-        tracing::warn!(%error, "raft did not stop cleanly");
-    }
-    log.close().await;
-    close_rows.close().await;
+    node.consensus().stop().await;
     shutdown.end();
     served
-}
-
-async fn start_raft(
-    config: &Config,
-    opened: OpenedStorage,
-    credentials: Credentials,
-    disk: Disk,
-    metrics: Metrics,
-) -> anyhow::Result<Node> {
-    let raft_config = openraft::Config {
-        cluster_name: config.mesh_id.to_string(),
-        heartbeat_interval: 150,
-        election_timeout_min: 600,
-        election_timeout_max: 1200,
-        install_snapshot_timeout: 30_000,
-        max_payload_entries: 64,
-        snapshot_policy: SnapshotPolicy::LogsSinceLast(config.snapshot_every),
-        max_in_snapshot_log_to_keep: (config.snapshot_every / 5).max(1),
-        replication_lag_threshold: config.snapshot_every,
-        ..openraft::Config::default()
-    };
-    let peers = PeerChannels::new(credentials.clone(), TrustDomain::of_hub(&config.mesh_id))?;
-    let network = Network { peers: peers.clone() };
-    let replica = opened.state_machine.replica();
-    let raft_config = Arc::new(raft_config.validate()?);
-    let raft = Raft::new(config.node_id, raft_config, network, opened.log, opened.state_machine)
-        .await
-        .context("raft cannot start from what is stored")?;
-    let proposer = Proposer::start(raft.clone(), disk.clone(), metrics.clone());
-    let inner = Inner {
-        id: config.node_id,
-        mesh: config.mesh_id.clone(),
-        raft,
-        replica,
-        peers,
-        proposer,
-        leases: Leases::new(config.lease_ttl),
-        lease_ttl: config.lease_ttl,
-        credentials,
-        metrics,
-        disk,
-    };
-    Ok(Node { inner: Arc::new(inner) })
 }
 
 async fn serve_listeners(
@@ -226,7 +161,7 @@ async fn serve_listeners(
     let result = tokio::select! {
         served = async { tokio::try_join!(api, join) } => served.map(|_| ()).context("a listener failed"),
         () = overdue => Ok(()),
-        stopped = raft_stopped(node) => Err(anyhow::anyhow!("raft stopped: {stopped}")),
+        error = node.consensus().run() => Err(error),
     };
     admin.abort();
     result
@@ -250,13 +185,4 @@ fn server() -> Server {
         .http2_max_header_list_size(HTTP2_BOUNDS.header_list)
         .http2_max_pending_accept_reset_streams(Some(HTTP2_BOUNDS.pending_accept_resets))
         .http2_max_local_error_reset_streams(Some(HTTP2_BOUNDS.local_error_resets))
-}
-
-/// Resolves when Raft cannot go on, for example because a disk failed: the process must end then.
-async fn raft_stopped(node: &Node) -> String {
-    let mut metrics = node.raft().metrics();
-    match metrics.wait_for(|metrics| metrics.running_state.is_err()).await {
-        Ok(metrics) => format!("{:?}", metrics.running_state),
-        Err(_) => "its task ended".to_owned(),
-    }
 }

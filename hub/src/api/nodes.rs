@@ -1,15 +1,22 @@
 //! The hub's own nodes as operators see and change them.
 
 use api::hub as pb;
+use hub_state::{FeatureLevel, State};
 use tonic::Status;
 
 use super::HubService;
-use crate::node::{Caller, NodeRequest};
+use crate::consensus::MemberChange;
+use crate::node::Caller;
 use crate::raft_types::HubNode;
+use crate::timing::millis;
 use crate::wire;
 
 impl HubService {
-    pub(super) async fn node_status(&self, _request: pb::StatusRequest) -> Result<pb::StatusResponse, Status> {
+    pub(super) async fn node_status(&self, request: pb::StatusRequest) -> Result<pb::StatusResponse, Status> {
+        let members = if request.probe_members { self.probed_members().await } else { self.members() };
+        let witnessed = self.node.consensus().peers.participation().witnessed.last().copied();
+        let recorded = self.node.replica().read(State::highest_node_id);
+        let highest_node_id = members.iter().map(|member| member.id).chain(witnessed).fold(recorded, u64::max);
         let metrics = self.node.raft().metrics().borrow().clone();
         let replica = self.node.replica().clone();
         let digest = tokio::task::spawn_blocking(move || replica.digest()).await;
@@ -22,9 +29,12 @@ impl HubService {
             last_log_index: metrics.last_log_index.unwrap_or_default(),
             applied_index: index,
             revision,
-            members: self.members(),
+            members,
             state_digest: state_digest.to_vec(),
-            ..pb::StatusResponse::default()
+            feature_level: self.node.replica().read(State::feature_level).get(),
+            history_id: self.node.replica().read(State::history_id).map(|id| id.0.to_vec()).unwrap_or_default(),
+            heartbeat_interval_ms: millis(self.node.consensus().timing().heartbeat_interval),
+            highest_node_id,
         })
     }
 
@@ -33,9 +43,11 @@ impl HubService {
         caller: &Caller,
         request: pb::AddMemberRequest,
     ) -> Result<pb::MembershipResponse, Status> {
+        let change = if request.learner { MemberChange::AddLearner } else { MemberChange::AddVoter };
         let (id, node) = wire::added_member(request)?;
-        let members = self.change_members(caller, NodeRequest::AddMember { id, node }).await?;
-        Ok(pb::MembershipResponse { members })
+        self.node.consensus().change_member(caller.id.to_string(), id, change(node)).await?;
+        self.node.barrier().await?;
+        Ok(pb::MembershipResponse { members: self.members() })
     }
 
     pub(super) async fn remove_node(
@@ -43,22 +55,31 @@ impl HubService {
         caller: &Caller,
         request: pb::RemoveMemberRequest,
     ) -> Result<pb::MembershipResponse, Status> {
-        let members = self.change_members(caller, NodeRequest::RemoveMember { id: request.id }).await?;
-        Ok(pb::MembershipResponse { members })
+        self.node.consensus().change_member(caller.id.to_string(), request.id, MemberChange::Remove).await?;
+        // A node that was removed gets no more entries.
+        if request.id != self.node.id() {
+            self.node.barrier().await?;
+        }
+        Ok(pb::MembershipResponse {
+            members: self.members().into_iter().filter(|member| member.id != request.id).collect(),
+        })
     }
 
     pub(super) async fn raise_level(
         &self,
-        _caller: &Caller,
-        _request: pb::RaiseFeatureLevelRequest,
+        caller: &Caller,
+        request: pb::RaiseFeatureLevelRequest,
     ) -> Result<pb::RaiseFeatureLevelResponse, Status> {
-        Err(Status::unimplemented("RaiseFeatureLevel"))
+        let level = match request.level {
+            0 => FeatureLevel::LATEST,
+            level => FeatureLevel::new(level),
+        };
+        let outcome = self.node.consensus().raise_feature_level(caller.id.to_string(), level).await?;
+        Ok(pb::RaiseFeatureLevelResponse { level: level.get(), revision: outcome.revision })
     }
 
     fn members(&self) -> Vec<pb::Member> {
-        let metrics = self.node.raft().server_metrics();
-        let known = metrics.borrow();
-        let membership = known.membership_config.membership();
+        let membership = self.node.consensus().members();
         let voters: Vec<u64> = membership.voter_ids().collect();
         let member = |(id, node): (&u64, &HubNode)| pb::Member {
             id: *id,
@@ -72,11 +93,21 @@ impl HubService {
         membership.nodes().map(member).collect()
     }
 
-    async fn change_members(&self, caller: &Caller, request: NodeRequest) -> Result<Vec<pb::Member>, Status> {
-        let action = format!("{request:?}");
-        self.node.execute(request).await?;
-        tracing::info!(target: "audit", actor = %caller.id, action, "members changed");
-        self.node.barrier().await?;
-        Ok(self.members())
+    /// With what each says of itself.
+    async fn probed_members(&self) -> Vec<pb::Member> {
+        let answers = self.node.consensus().survey_members().await;
+        let probed = |member: pb::Member| {
+            let Some(answer) = answers.get(&member.id) else { return member };
+            let status = answer.status().cloned().unwrap_or_default();
+            pb::Member {
+                reachable: true,
+                version: status.version,
+                max_feature_level: answer.max_feature_level().get(),
+                applied_index: status.applied_index,
+                rtt_ms: millis(self.node.consensus().peers.contacts().rtt(member.id).unwrap_or_default()),
+                ..member
+            }
+        };
+        self.members().into_iter().map(probed).collect()
     }
 }

@@ -5,44 +5,44 @@ use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use api::hub::Blob;
 use api::hub::hub_peer_client::HubPeerClient;
+use api::hub::{Blob, SnapshotChunk, snapshot_chunk::Part};
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, ExpiringStream, PeerPolicy, TlsConfigError};
 use mesh::model::TrustDomain;
-use serde::de::DeserializeOwned;
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
+use tonic::Status;
 use tonic::transport::{Channel, Endpoint, Uri};
-use tonic::{Request, Response, Status};
 
-use super::{AddressedMessage, MESSAGE_MAX, decode, encode, is_from_other_node};
-use crate::node::{NodeRequest, NodeResponse};
-use crate::raft_types::NodeId;
+use super::envelope::is_from_other_node;
+use super::transport::{MESSAGE_MAX, PeerMessage, Transport};
 
+const SNAPSHOT_CHUNK: usize = 256 * 1024;
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 const KEEP_ALIVE: Duration = Duration::from_secs(2);
+/// A ping queues behind the data in the socket: up to a flow-control window of 1 MiB, 4 s at 2 Mbit/s.
+const KEEP_ALIVE_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub(super) type Client = HubPeerClient<Channel>;
+type Client = HubPeerClient<Channel>;
 
-/// Channels to the other nodes; clones share them.
-#[derive(Clone)]
+/// Channels to the other nodes.
 pub(crate) struct PeerChannels {
     config: Arc<ClientConfig>,
     credentials: Credentials,
-    channels: Arc<Mutex<BTreeMap<String, Client>>>,
+    channels: Mutex<BTreeMap<String, Client>>,
 }
 
 impl PeerChannels {
     pub(crate) fn new(credentials: Credentials, hub: TrustDomain) -> Result<Self, TlsConfigError> {
         let peers = PeerPolicy::System { account: "hub", trust_domain: Some(hub) };
         let config = credentials.client_config(peers, &[b"h2"])?;
-        Ok(Self { config, credentials, channels: Arc::default() })
+        Ok(Self { config, credentials, channels: Mutex::default() })
     }
 
     /// A client for the node at `address`; it connects on first use, and again after a lost connection.
-    pub(super) fn client(&self, address: &str) -> Result<Client, Status> {
+    fn client(&self, address: &str) -> Result<Client, Status> {
         let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(client) = channels.get(address) {
             return Ok(client.clone());
@@ -50,7 +50,7 @@ impl PeerChannels {
         let endpoint = Endpoint::from_shared(format!("http://{address}"))
             .map_err(|_| Status::unavailable(format!("{address} is not a valid address")))?
             .http2_keep_alive_interval(KEEP_ALIVE)
-            .keep_alive_timeout(KEEP_ALIVE)
+            .keep_alive_timeout(KEEP_ALIVE_TIMEOUT)
             .keep_alive_while_idle(true);
         let (config, credentials, target) = (Arc::clone(&self.config), self.credentials.clone(), address.to_owned());
         let connector =
@@ -61,36 +61,32 @@ impl PeerChannels {
         channels.insert(address.to_owned(), client.clone());
         Ok(client)
     }
+}
 
-    /// Decodes an answer. After one from another node than the addressed one, the next call connects, and resolves the
-    /// name, again: on Kubernetes a pod soon gets the address that another had.
-    pub(super) fn read_answer<A: DeserializeOwned>(
-        &self,
-        address: &str,
-        answer: Result<Response<Blob>, Status>,
-    ) -> Result<A, Status> {
+#[tonic::async_trait]
+impl Transport for PeerChannels {
+    async fn call(&self, address: &str, message: PeerMessage) -> Result<Vec<u8>, Status> {
+        let mut client = self.client(address)?;
+        let answer = match message {
+            PeerMessage::Append(data) => client.append(Blob { data }).await,
+            PeerMessage::Vote(data) => client.vote(Blob { data }).await,
+            PeerMessage::Forward(data) => client.forward(Blob { data }).await,
+            PeerMessage::InstallSnapshot { header, body } => {
+                client.install_snapshot(tokio_stream::iter(chunks(header, &body))).await
+            }
+        };
+        // The next call connects, and resolves the name, again: on Kubernetes a pod soon gets the address that another had.
         if answer.as_ref().is_err_and(is_from_other_node) {
             self.channels.lock().unwrap_or_else(PoisonError::into_inner).remove(address);
         }
-        decode(&answer?.into_inner().data)
+        Ok(answer?.into_inner().data)
     }
+}
 
-    /// Sends a request to a node.
-    pub(crate) async fn forward(
-        &self,
-        node: NodeId,
-        address: &str,
-        request: &NodeRequest,
-        timeout: Duration,
-    ) -> Result<NodeResponse, Status> {
-        let data = encode(&AddressedMessage { node, message: request })?;
-        let mut client = self.client(address)?;
-        let call = client.forward(Request::new(Blob { data }));
-        let answer = tokio::time::timeout(timeout, call)
-            .await
-            .map_err(|_| Status::unavailable(format!("{address} did not answer in time")))?;
-        self.read_answer(address, answer)
-    }
+fn chunks(header: Vec<u8>, body: &[u8]) -> Vec<SnapshotChunk> {
+    let data = body.chunks(SNAPSHOT_CHUNK).map(|chunk| Part::Data(chunk.to_vec()));
+    let parts = std::iter::once(Part::Header(header)).chain(data).chain([Part::Checksum(crc32fast::hash(body))]);
+    parts.map(|part| SnapshotChunk { part: Some(part) }).collect()
 }
 
 /// Connects; the connection closes when its peer is no longer trusted.

@@ -1,131 +1,134 @@
 //! openraft's network: what the leader and candidates send.
 
+use std::convert::Infallible;
+use std::sync::Arc;
 use std::time::Duration;
 
-use api::hub::{Blob, SnapshotChunk, snapshot_chunk::Part};
-use openraft::error::{Fatal, NetworkError, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
+use openraft::OptionalSend;
+use openraft::error::{Fatal, RPCError, RaftError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetwork, RaftNetworkFactory};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, VoteRequest, VoteResponse};
-use openraft::{OptionalSend, Snapshot};
-use serde::Serialize;
 use serde::de::DeserializeOwned;
-use tonic::{Code, Request, Status};
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+use tonic::Status;
 
-use super::channel::{Client, PeerChannels};
-use super::{AddressedMessage, SNAPSHOT_CHUNK, SnapshotHeader, encode};
-use crate::raft_types::{HubNode, NodeId, TypeConfig, Vote};
+use super::messages::SnapshotHeader;
+use super::peers::Peers;
+use super::transport::PeerMessage;
+use crate::raft_types::{HubNode, NodeId, Snapshot, TypeConfig, Vote, level_raised_by};
 
 /// openraft's backoff for an unreachable node: short, so that a restarted one is found at once.
 const BACKOFF: Duration = Duration::from_millis(150);
 
-/// Makes clients for openraft.
-pub(crate) struct Network {
-    pub(crate) peers: PeerChannels,
-}
-
 /// The connection to one node.
+#[derive(Clone)]
 pub(crate) struct Target {
     node: NodeId,
     address: String,
-    peers: PeerChannels,
+    peers: Arc<Peers>,
 }
 
-impl RaftNetworkFactory<TypeConfig> for Network {
+impl RaftNetworkFactory<TypeConfig> for Arc<Peers> {
     type Network = Target;
 
     async fn new_client(&mut self, target: NodeId, node: &HubNode) -> Target {
-        Target { node: target, address: node.api.clone(), peers: self.peers.clone() }
+        Target { node: target, address: node.api.clone(), peers: Arc::clone(self) }
     }
-}
-
-enum RaftRpc {
-    Append,
-    Vote,
 }
 
 impl Target {
-    async fn call<Q: Serialize, A: DeserializeOwned>(
-        &self,
-        call: RaftRpc,
-        message: Q,
-        limit: Duration,
-    ) -> Result<A, Status> {
-        let request = Request::new(Blob { data: encode(&AddressedMessage { node: self.node, message })? });
-        let mut client = self.peers.client(&self.address)?;
-        let work = async {
-            match call {
-                RaftRpc::Append => client.append(request).await,
-                RaftRpc::Vote => client.vote(request).await,
-            }
-        };
-        let answer = tokio::time::timeout(limit, work).await.map_err(|_| Status::deadline_exceeded("no answer"))?;
-        self.peers.read_answer(&self.address, answer)
+    async fn call<A: DeserializeOwned>(&self, message: PeerMessage) -> Result<A, Status> {
+        let answer = self.peers.call(self.node, &self.address, message).await?;
+        self.peers.witness(self.node).await?;
+        Ok(answer)
     }
 
-    async fn send_snapshot(
-        &self,
-        client: &mut Client,
-        vote: Vote,
-        snapshot: Snapshot<TypeConfig>,
-    ) -> Result<SnapshotResponse<NodeId>, Status> {
-        let header = SnapshotHeader { vote, meta: snapshot.meta };
-        let header = encode(&AddressedMessage { node: self.node, message: header })?;
-        let body = snapshot.snapshot.0;
-        let checksum = crc32fast::hash(&body);
-        let chunks = body.chunks(SNAPSHOT_CHUNK).map(|chunk| Part::Data(chunk.to_vec())).collect::<Vec<_>>();
-        let parts = std::iter::once(Part::Header(header)).chain(chunks).chain([Part::Checksum(checksum)]);
-        let stream = tokio_stream::iter(parts.map(|part| SnapshotChunk { part: Some(part) }));
-        self.peers.read_answer(&self.address, client.install_snapshot(Request::new(stream)).await)
+    /// openraft's replication streams outlive a leadership, and would send entries of the next leader under the old vote.
+    fn check_leading(&self, vote: Vote) -> Result<(), Status> {
+        if self.peers.is_silent() || !self.peers.log.is_led_by(vote) {
+            return Err(Status::unavailable("this node gives up its leadership"));
+        }
+        Ok(())
+    }
+
+    async fn append(&self, request: AppendEntriesRequest<TypeConfig>) -> Result<AppendEntriesResponse<NodeId>, Status> {
+        self.check_leading(request.vote)?;
+        self.peers.log.flushed(request.leader_commit).await.map_err(|error| Status::unavailable(error.to_string()))?;
+        let mut envelope = self.peers.envelope(self.node);
+        envelope.level = request.entries.iter().map(level_raised_by).fold(envelope.level, Ord::max);
+        let sent = Instant::now();
+        let response = self.call(PeerMessage::Append(envelope.wrap(&request))).await?;
+        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
+            self.peers.contacts().record_following(self.node, request.vote, sent);
+        }
+        Ok(response)
+    }
+
+    /// openraft has one call to a node under way. While that is a long one, these keep the node from standing for
+    /// election.
+    async fn send_heartbeats(&self, vote: Vote) -> Infallible {
+        let mut pending = JoinSet::new();
+        loop {
+            tokio::time::sleep(self.peers.timing().election_timeout / 3).await;
+            let target = self.clone();
+            let heartbeat = AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
+            pending.spawn(async move { target.append(heartbeat).await });
+        }
+    }
+
+    async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<SnapshotResponse<NodeId>, Status> {
+        self.check_leading(vote)?;
+        let header = self.peers.envelope(self.node).wrap(&SnapshotHeader { vote, meta: snapshot.meta });
+        self.call(PeerMessage::InstallSnapshot { header, body: snapshot.snapshot.0 }).await
     }
 }
 
 impl RaftNetwork<TypeConfig> for Target {
     async fn append_entries(
         &mut self,
-        rpc: AppendEntriesRequest<TypeConfig>,
-        option: RPCOption,
+        request: AppendEntriesRequest<TypeConfig>,
+        _: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RPCError<NodeId, HubNode, RaftError<NodeId>>> {
-        self.call(RaftRpc::Append, rpc, option.hard_ttl()).await.map_err(|status| to_rpc_error(&status))
+        let vote = request.vote;
+        tokio::select! {
+            response = self.append(request) => response.map_err(|status| Unreachable::new(&status).into()),
+            never = self.send_heartbeats(vote) => match never {},
+        }
     }
 
     async fn vote(
         &mut self,
-        rpc: VoteRequest<NodeId>,
-        option: RPCOption,
+        request: VoteRequest<NodeId>,
+        _: RPCOption,
     ) -> Result<VoteResponse<NodeId>, RPCError<NodeId, HubNode, RaftError<NodeId>>> {
-        self.call(RaftRpc::Vote, rpc, option.hard_ttl()).await.map_err(|status| to_rpc_error(&status))
+        let message = PeerMessage::Vote(self.peers.envelope(self.node).wrap(&request));
+        self.call(message).await.map_err(|status| Unreachable::new(&status).into())
     }
 
     async fn full_snapshot(
         &mut self,
         vote: Vote,
-        snapshot: Snapshot<TypeConfig>,
+        snapshot: Snapshot,
         cancel: impl Future<Output = ReplicationClosed> + OptionalSend + 'static,
-        option: RPCOption,
+        _: RPCOption,
     ) -> Result<SnapshotResponse<NodeId>, StreamingError<TypeConfig, Fatal<NodeId>>> {
-        let mut client = self.peers.client(&self.address).map_err(|status| Unreachable::new(&status))?;
-        let send = tokio::time::timeout(option.hard_ttl(), self.send_snapshot(&mut client, vote, snapshot));
+        let send = async {
+            let sent = self.send_snapshot(vote, snapshot).await;
+            if sent.is_err() {
+                // openraft reads the whole file again for each attempt.
+                tokio::time::sleep(self.peers.timing().election_timeout).await;
+            }
+            sent
+        };
         tokio::select! {
             closed = cancel => Err(StreamingError::Closed(closed)),
-            sent = send => match sent {
-                Ok(Ok(response)) => Ok(response),
-                Ok(Err(status)) if is_unreachable(&status) => Err(Unreachable::new(&status).into()),
-                Ok(Err(status)) => Err(NetworkError::new(&status).into()),
-                Err(elapsed) => Err(Unreachable::new(&elapsed).into()),
-            },
+            sent = send => sent.map_err(|status| Unreachable::new(&status).into()),
+            never = self.send_heartbeats(vote) => match never {},
         }
     }
 
     fn backoff(&self) -> Backoff {
         Backoff::new(std::iter::repeat(BACKOFF))
     }
-}
-
-/// The node is unreachable, or would return the same error again: back off.
-fn is_unreachable(status: &Status) -> bool {
-    !matches!(status.code(), Code::DeadlineExceeded | Code::Cancelled)
-}
-
-fn to_rpc_error(status: &Status) -> RPCError<NodeId, HubNode, RaftError<NodeId>> {
-    if is_unreachable(status) { Unreachable::new(status).into() } else { NetworkError::new(status).into() }
 }

@@ -15,6 +15,7 @@ pub(super) async fn update_gauges(node: Node, ended: CancellationToken) {
     loop {
         let revision = position.borrow_and_update().revision;
         node.inner.metrics.revision.set(i64::try_from(revision).unwrap_or(i64::MAX));
+        node.inner.metrics.feature_level.set(node.replica().read(|state| state.feature_level().get().into()));
         let leads = raft.borrow_and_update().current_leader == Some(node.id());
         node.inner.metrics.is_leader.set(i64::from(leads));
         tokio::select! {

@@ -1,59 +1,146 @@
-//! The Raft log, vote and committed index in redb.
+//! The Raft log, vote and committed index.
+//!
+//! A leader sends an entry to its followers while it writes it itself (Ongaro, *Consensus: Bridging Theory and
+//! Practice*, 10.2.1). openraft 0.9 does one after the other, so it is told early that the entry is written, and may
+//! count it as committed too soon. Nobody learns of that: applying and announcing a commit wait for
+//! [`LogStore::flushed`], and a leader that restarts does not continue its term.
 
 use std::fmt::Debug;
 use std::ops::{Bound, Range, RangeBounds};
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use hub_state::{FeatureLevel, State};
 use openraft::storage::{LogFlushed, RaftLogStorage};
-use openraft::{LogState, OptionalSend, RaftLogReader};
-use serde::Serialize;
+use openraft::{EntryPayload, LogState, OptionalSend, RaftLogReader};
 use serde::de::DeserializeOwned;
 
+use super::log_records::{
+    self as records, COMMITTED, PURGED, Participation, VOTE, all_entries, decode, encode, entry_key,
+};
+use super::log_tail::LogTail;
+use super::replica::Replica;
+use super::snapshots::Snapshots;
 use super::store::{Durability, Pair, Store, StoreError, WriteBatch};
 use super::worker::Worker;
-use crate::raft_types::{Entry, LogId, StorageError, StorageIOError, TypeConfig, Vote};
+use crate::raft_types::{Entry, LogId, NodeId, StorageError, StorageIOError, TypeConfig, Vote, level_raised_by};
 
-/// Key prefix of every entry.
-const ENTRY: u8 = b'l';
-const VOTE: &[u8] = b"vote";
-const COMMITTED: &[u8] = b"committed";
-const PURGED: &[u8] = b"purged";
 /// Replication reads at most about this much at once, so that one message stays far below the limit of gRPC.
 const READ_BYTES: usize = 2 * 1024 * 1024;
+/// In place of an index, while every entry is on disk.
+const ALL_FLUSHED: u64 = u64::MAX;
 
 /// The log; clones share it.
 #[derive(Clone)]
 pub(crate) struct LogStore {
+    node: NodeId,
     worker: Worker<Box<dyn Store>>,
+    replica: Replica,
+    snapshots: Snapshots,
+    memory: Arc<Mutex<Memory>>,
+    /// The index of the leader's entry that is being written.
+    unflushed: Arc<AtomicU64>,
+}
+
+#[derive(Default)]
+struct Memory {
+    tail: LogTail,
+    /// Goes to the disk with the next write.
+    committed: Option<LogId>,
+    /// The last vote, if it made this node the leader.
+    leadership: Option<Vote>,
 }
 
 impl LogStore {
-    /// Takes over an open store.
-    pub(super) fn start(store: Box<dyn Store>) -> Result<Self, StoreError> {
-        Ok(Self { worker: Worker::start("hub-log", store)? })
+    pub(super) fn new(node: NodeId, worker: Worker<Box<dyn Store>>, replica: Replica, snapshots: Snapshots) -> Self {
+        Self { node, worker, replica, snapshots, memory: Arc::default(), unflushed: Arc::new(ALL_FLUSHED.into()) }
     }
 
     /// Releases the file.
     pub(crate) async fn close(&self) {
+        let _ = self.write(WriteBatch::default()).await;
         self.worker.close().await;
     }
 
-    async fn save<T: Serialize>(
-        &self,
-        key: &'static [u8],
-        value: &T,
-        durability: Durability,
-    ) -> Result<(), StoreError> {
-        let mut batch = WriteBatch::default();
-        batch.put(key, encode(value)?);
-        self.worker.run(move |store| store.commit(batch, durability)).await
+    /// Returns when the entries up to this one are on disk.
+    pub(crate) async fn flushed(&self, last: Option<LogId>) -> Result<(), StoreError> {
+        if last.is_some_and(|last| last.index >= self.unflushed.load(Ordering::Acquire)) {
+            self.worker.run(|_| Ok(())).await?;
+        }
+        Ok(())
     }
 
-    async fn load<T: DeserializeOwned>(&self, key: &'static [u8]) -> Result<Option<T>, StoreError> {
-        let bytes = self.worker.run(move |store| store.get(key)).await?;
-        bytes.map(|bytes| decode(&bytes, || String::from_utf8_lossy(key).into_owned())).transpose()
+    /// Whether the log is still that of this leadership.
+    pub(crate) fn is_led_by(&self, vote: Vote) -> bool {
+        self.memory().leadership == Some(vote)
+    }
+
+    /// Durable when it returns.
+    pub(crate) async fn save_participation(&self, participation: &Participation) -> Result<(), StoreError> {
+        let mut batch = WriteBatch::default();
+        participation.put(&mut batch);
+        self.write(batch).await
+    }
+
+    fn memory(&self) -> MutexGuard<'_, Memory> {
+        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn level(&self) -> FeatureLevel {
+        self.replica.read(State::feature_level)
+    }
+
+    fn with_committed(&self, mut batch: WriteBatch) -> WriteBatch {
+        let committed = self.memory().committed;
+        if committed.is_some() {
+            batch.put(COMMITTED, encode(self.level(), &committed));
+        }
+        batch
+    }
+
+    async fn write(&self, batch: WriteBatch) -> Result<(), StoreError> {
+        let batch = self.with_committed(batch);
+        self.worker.run(move |store| store.commit(batch, Durability::Immediate)).await
+    }
+
+    /// Begins to write an entry of the leader, after the one before is on disk.
+    async fn write_in_background(&self, entry: LogId, batch: WriteBatch) -> Result<(), StoreError> {
+        self.flushed(Some(entry)).await?;
+        let (batch, unflushed) = (self.with_committed(batch), Arc::clone(&self.unflushed));
+        unflushed.store(entry.index, Ordering::Release);
+        let write = move |store: &mut Box<dyn Store>| {
+            store.commit(batch, Durability::Immediate)?;
+            unflushed.store(ALL_FLUSHED, Ordering::Release);
+            Ok(())
+        };
+        self.worker.submit(write).await
+    }
+
+    async fn append_entries(&self, entries: Vec<Entry>) -> Result<(), StoreError> {
+        let own_commands = match &entries[..] {
+            [Entry { log_id, payload: EntryPayload::Normal(_) }] if self.memory().leadership.is_some() => Some(*log_id),
+            _ => None,
+        };
+        let (mut batch, level) = (WriteBatch::default(), self.level());
+        for entry in entries {
+            let (key, value) = (entry_key(entry.log_id.index), encode(level.max(level_raised_by(&entry)), &entry));
+            self.memory().tail.push(entry, value.len());
+            batch.put(key, value);
+        }
+        match own_commands {
+            Some(entry) => self.write_in_background(entry, batch).await,
+            None => self.write(batch).await,
+        }
+    }
+
+    async fn load<T: DeserializeOwned + Send + 'static>(&self, key: &'static [u8]) -> Result<Option<T>, StoreError> {
+        self.worker.run(move |store| records::load(&**store, key)).await
     }
 
     async fn entries(&self, range: Range<u64>, limit_bytes: usize) -> Result<Vec<Entry>, StoreError> {
+        if let Some(entries) = self.memory().tail.get(&range) {
+            return Ok(entries);
+        }
         let keys = entry_key(range.start)..entry_key(range.end);
         let read = move |store: &mut Box<dyn Store>| {
             let mut bytes = 0;
@@ -63,25 +150,14 @@ impl LogStore {
                 is_first || bytes <= limit_bytes
             })
         };
-        let pairs = self.worker.run(read).await?;
-        pairs.iter().map(|(key, value)| decode(value, || format!("log entry {key:?}"))).collect()
+        self.worker.run(read).await?.iter().map(|(key, value)| decode(key, value)).collect()
     }
-}
 
-/// The positions that recovery needs, read from a store that no thread owns yet.
-pub(super) struct LogSummary {
-    pub(super) purged: Option<LogId>,
-    pub(super) has_entries: bool,
-    pub(super) has_vote: bool,
-}
-
-pub(super) fn log_summary(store: &dyn Store) -> Result<LogSummary, StoreError> {
-    let purged = store.get(PURGED)?;
-    Ok(LogSummary {
-        purged: purged.map(|bytes| decode(&bytes, || "the purge point".to_owned())).transpose()?,
-        has_entries: store.last(all_entries())?.is_some(),
-        has_vote: store.get(VOTE)?.is_some(),
-    })
+    /// openraft lets a leader that restarts continue its term. It would answer reads from before its last commits,
+    /// whose index was not synced, and might give the id of an entry that it sent but did not write to another.
+    fn without_own_leadership(&self, vote: Vote) -> Vote {
+        Vote { committed: vote.committed && vote.leader_id.node_id != self.node, ..vote }
+    }
 }
 
 impl RaftLogReader<TypeConfig> for LogStore {
@@ -89,12 +165,13 @@ impl RaftLogReader<TypeConfig> for LogStore {
         &mut self,
         range: RB,
     ) -> Result<Vec<Entry>, StorageError> {
-        let range = half_open(&range);
-        Ok(self.entries(range, usize::MAX).await.map_err(|error| StorageIOError::read_logs(&error))?)
+        self.entries(half_open(&range), usize::MAX).await.map_err(read_error)
     }
 
     async fn limited_get_log_entries(&mut self, start: u64, end: u64) -> Result<Vec<Entry>, StorageError> {
-        Ok(self.entries(start..end, READ_BYTES).await.map_err(|error| StorageIOError::read_logs(&error))?)
+        let entries = self.entries(start..end, READ_BYTES).await.map_err(read_error)?;
+        // A replication stream that was replaced may run into a purge. It must not send entries with a gap before them.
+        Ok(if entries.first().is_some_and(|first| first.log_id.index == start) { entries } else { Vec::new() })
     }
 }
 
@@ -102,14 +179,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     type LogReader = Self;
 
     async fn get_log_state(&mut self) -> Result<LogState<TypeConfig>, StorageError> {
-        let read = |store: &mut Box<dyn Store>| {
-            let last = store.last(all_entries())?;
-            let last = last.map(|(key, value)| decode::<Entry>(&value, || format!("log entry {key:?}"))).transpose()?;
-            let purged = store.get(PURGED)?;
-            let purged = purged.map(|bytes| decode::<LogId>(&bytes, || "the purge point".to_owned())).transpose()?;
-            Ok((last.map(|entry| entry.log_id), purged))
-        };
-        let (last, purged) = self.worker.run(read).await.map_err(|error| StorageIOError::read_logs(&error))?;
+        let last = self.worker.run(|store| records::last_entry(&**store)).await.map_err(read_error)?;
+        let purged = self.load(PURGED).await.map_err(read_error)?;
         Ok(LogState { last_purged_log_id: purged, last_log_id: last.or(purged) })
     }
 
@@ -118,25 +189,28 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), StorageError> {
-        let saved = self.save(VOTE, vote, Durability::Immediate).await;
-        Ok(saved.map_err(|error| StorageIOError::write_vote(&error))?)
+        let stored = self.without_own_leadership(*vote);
+        self.memory().leadership = (stored != *vote).then_some(*vote);
+        let mut batch = WriteBatch::default();
+        batch.put(VOTE, encode(self.level(), &stored));
+        self.write(batch).await.map_err(write_error)
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, StorageError> {
-        Ok(self.load(VOTE).await.map_err(|error| StorageIOError::read_vote(&error))?)
+        Ok(self.load(VOTE).await.map_err(read_error)?.map(|vote| self.without_own_leadership(vote)))
     }
 
-    /// Needs no fsync of its own: it only affects how much of the log is applied again before Raft has a leader, and
-    /// every later append, which is durable, persists it too.
+    /// Needs no write of its own: it only affects how much of the log is applied again before Raft has a leader.
+    /// openraft applies the entries when this returns.
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), StorageError> {
-        let saved = self.save(COMMITTED, &committed, Durability::Eventual).await;
-        Ok(saved.map_err(|error| StorageIOError::write_logs(&error))?)
+        self.flushed(committed).await.map_err(write_error)?;
+        self.memory().committed = committed;
+        Ok(())
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, StorageError> {
-        let committed: Option<Option<LogId>> =
-            self.load(COMMITTED).await.map_err(|error| StorageIOError::read_logs(&error))?;
-        Ok(committed.flatten())
+        let stored: Option<Option<LogId>> = self.load(COMMITTED).await.map_err(read_error)?;
+        Ok(self.memory().committed.or(stored.flatten()))
     }
 
     async fn append<I>(&mut self, entries: I, callback: LogFlushed<TypeConfig>) -> Result<(), StorageError>
@@ -144,44 +218,31 @@ impl RaftLogStorage<TypeConfig> for LogStore {
         I: IntoIterator<Item = Entry> + OptionalSend,
         I::IntoIter: OptionalSend,
     {
-        let mut batch = WriteBatch::default();
-        for entry in entries {
-            let bytes = encode(&entry).map_err(|error| StorageIOError::write_log_entry(entry.log_id, &error))?;
-            batch.put(entry_key(entry.log_id.index), bytes);
-        }
-        let written = self.worker.run(|store| store.commit(batch, Durability::Immediate)).await;
-        match written {
-            Ok(()) => {
-                callback.log_io_completed(Ok(()));
-                Ok(())
-            }
-            Err(error) => {
-                callback.log_io_completed(Err(std::io::Error::other(error.to_string())));
-                Err(StorageIOError::write_logs(&error).into())
-            }
-        }
+        self.append_entries(entries.into_iter().collect()).await.map_err(write_error)?;
+        callback.log_io_completed(Ok(()));
+        Ok(())
     }
 
     async fn truncate(&mut self, log_id: LogId) -> Result<(), StorageError> {
+        self.memory().tail.clear();
         let batch = WriteBatch { remove: vec![entry_key(log_id.index)..all_entries().end], write: vec![] };
-        let removed = self.worker.run(|store| store.commit(batch, Durability::Immediate)).await;
-        Ok(removed.map_err(|error| StorageIOError::write_logs(&error))?)
+        self.write(batch).await.map_err(write_error)
     }
 
+    /// openraft asks for this while the leader's snapshot is still being installed, so it waits for the file.
     async fn purge(&mut self, log_id: LogId) -> Result<(), StorageError> {
-        let mut batch = WriteBatch { remove: vec![all_entries().start..entry_key(log_id.index + 1)], write: vec![] };
-        batch.put(PURGED, encode(&log_id).map_err(|error| StorageIOError::write_logs(&error))?);
-        let removed = self.worker.run(|store| store.commit(batch, Durability::Immediate)).await;
-        Ok(removed.map_err(|error| StorageIOError::write_logs(&error))?)
+        self.snapshots.covers(log_id).await.map_err(write_error)?;
+        self.memory().tail.clear();
+        self.write(records::purge(self.level(), log_id)).await.map_err(write_error)
     }
 }
 
-fn entry_key(index: u64) -> Vec<u8> {
-    [&[ENTRY][..], &index.to_be_bytes()].concat()
+fn read_error(error: StoreError) -> StorageError {
+    StorageIOError::read_logs(&error).into()
 }
 
-fn all_entries() -> Range<Vec<u8>> {
-    vec![ENTRY]..vec![ENTRY + 1]
+fn write_error(error: StoreError) -> StorageError {
+    StorageIOError::write_logs(&error).into()
 }
 
 fn half_open(range: &impl RangeBounds<u64>) -> Range<u64> {
@@ -196,20 +257,4 @@ fn half_open(range: &impl RangeBounds<u64>) -> Range<u64> {
         Bound::Unbounded => u64::MAX,
     };
     start..end.max(start)
-}
-
-/// Four bytes of CRC-32, then postcard.
-fn encode<T: Serialize>(value: &T) -> Result<Vec<u8>, StoreError> {
-    let damaged = |_| StoreError::Damaged { what: "a value in memory".to_owned() };
-    let body = postcard::to_stdvec(value).map_err(damaged)?;
-    Ok([&crc32fast::hash(&body).to_be_bytes()[..], &body].concat())
-}
-
-fn decode<T: DeserializeOwned>(bytes: &[u8], what: impl Fn() -> String) -> Result<T, StoreError> {
-    let damaged = || StoreError::Damaged { what: what() };
-    let (crc, body) = bytes.split_first_chunk::<4>().ok_or_else(damaged)?;
-    if crc32fast::hash(body) != u32::from_be_bytes(*crc) {
-        return Err(damaged());
-    }
-    postcard::from_bytes(body).map_err(|_| damaged())
 }

@@ -1,71 +1,49 @@
 //! Recovery: which of the three stores to trust.
 //!
-//! The log is always trusted. sled is trusted if it opens, its checksum holds, and it is not older than the point up to
-//! which the log was purged; otherwise it is moved aside and replaced by the newest snapshot. Later log entries are
-//! applied by openraft itself, up to the committed index, before the node takes part in Raft.
+//! The log is always trusted. sled is trusted if it opens, its checksum holds, and it is not older than the newest
+//! snapshot or the point up to which the log was purged; otherwise it is moved aside and replaced by that snapshot.
+//! Later log entries are applied by openraft itself, up to the committed index, before the node takes part in Raft.
 
-use std::io;
-use std::path::{Path, PathBuf};
+use std::collections::BTreeMap;
+use std::path::PathBuf;
 
 use hub_state::State;
+use openraft::{CommittedLeaderId, LogIdOptionExt as _};
 
-use super::file_lock::wait_for_unlock;
-use super::log::{LogStore, LogSummary, log_summary};
-use super::redb_store::RedbStore;
+use super::log::LogStore;
+use super::log_records::{self as records, PARTICIPATION, PURGED, Participation, VOTE};
 use super::replica::Replica;
-use super::rows::{Checkpoint, RowStore};
-use super::sled_store::SledStore;
-use super::snapshots::{SnapshotFiles, move_aside};
-use super::state_machine::{StateMachine, decode_body, encode_body, meta_of};
-use super::store::StoreError;
-use crate::raft_types::{LogId, SnapshotBytes, SnapshotMeta};
+use super::rows::RowStore;
+use super::snapshot_file::{snapshot_of, state_of};
+use super::snapshots::{SnapshotFiles, Snapshots};
+use super::state_machine::StateMachine;
+use super::store::{Durability, Store, StoreError, WriteBatch};
+use super::volume::{LOG, ROWS, SNAPSHOTS, Volume};
+use super::worker::Worker;
+use crate::raft_types::{HubNode, LogId, NO_LEADER, NodeId, Snapshot, StoredMembership, Vote};
+
+const REPLACE: &str = "hint: `hubctl hub replace` puts a node with a new id in its place";
 
 /// Why a node cannot start from its data directory.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OpenError {
-    /// A file cannot be read or written.
-    #[error("cannot {act} {}", path.display())]
-    Io {
-        /// What was attempted.
-        act: &'static str,
-        /// Where.
-        path: PathBuf,
-        /// The system's error.
-        #[source]
-        source: io::Error,
-    },
+    /// A store cannot be read or written.
+    #[error("cannot use {}", path.display())]
+    Store { path: PathBuf, source: StoreError },
     /// The log cannot be opened.
-    #[error("cannot open the log {}; hint: a node without its log must be removed and added again under a new id", path.display())]
-    Log {
-        /// Where.
-        path: PathBuf,
-        /// The error of redb.
-        #[source]
-        source: StoreError,
-    },
+    #[error("cannot open the log {}; {REPLACE}", path.display())]
+    Log { path: PathBuf, source: StoreError },
     /// Another process uses the same directory.
     #[error("another process holds {}; hint: a data directory belongs to one node; end the other process", path.display())]
-    Locked {
-        /// Its log.
-        path: PathBuf,
-    },
+    Locked { path: PathBuf },
     /// The log is gone although the node was a member.
-    #[error("{} is missing but other data is there; hint: a node that lost its vote must be removed and added again under a new id, with an empty directory", path.display())]
-    LogMissing {
-        /// Where it should be.
-        path: PathBuf,
-    },
+    #[error("{} is missing or empty but other data is there, so the node has forgotten its votes; {REPLACE}", path.display())]
+    LogMissing { path: PathBuf },
     /// The applied state is damaged and no snapshot covers what the log no longer has.
     #[error(
-        "the applied state cannot be rebuilt: the log begins after entry {purged} and no valid snapshot reaches that far; hint: remove the node and add it again under a new id, with an empty directory"
+        "the applied state cannot be rebuilt: the log begins after entry {purged} and no valid snapshot reaches that far; {REPLACE}"
     )]
-    NotRebuildable {
-        /// The purge point of the log.
-        purged: u64,
-    },
-    /// The new sled directory cannot be used either.
-    #[error("cannot write the applied state")]
-    Rows(#[source] StoreError),
+    NotRebuildable { purged: u64 },
 }
 
 /// Stores that are ready for Raft.
@@ -76,110 +54,168 @@ pub(crate) struct OpenedStorage {
     pub state_machine: StateMachine,
     /// Why the applied state had to be rebuilt, if it had.
     pub rebuild_reason: Option<String>,
-    /// Whether the node has never had any Raft state.
-    pub pristine: bool,
+    /// `None` in the data of a build that did not record it.
+    pub participation: Option<Participation>,
 }
 
-/// Opens the stores of a data directory and repairs what can be repaired. Blocks.
-pub(crate) fn open(data_dir: &Path) -> Result<OpenedStorage, OpenError> {
-    std::fs::create_dir_all(data_dir).map_err(io_error("create", data_dir))?;
-    let log_path = data_dir.join("raft.redb");
-    let sled_path = data_dir.join("sled");
-    let snapshot_path = data_dir.join("snapshots");
-    let files = SnapshotFiles::open(snapshot_path.clone()).map_err(io_error("open", &snapshot_path))?;
-    let snapshot = files.newest().map_err(io_error("read", &snapshot_path))?;
-    if !log_path.exists() && (sled_path.exists() || snapshot.is_some()) {
-        return Err(OpenError::LogMissing { path: log_path });
-    }
-    // After this wait, a lock error of redb means that another process was faster.
-    if !wait_for_unlock(&log_path, telemetry::BIND_RETRY_TIMEOUT).map_err(io_error("lock", &log_path))? {
-        return Err(OpenError::Locked { path: log_path });
-    }
-    let log_error = |source| OpenError::Log { path: log_path.clone(), source };
-    let log = RedbStore::open(&log_path).map_err(log_error)?;
-    let log_summary = log_summary(&log).map_err(log_error)?;
-    let pristine =
-        !log_summary.has_entries && !log_summary.has_vote && log_summary.purged.is_none() && snapshot.is_none();
+/// The log, and what recovery needs to know of it.
+struct OpenedLog {
+    store: Box<dyn Store>,
+    purged: Option<LogId>,
+    last: Option<LogId>,
+    vote: Option<Vote>,
+    participation: Option<Participation>,
+}
 
-    let covered = snapshot.as_ref().and_then(|(meta, _)| meta.last_log_id);
-    let (rows, state, checkpoint, rebuild_reason) = match load(&sled_path, &log_summary, pristine) {
-        Ok((rows, state, checkpoint)) => (rows, state, checkpoint, None),
+impl OpenedLog {
+    fn open(volume: &dyn Volume) -> Result<Self, StoreError> {
+        let store = volume.open_log()?;
+        let purged = records::load(&*store, PURGED)?;
+        let last = records::last_entry(&*store)?.or(purged);
+        let (vote, participation) = (records::load(&*store, VOTE)?, records::load(&*store, PARTICIPATION)?);
+        Ok(Self { store, purged, last, vote, participation })
+    }
+
+    fn is_empty(&self) -> bool {
+        self.last.is_none() && self.vote.is_none()
+    }
+
+    /// Records that the node has yet to be admitted. Without the record, its first vote would look like the data of an
+    /// earlier build.
+    fn mark_as_new(&mut self) -> Result<(), StoreError> {
+        let mut batch = WriteBatch::default();
+        self.participation.get_or_insert_default().put(&mut batch);
+        self.store.commit(batch, Durability::Immediate)
+    }
+}
+
+/// The applied state in memory, and its store.
+struct Applied {
+    rows: RowStore,
+    state: State,
+    last: Option<LogId>,
+    membership: StoredMembership,
+}
+
+/// Opens the stores of a node and repairs what can be repaired. Blocks.
+pub(crate) fn open(volume: &dyn Volume, node: NodeId) -> Result<OpenedStorage, OpenError> {
+    let (mut log, mut files, snapshot) = open_durable_stores(volume)?;
+    let mut covered = snapshot.as_ref().and_then(|snapshot| snapshot.meta.last_log_id);
+    let (applied, rebuild_reason) = match load(volume, &log, covered) {
+        Ok(applied) => (applied, None),
         Err(reason) => {
-            let (rows, state, checkpoint) = rebuild(&sled_path, &log_summary, snapshot)?;
-            tracing::warn!(
-                reason,
-                path = %sled_path.display(),
-                from_index = checkpoint.applied.map_or(0, |id| id.index),
-                "the applied state was moved aside and rebuilt"
-            );
-            (rows, state, checkpoint, Some(reason))
+            tracing::warn!(reason, "the applied state is moved aside and rebuilt");
+            (rebuild(volume, &log, snapshot)?, Some(reason))
         }
     };
-    cover_purged_log(&files, &log_summary, covered, &state, &checkpoint)
-        .map_err(io_error("write a snapshot to", &snapshot_path))?;
-    let replica = Replica::new(state, checkpoint.applied, checkpoint.membership);
-    let log = LogStore::start(Box::new(log)).map_err(OpenError::Rows)?;
-    let state_machine = StateMachine::start(replica, rows, files).map_err(OpenError::Rows)?;
-    Ok(OpenedStorage { log, state_machine, rebuild_reason, pristine })
+    if log.is_empty() && applied.last.is_some() {
+        return Err(OpenError::LogMissing { path: volume.path().join(LOG) });
+    }
+    // The node ended between storing the leader's snapshot and purging, or redb lost its last commit.
+    let beyond_log = applied.last.filter(|_| applied.last.next_index() > log.last.next_index());
+    let level = applied.state.feature_level();
+    if covered < beyond_log.or(log.purged) {
+        tracing::warn!("no valid snapshot covers what the log lacks; writing one from the applied state");
+        let snapshot = snapshot_of(&applied.state, applied.last, applied.membership.clone());
+        files.write(level, &snapshot).map_err(failed(volume, SNAPSHOTS))?;
+        covered = applied.last;
+    }
+    if let Some(last) = beyond_log {
+        log.store.commit(records::purge(level, last), Durability::Immediate).map_err(failed(volume, LOG))?;
+    }
+
+    let replica = Replica::new(applied.state, applied.last, applied.membership);
+    let files = Worker::start(volume, "hub-snapshots", files).map_err(failed(volume, SNAPSHOTS))?;
+    let rows = Worker::start(volume, "hub-rows", applied.rows).map_err(failed(volume, ROWS))?;
+    let entries = Worker::start(volume, "hub-log", log.store).map_err(failed(volume, LOG))?;
+    let snapshots = Snapshots::new(files, covered);
+    Ok(OpenedStorage {
+        log: LogStore::new(node, entries, replica.clone(), snapshots.clone()),
+        state_machine: StateMachine::new(replica, rows, snapshots),
+        rebuild_reason,
+        participation: log.participation,
+    })
+}
+
+/// Makes an empty node begin from a state, with these voters; every one of them must be seeded alike. Returns false,
+/// and changes nothing, if the node has Raft state. May be repeated after a crash. Blocks.
+pub(crate) fn seed(volume: &dyn Volume, state: &State, voters: BTreeMap<NodeId, HubNode>) -> Result<bool, OpenError> {
+    let (mut log, mut files, _) = open_durable_stores(volume)?;
+    if !log.is_empty() {
+        return Ok(false);
+    }
+    // A restored revision is far ahead. As term and index, it lets no survivor of the former hub win an election.
+    let last = LogId::new(CommittedLeaderId::new(state.revision(), NO_LEADER), state.revision());
+    let (level, membership) = (state.feature_level(), StoredMembership::new(Some(last), voters.into()));
+    files.write(level, &snapshot_of(state, Some(last), membership.clone())).map_err(failed(volume, SNAPSHOTS))?;
+    store_rows(volume, state, Some(last), membership).map_err(failed(volume, ROWS))?;
+    let mut batch = records::purge(level, last);
+    batch.put(VOTE, records::encode(level, &Vote::new(last.leader_id.term, NO_LEADER)));
+    log.store.commit(batch, Durability::Immediate).map_err(failed(volume, LOG))?;
+    Ok(true)
+}
+
+fn open_durable_stores(volume: &dyn Volume) -> Result<(OpenedLog, SnapshotFiles, Option<Snapshot>), OpenError> {
+    let path = volume.path().join(LOG);
+    let mut files = SnapshotFiles(volume.open_snapshots().map_err(failed(volume, SNAPSHOTS))?);
+    if !volume.has_log() && (volume.has_rows() || files.newest().map_err(failed(volume, SNAPSHOTS))?.is_some()) {
+        return Err(OpenError::LogMissing { path });
+    }
+    let mut log = OpenedLog::open(volume).map_err(|source| match source {
+        StoreError::Locked => OpenError::Locked { path },
+        StoreError::Unreadable { .. } | StoreError::Io(_) => OpenError::Store { path, source },
+        _ => OpenError::Log { path, source },
+    })?;
+    if log.is_empty() {
+        log.mark_as_new().map_err(failed(volume, LOG))?;
+    }
+    // The last process may have ended between renaming a snapshot and syncing its name.
+    files.0.sync_names().map_err(failed(volume, SNAPSHOTS))?;
+    let snapshot = files.newest().map_err(failed(volume, SNAPSHOTS))?;
+    Ok((log, files, snapshot))
 }
 
 /// The applied state as it is, or why it cannot be used.
-fn load(path: &Path, log_summary: &LogSummary, pristine: bool) -> Result<(RowStore, State, Checkpoint), String> {
-    if !path.exists() && !pristine {
+fn load(volume: &dyn Volume, log: &OpenedLog, snapshot: Option<LogId>) -> Result<Applied, String> {
+    if !volume.has_rows() && !log.is_empty() {
         return Err("it is missing".to_owned());
     }
-    let store = SledStore::open(path).map_err(|error| describe(&error))?;
-    let mut rows = RowStore::new(Box::new(store));
+    let mut rows = RowStore::new(volume.open_rows().map_err(|error| describe(&error))?);
     let (stored, checkpoint) = rows.load().map_err(|error| describe(&error))?.unwrap_or_default();
-    if checkpoint.applied < log_summary.purged {
-        return Err("it is older than the point up to which the log was purged".to_owned());
+    if checkpoint.applied < log.purged.max(snapshot) {
+        return Err("it is older than the newest snapshot".to_owned());
     }
     let state = State::from_rows(&stored).map_err(|error| error.to_string())?;
-    Ok((rows, state, checkpoint))
+    Ok(Applied { rows, state, last: checkpoint.applied, membership: checkpoint.membership })
 }
 
-fn rebuild(
-    path: &Path,
-    log_summary: &LogSummary,
-    snapshot: Option<(SnapshotMeta, SnapshotBytes)>,
-) -> Result<(RowStore, State, Checkpoint), OpenError> {
-    if path.exists() {
-        move_aside(path).map_err(io_error("move aside", path))?;
-    }
-    let not_rebuildable = || OpenError::NotRebuildable { purged: log_summary.purged.map_or(0, |id| id.index) };
-    let (stored, applied, membership) = match snapshot {
-        Some((meta, body)) => {
-            let stored = decode_body(&body).ok_or_else(not_rebuildable)?;
-            (stored, meta.last_log_id, meta.last_membership)
+fn rebuild(volume: &dyn Volume, log: &OpenedLog, snapshot: Option<Snapshot>) -> Result<Applied, OpenError> {
+    let (state, last, membership) = match snapshot {
+        Some(Snapshot { meta, snapshot }) => {
+            (state_of(&snapshot).map_err(failed(volume, SNAPSHOTS))?, meta.last_log_id, meta.last_membership)
         }
         None => Default::default(),
     };
-    if applied < log_summary.purged {
-        return Err(not_rebuildable());
+    if last < log.purged {
+        return Err(OpenError::NotRebuildable { purged: log.purged.map_or(0, |id| id.index) });
     }
-    let state = State::from_rows(&stored).map_err(|_| not_rebuildable())?;
-    let store = SledStore::open(path).map_err(OpenError::Rows)?;
-    let mut rows = RowStore::new(Box::new(store));
-    rows.replace(stored, applied, membership.clone()).map_err(OpenError::Rows)?;
-    let checkpoint = Checkpoint { applied, membership, ..Checkpoint::default() };
-    Ok((rows, state, checkpoint))
+    let rows = store_rows(volume, &state, last, membership.clone()).map_err(failed(volume, ROWS))?;
+    Ok(Applied { rows, state, last, membership })
 }
 
-/// The purged part of the log must be in some snapshot; if that file is lost or damaged, a new one is written from the
-/// applied state, which was found to be sound.
-fn cover_purged_log(
-    files: &SnapshotFiles,
-    log_summary: &LogSummary,
-    covered: Option<LogId>,
+/// Puts a state into a new store.
+fn store_rows(
+    volume: &dyn Volume,
     state: &State,
-    checkpoint: &Checkpoint,
-) -> io::Result<()> {
-    if covered >= log_summary.purged {
-        return Ok(());
+    applied: Option<LogId>,
+    membership: StoredMembership,
+) -> Result<RowStore, StoreError> {
+    if volume.has_rows() {
+        volume.set_rows_aside()?;
     }
-    tracing::warn!("no valid snapshot covers the purged log; writing one from the applied state");
-    let meta = meta_of(checkpoint.applied, checkpoint.membership.clone());
-    files.write(&meta, &encode_body(&state.rows())?)
+    let mut rows = RowStore::new(volume.open_rows()?);
+    rows.replace(state, applied, membership)?;
+    Ok(rows)
 }
 
 /// An error with its causes on one line.
@@ -194,6 +230,7 @@ fn describe(error: &dyn std::error::Error) -> String {
     text
 }
 
-fn io_error<'a>(act: &'static str, path: &'a Path) -> impl FnOnce(io::Error) -> OpenError + 'a {
-    move |source| OpenError::Io { act, path: path.to_owned(), source }
+fn failed<E: Into<StoreError>>(volume: &dyn Volume, name: &str) -> impl FnOnce(E) -> OpenError + use<E> {
+    let path = volume.path().join(name);
+    move |source| OpenError::Store { path, source: source.into() }
 }

@@ -12,15 +12,23 @@ const TABLE: TableDefinition<'static, &'static [u8], &'static [u8]> = TableDefin
 const CACHE_BYTES: usize = 8 * 1024 * 1024;
 
 /// A redb file with one table.
-pub(super) struct RedbStore {
+pub(crate) struct RedbStore {
     database: Database,
 }
 
 impl RedbStore {
     pub(super) fn open(path: &Path) -> Result<Self, StoreError> {
+        Self::open_with(|builder| builder.create(path))
+    }
+
+    /// Opens the database that `create` makes.
+    pub(crate) fn open_with(
+        create: impl FnOnce(&redb::Builder) -> Result<Database, redb::DatabaseError>,
+    ) -> Result<Self, StoreError> {
         let mut builder = Database::builder();
-        builder.set_cache_size(CACHE_BYTES);
-        let database = builder.create(path).map_err(|error| failed("open", error))?;
+        // Our own checksums cover values only: a damaged key would make a vote or an entry disappear.
+        builder.set_cache_size(CACHE_BYTES).set_check_integrity_on_open(true);
+        let database = create(&builder).map_err(|error| failed("open", error))?;
         let mut store = Self { database };
         // Creates the table, so that readers need not care whether it exists.
         store.commit(WriteBatch::default(), Durability::Immediate)?;

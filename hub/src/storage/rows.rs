@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use hub_state::RowChange;
+use hub_state::{FeatureLevel, RowChange, State, format};
 use serde::{Deserialize, Serialize};
 
 use super::fingerprint::Fingerprint;
@@ -29,6 +29,7 @@ pub(super) struct Checkpoint {
 /// What one log entry changes.
 #[derive(Debug, Default)]
 pub(super) struct EntryRows {
+    pub(super) level: FeatureLevel,
     pub(super) rows: Vec<RowChange>,
     pub(super) applied: Option<LogId>,
     pub(super) membership: StoredMembership,
@@ -54,7 +55,7 @@ impl RowStore {
                 false => Err(StoreError::Damaged { what: "the applied state, which has no checkpoint,".to_owned() }),
             };
         };
-        let checkpoint: Checkpoint = postcard::from_bytes(&checkpoint)
+        let checkpoint: Checkpoint = format::decode(&checkpoint)
             .map_err(|_| StoreError::Damaged { what: "the checkpoint of the applied state".to_owned() })?;
         let mut fingerprint = Fingerprint::default();
         rows.iter().for_each(|(key, value)| fingerprint.add(key, value));
@@ -84,7 +85,7 @@ impl RowStore {
             batch.write.push((stored, value));
         }
         let checkpoint = Checkpoint { applied: entry.applied, membership: entry.membership, fingerprint };
-        batch.put(CHECKPOINT_KEY, encode_checkpoint(&checkpoint)?);
+        batch.put(CHECKPOINT_KEY, format::encode(entry.level, &checkpoint));
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;
         Ok(())
@@ -93,7 +94,7 @@ impl RowStore {
     /// Replaces everything. A crash in between leaves no checkpoint or a wrong checksum, and so a rebuild.
     pub(super) fn replace(
         &mut self,
-        rows: BTreeMap<Vec<u8>, Vec<u8>>,
+        state: &State,
         applied: Option<LogId>,
         membership: StoredMembership,
     ) -> Result<(), StoreError> {
@@ -101,14 +102,17 @@ impl RowStore {
         self.store.commit(WriteBatch { remove: vec![everything], write: vec![] }, Durability::Eventual)?;
         let mut fingerprint = Fingerprint::default();
         let mut batch = WriteBatch::default();
-        for (key, value) in rows {
+        for (key, value) in state.rows() {
             fingerprint.add(&key, &value);
             batch.put(stored_key(&key), value);
             if batch.write.len() >= REPLACE_CHUNK {
                 self.store.commit(std::mem::take(&mut batch), Durability::Eventual)?;
             }
         }
-        batch.put(CHECKPOINT_KEY, encode_checkpoint(&Checkpoint { applied, membership, fingerprint })?);
+        batch.put(
+            CHECKPOINT_KEY,
+            format::encode(state.feature_level(), &Checkpoint { applied, membership, fingerprint }),
+        );
         self.store.commit(batch, Durability::Eventual)?;
         self.fingerprint = fingerprint;
         Ok(())
@@ -123,8 +127,4 @@ impl RowStore {
 
 fn stored_key(key: &[u8]) -> Vec<u8> {
     [&[ROW], key].concat()
-}
-
-fn encode_checkpoint(checkpoint: &Checkpoint) -> Result<Vec<u8>, StoreError> {
-    postcard::to_stdvec(checkpoint).map_err(|_| StoreError::Damaged { what: "the checkpoint in memory".to_owned() })
 }

@@ -1,102 +1,133 @@
-//! Snapshots as files: complete and on disk before anything relies on them.
-//!
-//! A file is `ISTHSNP1`, the length of the metadata (4 bytes, big endian), the metadata (postcard), the body, and the
-//! CRC-32 of all before it.
+//! Snapshots as files: complete and on disk before anything relies on them. One thread does all work on them, so that
+//! building, installing and sending never meet in the directory.
 
-use std::fs::{self, File};
-use std::io::{self, Write};
-use std::path::{Path, PathBuf};
+use std::io;
 
-use crate::raft_types::{SnapshotBytes, SnapshotMeta};
+use hub_state::{FeatureLevel, State};
+use tokio::sync::watch;
 
-const MAGIC: &[u8; 8] = b"ISTHSNP1";
+use super::snapshot_file::{decode, encode, snapshot_of, state_of};
+use super::store::StoreError;
+use super::volume::Directory;
+use super::worker::Worker;
+use crate::raft_types::{LogId, Snapshot, StoredMembership};
+
 /// Older ones are removed; the second is a fallback if the first is lost or damaged.
 const SNAPSHOTS_KEPT: usize = 2;
+const COMPLETE: &str = ".snapshot";
+const INCOMPLETE: &str = ".tmp";
 
-/// The directory of snapshots.
-#[derive(Debug, Clone)]
-pub(super) struct SnapshotFiles {
-    directory: PathBuf,
-}
+/// The directory of snapshots. All calls block.
+pub(super) struct SnapshotFiles(pub(super) Box<dyn Directory>);
 
 impl SnapshotFiles {
-    pub(super) fn open(directory: PathBuf) -> io::Result<Self> {
-        fs::create_dir_all(&directory)?;
-        Ok(Self { directory })
-    }
-
     /// Writes a snapshot; when this returns, it survives a power cut.
-    pub(super) fn write(&self, meta: &SnapshotMeta, body: &SnapshotBytes) -> io::Result<()> {
-        let path = self.directory.join(file_name(meta));
-        let temporary = path.with_extension("tmp");
-        let mut file = File::create(&temporary)?;
-        file.write_all(&encode(meta, body)?)?;
-        file.sync_all()?;
-        fs::rename(&temporary, &path)?;
-        File::open(&self.directory)?.sync_all()?;
-        self.remove_old()
+    pub(super) fn write(&mut self, level: FeatureLevel, snapshot: &Snapshot) -> Result<(), StoreError> {
+        let LogId { index, leader_id } = snapshot.meta.last_log_id.unwrap_or_default();
+        let [temporary, name] = [INCOMPLETE, COMPLETE].map(|end| format!("{index:020}-{:010}{end}", leader_id.term));
+        self.0.write(&temporary, &encode(level, snapshot)?)?;
+        self.0.sync_file(&temporary)?;
+        self.0.rename(&temporary, &name)?;
+        self.0.sync_names()?;
+        // Only older ones: those with later names may be damaged.
+        let older = self.newest_first(COMPLETE)?.into_iter().filter(|other| *other <= name).skip(SNAPSHOTS_KEPT);
+        older.chain(self.newest_first(INCOMPLETE)?).try_for_each(|name| Ok(self.0.remove(&name)?))
     }
 
     /// The newest snapshot whose checksum holds.
-    pub(super) fn newest(&self) -> io::Result<Option<(SnapshotMeta, SnapshotBytes)>> {
-        for path in self.files()?.into_iter().rev() {
-            match decode(&fs::read(&path)?) {
+    pub(super) fn newest(&self) -> Result<Option<Snapshot>, StoreError> {
+        for name in self.newest_first(COMPLETE)? {
+            match decode(&self.0.read(&name)?)? {
                 Some(snapshot) => return Ok(Some(snapshot)),
-                None => tracing::error!(path = %path.display(), "a snapshot file is damaged and skipped"),
+                None => tracing::error!(name, "a snapshot file is damaged and skipped"),
             }
         }
         Ok(None)
     }
 
-    /// Oldest first; the names sort by log index.
-    fn files(&self) -> io::Result<Vec<PathBuf>> {
-        let mut files = Vec::new();
-        for entry in fs::read_dir(&self.directory)? {
-            let path = entry?.path();
-            if path.extension().is_some_and(|extension| extension == "snapshot") {
-                files.push(path);
-            }
+    /// The names sort by log index.
+    fn newest_first(&self, end: &str) -> io::Result<Vec<String>> {
+        let mut names = self.0.names()?;
+        names.retain(|name| name.ends_with(end));
+        names.sort_by(|a, b| b.cmp(a));
+        Ok(names)
+    }
+}
+
+/// The snapshots of a running node; clones share them.
+#[derive(Clone)]
+pub(super) struct Snapshots {
+    worker: Worker<SnapshotFiles>,
+    durable: watch::Sender<Durable>,
+}
+
+#[derive(Clone, Copy)]
+struct Durable {
+    /// The last entry in the newest snapshot on disk.
+    up_to: Option<LogId>,
+    /// No snapshot will follow.
+    ended: bool,
+}
+
+impl Snapshots {
+    pub(super) fn new(worker: Worker<SnapshotFiles>, up_to: Option<LogId>) -> Self {
+        Self { worker, durable: watch::Sender::new(Durable { up_to, ended: false }) }
+    }
+
+    /// Makes a snapshot of a state, and stores it.
+    pub(super) async fn build(
+        &self,
+        state: State,
+        applied: Option<LogId>,
+        membership: StoredMembership,
+    ) -> Result<Snapshot, StoreError> {
+        let build = move |files: &mut SnapshotFiles| {
+            let snapshot = snapshot_of(&state, applied, membership);
+            files.write(state.feature_level(), &snapshot).map(|()| snapshot)
+        };
+        self.worker.run(build).await.inspect(|_| self.stored(applied))
+    }
+
+    /// Checks and stores a snapshot of the leader, and returns the state in it.
+    pub(super) async fn install(&self, snapshot: Snapshot) -> Result<State, StoreError> {
+        let last = snapshot.meta.last_log_id;
+        let install = move |files: &mut SnapshotFiles| {
+            let state = state_of(&snapshot.snapshot)?;
+            files.write(state.feature_level(), &snapshot).map(|()| state)
+        };
+        self.worker.run(install).await.inspect(|_| self.stored(last))
+    }
+
+    /// The newest snapshot; [`StoreError::Damaged`] if it was lost since it was stored.
+    pub(super) async fn newest(&self) -> Result<Option<Snapshot>, StoreError> {
+        let expected = self.durable.borrow().up_to;
+        let newest = self.worker.run(|files| files.newest()).await?;
+        if newest.as_ref().and_then(|snapshot| snapshot.meta.last_log_id) < expected {
+            return Err(StoreError::Damaged { what: "the newest snapshot".to_owned() });
         }
-        files.sort();
-        Ok(files)
+        Ok(newest)
     }
 
-    fn remove_old(&self) -> io::Result<()> {
-        let files = self.files()?;
-        let surplus = files.len().saturating_sub(SNAPSHOTS_KEPT);
-        files.iter().take(surplus).try_for_each(fs::remove_file)
+    /// Returns when a snapshot on disk contains this entry.
+    pub(super) async fn covers(&self, entry: LogId) -> Result<(), StoreError> {
+        let covers = |durable: &Durable| durable.up_to >= Some(entry);
+        match self.durable.subscribe().wait_for(|durable| covers(durable) || durable.ended).await {
+            Ok(durable) if covers(&durable) => Ok(()),
+            _ => Err(StoreError::Closed),
+        }
     }
-}
 
-fn file_name(meta: &SnapshotMeta) -> String {
-    let (index, term) = meta.last_log_id.map_or((0, 0), |id| (id.index, id.leader_id.term));
-    format!("{index:020}-{term:010}.snapshot")
-}
-
-fn encode(meta: &SnapshotMeta, body: &SnapshotBytes) -> io::Result<Vec<u8>> {
-    let meta = postcard::to_stdvec(meta).map_err(io::Error::other)?;
-    let length = u32::try_from(meta.len()).map_err(io::Error::other)?;
-    let mut bytes = [&MAGIC[..], &length.to_be_bytes(), &meta, &body.0].concat();
-    let crc = crc32fast::hash(&bytes);
-    bytes.extend_from_slice(&crc.to_be_bytes());
-    Ok(bytes)
-}
-
-fn decode(bytes: &[u8]) -> Option<(SnapshotMeta, SnapshotBytes)> {
-    let (bytes, crc) = bytes.split_last_chunk::<4>()?;
-    if crc32fast::hash(bytes) != u32::from_be_bytes(*crc) {
-        return None;
+    /// Fails whoever waits for a snapshot.
+    pub(super) fn end(&self) {
+        self.durable.send_modify(|durable| durable.ended = true);
     }
-    let rest = bytes.strip_prefix(MAGIC)?;
-    let (length, rest) = rest.split_first_chunk::<4>()?;
-    let (meta, body) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
-    Some((postcard::from_bytes(meta).ok()?, SnapshotBytes(body.to_vec())))
-}
 
-/// Moves a directory aside, to the first free name of `<path>.set-aside-<n>`, and returns that.
-pub(super) fn move_aside(path: &Path) -> io::Result<PathBuf> {
-    let free = (1..u32::MAX).map(|n| path.with_extension(format!("set-aside-{n}"))).find(|path| !path.exists());
-    let target = free.ok_or_else(|| io::Error::other("no free name to move a directory aside"))?;
-    fs::rename(path, &target)?;
-    Ok(target)
+    /// Returns when nothing is written any more.
+    pub(super) async fn close(&self) {
+        self.worker.close().await;
+    }
+
+    fn stored(&self, last: Option<LogId>) {
+        self.durable.send_modify(|durable| durable.up_to = durable.up_to.max(last));
+    }
 }

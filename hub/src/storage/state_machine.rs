@@ -1,26 +1,24 @@
 //! The state machine: the pure state in memory, its rows in sled, its snapshots in files.
 
-use std::collections::BTreeMap;
-
 use hub_state::State;
 use openraft::storage::RaftStateMachine;
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
 
 use super::replica::Replica;
 use super::rows::{EntryRows, RowStore};
-use super::snapshots::SnapshotFiles;
+use super::snapshots::Snapshots;
 use super::store::StoreError;
 use super::worker::Worker;
 use crate::raft_types::{
-    BatchResults, Entry, HubNode, LogId, NodeId, Snapshot, SnapshotBytes, SnapshotMeta, StorageError, StorageIOError,
-    StoredMembership, TypeConfig,
+    BatchResults, Entry, LogId, Snapshot, SnapshotBytes, SnapshotMeta, StorageError, StorageIOError, StoredMembership,
+    TypeConfig,
 };
 
 /// The state machine of one node.
 pub(crate) struct StateMachine {
     replica: Replica,
     rows: Worker<RowStore>,
-    files: SnapshotFiles,
+    snapshots: Snapshots,
 }
 
 /// Builds one snapshot of the state as it was when the builder was made.
@@ -28,24 +26,26 @@ pub(crate) struct SnapshotBuilder {
     state: State,
     applied: Option<LogId>,
     membership: StoredMembership,
-    files: SnapshotFiles,
+    snapshots: Snapshots,
 }
 
 /// Releases the files of a state machine that openraft owns.
 pub(crate) struct Closer {
     rows: Worker<RowStore>,
+    snapshots: Snapshots,
 }
 
 impl Closer {
     /// Returns when the files may be opened again.
-    pub(crate) async fn close(self) {
+    pub(crate) async fn close(&self) {
         self.rows.close().await;
+        self.snapshots.close().await;
     }
 }
 
 impl StateMachine {
-    pub(super) fn start(replica: Replica, rows: RowStore, files: SnapshotFiles) -> Result<Self, StoreError> {
-        Ok(Self { replica, rows: Worker::start("hub-rows", rows)?, files })
+    pub(super) fn new(replica: Replica, rows: Worker<RowStore>, snapshots: Snapshots) -> Self {
+        Self { replica, rows, snapshots }
     }
 
     /// The state for the rest of the node.
@@ -55,7 +55,7 @@ impl StateMachine {
 
     /// Releases the files when the node has stopped.
     pub(crate) fn closer(&self) -> Closer {
-        Closer { rows: self.rows.clone() }
+        Closer { rows: self.rows.clone(), snapshots: self.snapshots.clone() }
     }
 
     fn apply_entry(&self, entry: Entry) -> (BatchResults, EntryRows) {
@@ -72,7 +72,7 @@ impl StateMachine {
             }
         };
         let (applied, membership) = self.replica.applied();
-        (answers, EntryRows { rows, applied, membership })
+        (answers, EntryRows { level: self.replica.read(State::feature_level), rows, applied, membership })
     }
 }
 
@@ -90,76 +90,55 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let (answers, rows): (Vec<_>, Vec<_>) = entries.into_iter().map(|entry| self.apply_entry(entry)).unzip();
         let write = move |store: &mut RowStore| rows.into_iter().try_for_each(|entry| store.commit(entry));
-        self.rows.run(write).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
+        // The log has these entries, so nobody waits for the rows.
+        self.rows.submit(write).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
         self.replica.publish();
         Ok(answers)
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
         let (state, applied, membership) = self.replica.snapshot();
-        SnapshotBuilder { state, applied, membership, files: self.files.clone() }
+        SnapshotBuilder { state, applied, membership, snapshots: self.snapshots.clone() }
     }
 
     async fn begin_receiving_snapshot(&mut self) -> Result<Box<SnapshotBytes>, StorageError> {
         Ok(Box::default())
     }
 
-    /// Writes the file first: the log behind it is purged as soon as this returns, and sled may be lost at any time.
+    /// Writes the file first: the log behind it is purged then, and sled may be lost at any time.
     async fn install_snapshot(
         &mut self,
         meta: &SnapshotMeta,
         snapshot: Box<SnapshotBytes>,
     ) -> Result<(), StorageError> {
-        let failed = |error: &(dyn std::error::Error + 'static)| {
-            StorageIOError::write_snapshot(Some(meta.signature()), openraft::AnyError::error(error.to_string()))
-        };
-        let rows = decode_body(&snapshot).ok_or_else(|| failed(&StoreError::Damaged { what: "a snapshot".into() }))?;
-        let state = State::from_rows(&rows).map_err(|error| failed(&error))?;
-        write_file(&self.files, meta, *snapshot).await.map_err(|error| failed(&error))?;
+        let failed = |error: StoreError| StorageIOError::write_snapshot(Some(meta.signature()), &error);
+        let state = self.snapshots.install(Snapshot { meta: meta.clone(), snapshot }).await.map_err(failed)?;
         let (applied, membership) = (meta.last_log_id, meta.last_membership.clone());
-        let stored = membership.clone();
-        let replaced = self.rows.run(move |store| store.replace(rows, applied, stored)).await;
-        replaced.map_err(|error| failed(&error))?;
-        self.replica.install(state, applied, membership);
+        let replace = move |store: &mut RowStore| store.replace(&state, applied, membership).map(|()| state);
+        let state = self.rows.run(replace).await.map_err(failed)?;
+        self.replica.install(state, applied, meta.last_membership.clone());
         Ok(())
     }
 
     async fn get_current_snapshot(&mut self) -> Result<Option<Snapshot>, StorageError> {
-        let files = self.files.clone();
-        let newest = tokio::task::spawn_blocking(move || files.newest()).await.map_err(std::io::Error::other);
-        let newest = newest.flatten().map_err(|error| StorageIOError::read_snapshot(None, &error))?;
-        Ok(newest.map(|(meta, body)| Snapshot { meta, snapshot: Box::new(body) }))
+        match self.snapshots.newest().await {
+            Ok(newest) => Ok(newest),
+            Err(StoreError::Damaged { .. }) => self.get_snapshot_builder().await.build_snapshot().await.map(Some),
+            Err(error) => Err(StorageIOError::read_snapshot(None, &error).into()),
+        }
+    }
+}
+
+/// openraft drops the state machine when it fails, and hears of that only after the purge that it may be waiting in.
+impl Drop for StateMachine {
+    fn drop(&mut self) {
+        self.snapshots.end();
     }
 }
 
 impl RaftSnapshotBuilder<TypeConfig> for SnapshotBuilder {
-    async fn build_snapshot(&mut self) -> Result<openraft::Snapshot<TypeConfig>, StorageError> {
-        let meta = meta_of(self.applied, self.membership.clone());
-        let state = std::mem::take(&mut self.state);
-        let body = tokio::task::spawn_blocking(move || encode_body(&state.rows())).await;
-        let body = body.map_err(std::io::Error::other).flatten();
-        let failed = |error: std::io::Error| StorageIOError::write_snapshot(Some(meta.signature()), &error);
-        let body = body.map_err(failed)?;
-        write_file(&self.files, &meta, body.clone()).await.map_err(failed)?;
-        Ok(Snapshot { meta, snapshot: Box::new(body) })
+    async fn build_snapshot(&mut self) -> Result<Snapshot, StorageError> {
+        let built = self.snapshots.build(std::mem::take(&mut self.state), self.applied, self.membership.clone()).await;
+        Ok(built.map_err(|error| StorageIOError::write_snapshot(None, &error))?)
     }
-}
-
-pub(crate) fn meta_of(applied: Option<LogId>, membership: openraft::StoredMembership<NodeId, HubNode>) -> SnapshotMeta {
-    let snapshot_id = applied.map_or_else(|| "0".to_owned(), |id| format!("{}-{}", id.leader_id.term, id.index));
-    SnapshotMeta { last_log_id: applied, last_membership: membership, snapshot_id }
-}
-
-async fn write_file(files: &SnapshotFiles, meta: &SnapshotMeta, body: SnapshotBytes) -> std::io::Result<()> {
-    let (files, meta) = (files.clone(), meta.clone());
-    tokio::task::spawn_blocking(move || files.write(&meta, &body)).await.map_err(std::io::Error::other)?
-}
-
-pub(super) fn encode_body(rows: &BTreeMap<Vec<u8>, Vec<u8>>) -> std::io::Result<SnapshotBytes> {
-    postcard::to_stdvec(rows).map(SnapshotBytes).map_err(std::io::Error::other)
-}
-
-/// A state machine without any row has an empty body as well as an empty map.
-pub(super) fn decode_body(body: &SnapshotBytes) -> Option<BTreeMap<Vec<u8>, Vec<u8>>> {
-    if body.0.is_empty() { Some(BTreeMap::new()) } else { postcard::from_bytes(&body.0).ok() }
 }

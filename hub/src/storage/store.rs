@@ -30,7 +30,22 @@ pub(crate) enum StoreError {
         /// What was read.
         what: String,
     },
-    /// The store was closed because the node stops.
+    /// Stored bytes match their checksum, but are in a form that this build does not know.
+    #[error("{what} cannot be read by this version; hint: run the version that wrote it, or a later one")]
+    Unreadable {
+        /// What was read.
+        what: String,
+        /// Why not.
+        #[source]
+        source: hub_state::format::FormatError,
+    },
+    /// The file system reported an error.
+    #[error(transparent)]
+    Io(#[from] std::io::Error),
+    /// Another process uses the store.
+    #[error("another process holds it")]
+    Locked,
+    /// The store was closed because the node stops, or after a write failed.
     #[error("the store is closed")]
     Closed,
 }
@@ -61,7 +76,7 @@ impl WriteBatch {
 }
 
 /// A key and its value.
-pub(super) type Pair = (Vec<u8>, Vec<u8>);
+pub(crate) type Pair = (Vec<u8>, Vec<u8>);
 
 /// An engine that keeps ordered keys. Calls block; a [`Worker`](super::worker::Worker) keeps them off the runtime.
 pub(crate) trait Store: Send + 'static {

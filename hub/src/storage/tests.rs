@@ -7,17 +7,27 @@ use openraft::testing::{StoreBuilder, Suite};
 use tempfile::TempDir;
 
 use super::log::LogStore;
-use super::open;
+use super::snapshots::{SnapshotFiles, Snapshots};
 use super::state_machine::StateMachine;
+use super::worker::Worker;
+use super::{DataDir, Volume, open};
 use crate::raft_types::{NodeId, TypeConfig};
+
+/// An id that the suite does not use.
+const NODE: NodeId = 99;
 
 struct Builder;
 
 impl StoreBuilder<TypeConfig, LogStore, StateMachine, Arc<TempDir>> for Builder {
     async fn build(&self) -> Result<(Arc<TempDir>, LogStore, StateMachine), StorageError<NodeId>> {
         let directory = tempfile::tempdir().unwrap();
-        let opened = open(directory.path()).unwrap();
-        Ok((Arc::new(directory), opened.log, opened.state_machine))
+        let state_machine = open(&DataDir(directory.path().join("state")), NODE).unwrap().state_machine;
+        // The suite purges without any snapshot, so the log is told that one covers everything.
+        let volume = DataDir(directory.path().join("log"));
+        let files = Worker::start(&volume, "snapshots", SnapshotFiles(volume.open_snapshots().unwrap())).unwrap();
+        let snapshots = Snapshots::new(files, Some(openraft::testing::log_id(u64::MAX, NODE, u64::MAX)));
+        let entries = Worker::start(&volume, "log", volume.open_log().unwrap()).unwrap();
+        Ok((Arc::new(directory), LogStore::new(NODE, entries, state_machine.replica(), snapshots), state_machine))
     }
 }
 

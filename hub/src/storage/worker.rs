@@ -1,49 +1,34 @@
 //! One thread that owns one store, so that blocking calls never sit on the runtime.
 
-use std::sync::mpsc;
+use std::sync::{Arc, Mutex};
 
-use tokio::sync::oneshot;
+use tokio::sync::{mpsc, oneshot};
 
 use super::store::StoreError;
+use super::volume::Volume;
 
-type Job<T> = Box<dyn FnOnce(&mut T) + Send>;
+/// Jobs that may wait; then their senders do.
+const QUEUE: usize = 64;
 
-/// A handle to the thread; clones share it. The thread ends with [`Worker::close`] or the last handle.
+/// A handle to the thread; clones share it. The thread ends with the last handle.
 pub(super) struct Worker<T> {
-    jobs: mpsc::Sender<Message<T>>,
-}
-
-enum Message<T> {
-    Run(Job<T>),
-    Close(oneshot::Sender<()>),
+    /// Locked by the thread alone. `None` once it is closed.
+    store: Arc<Mutex<Option<T>>>,
+    jobs: mpsc::Sender<Box<dyn FnOnce() + Send>>,
 }
 
 impl<T> Clone for Worker<T> {
     fn clone(&self) -> Self {
-        Self { jobs: self.jobs.clone() }
+        Self { store: Arc::clone(&self.store), jobs: self.jobs.clone() }
     }
 }
 
 impl<T: Send + 'static> Worker<T> {
     /// Moves the store to a new thread.
-    pub(super) fn start(name: &str, mut store: T) -> Result<Self, StoreError> {
-        let (jobs, queue) = mpsc::channel();
-        let run = move || {
-            while let Ok(message) = queue.recv() {
-                match message {
-                    Message::Run(job) => job(&mut store),
-                    Message::Close(done) => {
-                        // Releases the file lock before the caller of `close` continues.
-                        drop(store);
-                        let _ = done.send(());
-                        return;
-                    }
-                }
-            }
-        };
-        let thread = std::thread::Builder::new().name(name.to_owned()).spawn(run);
-        thread.map_err(|_| StoreError::Closed)?;
-        Ok(Self { jobs })
+    pub(super) fn start(volume: &dyn Volume, name: &str, store: T) -> Result<Self, StoreError> {
+        let (jobs, queue) = mpsc::channel(QUEUE);
+        volume.spawn_worker(name, queue)?;
+        Ok(Self { store: Arc::new(Mutex::new(Some(store))), jobs })
     }
 
     /// Runs a job on the thread, after all jobs that were sent before.
@@ -52,18 +37,42 @@ impl<T: Send + 'static> Worker<T> {
         job: impl FnOnce(&mut T) -> Result<R, StoreError> + Send + 'static,
     ) -> Result<R, StoreError> {
         let (done, answer) = oneshot::channel();
-        let job = Box::new(move |store: &mut T| {
-            let _ = done.send(job(store));
-        });
-        self.jobs.send(Message::Run(job)).map_err(|_| StoreError::Closed)?;
+        self.enqueue(move |store| drop(done.send(store.as_mut().map_or(Err(StoreError::Closed), job)))).await?;
         answer.await.map_err(|_| StoreError::Closed)?
     }
 
-    /// Drops the store and ends the thread; later jobs fail with [`StoreError::Closed`].
-    pub(super) async fn close(&self) {
-        let (done, closed) = oneshot::channel();
-        if self.jobs.send(Message::Close(done)).is_ok() {
-            let _ = closed.await;
+    /// Queues a job without waiting for it. If it fails the store is closed, so that nothing is written behind the gap,
+    /// and the next job that somebody waits for fails.
+    pub(super) async fn submit(
+        &self,
+        job: impl FnOnce(&mut T) -> Result<(), StoreError> + Send + 'static,
+    ) -> Result<(), StoreError> {
+        if self.store.try_lock().is_ok_and(|store| store.is_none()) {
+            return Err(StoreError::Closed);
         }
+        let work = move |store: &mut Option<T>| {
+            if let Some(Err(error)) = store.as_mut().map(job) {
+                tracing::error!(error = &error as &dyn std::error::Error, "a write to the disk failed");
+                *store = None;
+            }
+        };
+        self.enqueue(work).await
+    }
+
+    /// Drops the store, which releases its files; later jobs fail with [`StoreError::Closed`].
+    pub(super) async fn close(&self) {
+        let (done, closed) = oneshot::channel::<()>();
+        let _ = self.enqueue(move |store| drop((store.take(), done))).await;
+        let _ = closed.await;
+    }
+
+    async fn enqueue(&self, job: impl FnOnce(&mut Option<T>) + Send + 'static) -> Result<(), StoreError> {
+        let store = Arc::clone(&self.store);
+        let work = move || {
+            if let Ok(mut store) = store.lock() {
+                job(&mut store);
+            }
+        };
+        self.jobs.send(Box::new(work)).await.map_err(|_| StoreError::Closed)
     }
 }

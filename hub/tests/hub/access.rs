@@ -275,7 +275,7 @@ async fn writes_of_operators_are_audited() {
     let entries = hub.client.list_audit(10).await.unwrap().entries;
     let words: Vec<(&str, &str)> =
         entries.iter().map(|entry| (entry.actor.as_str(), entry.action.split(' ').next().unwrap())).collect();
-    assert_eq!(words.len(), 2);
+    assert_eq!(words.len(), 3);
     assert!(words[0].0.starts_with("token:") && words[0].1 == "join");
     assert_eq!(words[1], ("spiffe://hub.demo/ns/isthmus-system/sa/operator", "create"));
 }

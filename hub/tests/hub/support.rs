@@ -110,6 +110,8 @@ impl Hub {
                 members: members.clone(),
                 lease_ttl: setup.lease_ttl,
                 snapshot_every: setup.snapshot_every,
+                timing: hub::TimingConfig::default(),
+                initial_feature_level: hub_state::FeatureLevel::LATEST,
             };
             let node = NodeUnderTest { config: config.clone(), running: Some(spawn(config, bound)) };
             hub.nodes.insert(id, node);

@@ -1,28 +1,32 @@
 //! Keeps the advertised addresses of this node in the membership equal to those in its file: a load balancer or a node
 //! of a Kubernetes cluster may get another address long after the hub was initialised.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use hub_client::Advertised;
-
-use crate::node::{Node, NodeRequest};
+use super::handle::Consensus;
+use crate::peer::NodeRequest;
 use crate::raft_types::HubNode;
 
 /// While there is no quorum, or a leader of an earlier build refuses.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Ends when the membership has them.
-pub(super) async fn advertise(node: Node, advertised: Advertised) {
-    let own = || node.replica().nodes().remove(&node.id());
+pub(super) async fn advertise(node: Arc<Consensus>) {
+    let Some(advertised) = node.settings.members.get(&node.id()).and_then(|own| own.advertised.clone()) else { return };
+    let own = || node.replica.nodes().remove(&node.id());
     // A node that is added to a running hub is no member at first.
-    if node.replica().position().wait_for(|_| own().is_some()).await.is_err() {
+    if node.replica.position().wait_for(|_| own().is_some()).await.is_err() {
         return;
     }
     while let Some(known) = own()
         && known.advertised.as_ref() != Some(&advertised)
     {
-        let request =
-            NodeRequest::AddMember { id: node.id(), node: HubNode { advertised: Some(advertised.clone()), ..known } };
+        let (id, changed) = (node.id(), HubNode { advertised: Some(advertised.clone()), ..known });
+        let request = match node.is_voter(id) {
+            true => NodeRequest::AddMember { id, node: changed },
+            false => NodeRequest::AddLearner { id, node: changed },
+        };
         match node.execute(request).await {
             Ok(_) => {
                 tracing::info!(api = advertised.api, join = advertised.join, "changed the advertised addresses");

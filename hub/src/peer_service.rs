@@ -1,20 +1,17 @@
-//! The receiving side; every call checks that the caller is a node of this hub.
+//! The gRPC service for the other nodes; every call checks that the caller is a node of this hub.
 
 use std::time::Duration;
 
 use api::hub::hub_peer_server::HubPeer;
 use api::hub::{Blob, SnapshotChunk, snapshot_chunk::Part};
 use hub_state::Role;
-use openraft::raft::AppendEntriesRequest;
-use openraft::{EntryPayload, Snapshot};
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use tonic::{Request, Response, Status, Streaming};
 
-use super::{AddressedMessage, SNAPSHOT_MAX, SnapshotHeader, decode, encode, not_addressed};
-use crate::node::{Node, NodeRequest};
-use crate::raft_types::{NodeId, SnapshotBytes, TypeConfig};
+use crate::node::Node;
+use crate::peer::PeerMessage;
 
+/// The largest snapshot that is accepted.
+const SNAPSHOT_MAX: usize = 1024 * 1024 * 1024;
 /// A chunk of a snapshot must come within this time of the one before.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -24,11 +21,6 @@ pub(crate) struct PeerService {
 }
 
 impl PeerService {
-    fn decode_request<T: DeserializeOwned>(&self, request: Request<Blob>) -> Result<T, Status> {
-        self.require_hub_role(&request)?;
-        self.decode_addressed(&request.into_inner().data)
-    }
-
     fn require_hub_role<T>(&self, request: &Request<T>) -> Result<(), Status> {
         match self.node.caller(request)?.role {
             Role::Hub => Ok(()),
@@ -36,53 +28,37 @@ impl PeerService {
         }
     }
 
-    /// The leader retries; meanwhile this node lags behind.
-    fn check_space(&self) -> Result<(), Status> {
-        self.node.inner.disk.full_reason().map_or(Ok(()), |reason| Err(Status::resource_exhausted(reason)))
+    async fn handle_blob(
+        &self,
+        request: Request<Blob>,
+        message: fn(Vec<u8>) -> PeerMessage,
+    ) -> Result<Response<Blob>, Status> {
+        self.require_hub_role(&request)?;
+        self.handle(message(request.into_inner().data)).await
     }
 
-    fn decode_addressed<T: DeserializeOwned>(&self, bytes: &[u8]) -> Result<T, Status> {
-        let to: AddressedMessage<T> = decode(bytes)?;
-        let own: NodeId = self.node.id();
-        if to.node != own {
-            return Err(not_addressed(own, to.node));
-        }
-        Ok(to.message)
+    async fn handle(&self, message: PeerMessage) -> Result<Response<Blob>, Status> {
+        Ok(Response::new(Blob { data: self.node.consensus().handle_message(message).await? }))
     }
-}
-
-fn reply<T: Serialize>(message: &T) -> Result<Response<Blob>, Status> {
-    Ok(Response::new(Blob { data: encode(message)? }))
-}
-
-fn stopped(error: impl std::fmt::Display) -> Status {
-    Status::unavailable(format!("raft has stopped on this node: {error}"))
 }
 
 #[tonic::async_trait]
 impl HubPeer for PeerService {
     async fn append(&self, request: Request<Blob>) -> Result<Response<Blob>, Status> {
-        let message: AppendEntriesRequest<TypeConfig> = self.decode_request(request)?;
-        // Raft's own entries are small, and are accepted even with a full disk.
-        if message.entries.iter().any(|entry| matches!(entry.payload, EntryPayload::Normal(_))) {
-            self.check_space()?;
-        }
-        reply(&self.node.raft().append_entries(message).await.map_err(stopped)?)
+        self.handle_blob(request, PeerMessage::Append).await
     }
 
     async fn vote(&self, request: Request<Blob>) -> Result<Response<Blob>, Status> {
-        let message = self.decode_request(request)?;
-        reply(&self.node.raft().vote(message).await.map_err(stopped)?)
+        self.handle_blob(request, PeerMessage::Vote).await
     }
 
     async fn install_snapshot(&self, request: Request<Streaming<SnapshotChunk>>) -> Result<Response<Blob>, Status> {
         self.require_hub_role(&request)?;
-        self.check_space()?;
+        self.node.consensus().check_space()?;
         let mut chunks = request.into_inner();
         let Some(Part::Header(header)) = next(&mut chunks).await? else {
             return Err(Status::invalid_argument("a snapshot begins with a header"));
         };
-        let header: SnapshotHeader = self.decode_addressed(&header)?;
         let mut body = Vec::new();
         let checksum = loop {
             match next(&mut chunks).await? {
@@ -95,14 +71,11 @@ impl HubPeer for PeerService {
         if crc32fast::hash(&body) != checksum {
             return Err(Status::data_loss("the snapshot does not match its checksum"));
         }
-        let snapshot = Snapshot { meta: header.meta, snapshot: Box::new(SnapshotBytes(body)) };
-        tracing::info!(snapshot = %snapshot.meta.snapshot_id, "installing a snapshot from the leader");
-        reply(&self.node.raft().install_full_snapshot(header.vote, snapshot).await.map_err(stopped)?)
+        self.handle(PeerMessage::InstallSnapshot { header, body }).await
     }
 
     async fn forward(&self, request: Request<Blob>) -> Result<Response<Blob>, Status> {
-        let message: NodeRequest = self.decode_request(request)?;
-        reply(&self.node.handle_request(message).await)
+        self.handle_blob(request, PeerMessage::Forward).await
     }
 }
 

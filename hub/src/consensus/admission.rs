@@ -1,0 +1,110 @@
+//! Whether a node without data may take part in Raft.
+//!
+//! It cannot tell whether it is new or has lost its disk. In the second case it has forgotten its votes and the entries
+//! that it acknowledged, and would help to elect a leader without them. So every node remembers durably whom it has seen
+//! take part, before it counts on them, and an empty node asks.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use crate::peer::{NodeStatus, Probe};
+use crate::raft_types::{NO_LEADER, NodeId};
+
+/// How long empty nodes that are a majority wait for the rest, which might have data, before they form a new hub.
+const FORMATION_DELAY: Duration = Duration::from_secs(3);
+
+/// What an empty node has found out.
+pub(super) struct Inquiry<'a> {
+    pub(super) id: NodeId,
+    /// The members in its configuration.
+    pub(super) configured: BTreeSet<NodeId>,
+    /// Of the other nodes.
+    pub(super) answers: &'a BTreeMap<NodeId, Probe>,
+    /// Since it began to ask.
+    pub(super) waited: Duration,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Admission {
+    Admitted,
+    /// This other node has seen the id take part.
+    Refused {
+        witness: NodeId,
+    },
+    /// One of these may be the only node that has.
+    WaitFor(BTreeSet<NodeId>),
+}
+
+pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
+    let Inquiry { id, configured, answers, waited } = inquiry;
+    let statuses = || answers.values().filter_map(Probe::status);
+    let formed = || statuses().filter(|status| had_leader(status));
+    let is_outside = statuses().any(|status| status.leads && !status.voters.contains(id));
+    let has_witnessed = |answer: &Probe| match answer {
+        Probe::Status(status) => status.witnessed.contains(id),
+        // It keeps no record; a node that is configured as a member probably was one.
+        Probe::FirstRelease { initialised } => *initialised && configured.contains(id) && formed().next().is_none(),
+    };
+    if let Some((witness, _)) = answers.iter().find(|(_, answer)| has_witnessed(answer)) {
+        return Admission::Refused { witness: *witness };
+    }
+    let newest = formed().max_by_key(|status| status.last_log_id);
+    let mut silent = newest.map_or_else(|| configured.clone(), |status| status.voters.clone());
+    silent.retain(|node| node != id && !answers.contains_key(node));
+    let is_new_hub = newest.is_none() && silent.len() * 2 < configured.len() && *waited >= FORMATION_DELAY;
+    // Nothing has counted on a node that is no voter, and it becomes one only when it has caught up.
+    if silent.is_empty() || is_outside || is_new_hub { Admission::Admitted } else { Admission::WaitFor(silent) }
+}
+
+fn had_leader(status: &NodeStatus) -> bool {
+    status.last_log_id.is_some_and(|last| last.leader_id.node_id != NO_LEADER)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn member(witnessed: &[NodeId], leads: bool) -> Probe {
+        Probe::Status(NodeStatus {
+            leads,
+            witnessed: witnessed.iter().copied().collect(),
+            voters: [1, 2, 3].into(),
+            last_log_id: Some(openraft::testing::log_id(1, 1, 9)),
+            ..NodeStatus::default()
+        })
+    }
+
+    fn ask<const N: usize>(id: NodeId, seconds: u64, answers: [(NodeId, Probe); N]) -> Admission {
+        let waited = Duration::from_secs(seconds);
+        decide(&Inquiry { id, configured: [1, 2, 3].into(), answers: &answers.into(), waited })
+    }
+
+    #[test]
+    fn a_voter_needs_the_word_of_every_other() {
+        assert_eq!(ask(3, 60, [(1, member(&[2], true))]), Admission::WaitFor([2].into()));
+        assert_eq!(ask(3, 0, [(1, member(&[2], true)), (2, member(&[1], false))]), Admission::Admitted);
+        assert_eq!(ask(3, 0, [(2, member(&[1, 3], false))]), Admission::Refused { witness: 2 });
+    }
+
+    #[test]
+    fn a_node_that_is_added_needs_only_the_leader() {
+        assert_eq!(ask(4, 0, [(1, member(&[2, 3], true))]), Admission::Admitted);
+        assert_eq!(ask(4, 60, [(1, member(&[2, 3], false))]), Admission::WaitFor([2, 3].into()));
+    }
+
+    #[test]
+    fn an_empty_majority_forms_a_hub_after_waiting_for_the_rest() {
+        let empty = || Probe::Status(NodeStatus::default());
+        assert_eq!(ask(1, 0, [(2, empty()), (3, empty())]), Admission::Admitted);
+        assert_eq!(ask(1, 0, [(2, empty())]), Admission::WaitFor([3].into()));
+        assert_eq!(ask(1, 3, [(2, empty())]), Admission::Admitted);
+        assert_eq!(ask(1, 60, []), Admission::WaitFor([2, 3].into()));
+    }
+
+    #[test]
+    fn among_nodes_of_the_first_release_the_configuration_decides() {
+        let old = || [1, 2].map(|id| (id, Probe::FirstRelease { initialised: true }));
+        assert_eq!(ask(3, 0, old()), Admission::Refused { witness: 1 });
+        assert_eq!(ask(4, 3, old()), Admission::Admitted);
+    }
+}

@@ -1,0 +1,26 @@
+//! Raising the feature level, once every node supports it.
+
+use hub_state::{Action, FeatureLevel, HistoryId, Outcome, State};
+use tonic::Status;
+
+use super::handle::Consensus;
+
+impl Consensus {
+    /// Raises the hub to a level. Learners count too, since they apply the same log.
+    pub(crate) async fn raise_feature_level(&self, actor: String, level: FeatureLevel) -> Result<Outcome, Status> {
+        self.barrier().await?;
+        if level > self.replica.read(State::feature_level) {
+            let answers = self.survey_members().await;
+            for id in self.addresses().keys() {
+                let why = match answers.get(id).map(|answer| answer.max_feature_level()) {
+                    Some(supported) if supported >= level => continue,
+                    Some(supported) => format!("supports only feature level {supported}; hint: upgrade it first"),
+                    None => "does not answer; hint: start it with the new version, or remove it".to_owned(),
+                };
+                return Err(Status::failed_precondition(format!("cannot raise to level {level}: node {id} {why}")));
+            }
+        }
+        let history_id = HistoryId(self.environment.random().to_be_bytes());
+        self.propose(actor, Action::RaiseFeatureLevel { level, history_id }).await
+    }
+}

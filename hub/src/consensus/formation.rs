@@ -1,0 +1,86 @@
+//! The first start of a node: it is admitted, and if the hub is new, exactly one node writes the first membership.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use hub_state::State;
+use tokio::time::Instant;
+
+use super::admission::{Admission, Inquiry, decide};
+use super::handle::Consensus;
+use crate::peer::Probe;
+use crate::raft_types::NodeId;
+
+const RETRY_INTERVAL: Duration = Duration::from_millis(100);
+
+impl Consensus {
+    /// Returns when the node takes part in Raft, or with the reason why it never may.
+    pub(super) async fn seek_admission(&self) -> anyhow::Result<()> {
+        let (id, began) = (self.id(), Instant::now());
+        let mut addresses = self.other_configured_members();
+        let mut awaited = BTreeSet::new();
+        while !self.peers.participation().admitted {
+            let mut answers = self.survey(addresses.clone()).await;
+            // What the hub before a restore has seen does not count.
+            if let Some(restored) = self.replica.read(State::history_id) {
+                answers.retain(|_, answer| answer.status().and_then(|status| status.history_id) == Some(restored));
+            }
+            let configured = self.settings.members.keys().copied().collect();
+            match decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() }) {
+                Admission::Admitted => {
+                    let among_new_nodes = answers.values().all(|answer| answer.status().is_some());
+                    let admit = self.peers.change_participation(|participation| {
+                        participation.admitted = true;
+                        participation.among_new_nodes = among_new_nodes;
+                    });
+                    return Ok(admit.await?);
+                }
+                Admission::Refused { witness } => anyhow::bail!(
+                    "node {id} has no data, but node {witness} knows that it took part in the hub: under this id it could undo acknowledged writes; hint: `hubctl hub replace {id}` puts a node with a new id in its place"
+                ),
+                Admission::WaitFor(nodes) if nodes != awaited => {
+                    tracing::info!(?nodes, "this node is empty, and waits for these to confirm that its id is new");
+                    awaited = nodes;
+                }
+                Admission::WaitFor(_) => {}
+            }
+            addresses.extend(answers.values().filter_map(Probe::status).flat_map(|status| status.members.clone()));
+            addresses.remove(&id);
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// On the node with the lowest id, if it has no Raft state: waits until a majority of the members (itself included)
+    /// reports that there is no hub yet, then initialises one.
+    pub(super) async fn form_hub(&self) -> anyhow::Result<()> {
+        let members = &self.settings.members;
+        while members.keys().next() == Some(&self.id()) && !self.raft.is_initialized().await? {
+            let answers = self.survey(self.other_configured_members()).await;
+            if answers.values().any(is_initialised) {
+                tracing::warn!("this node is empty but the other hub nodes are not; it waits to be added as a member");
+                break;
+            }
+            let ready = answers.values().filter(|answer| answer.status().is_none_or(|status| status.admitted));
+            if (ready.count() + 1) * 2 > members.len() {
+                self.raft.initialize(members.clone()).await?;
+                tracing::info!(members = members.len(), "a new hub was initialised");
+                break;
+            }
+            tokio::time::sleep(RETRY_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    fn other_configured_members(&self) -> BTreeMap<NodeId, String> {
+        let others = self.settings.members.iter().filter(|(id, _)| **id != self.id());
+        others.map(|(id, node)| (*id, node.api.clone())).collect()
+    }
+}
+
+fn is_initialised(answer: &Probe) -> bool {
+    match answer {
+        Probe::Status(status) => status.last_log_id.is_some(),
+        Probe::FirstRelease { initialised } => *initialised,
+    }
+}

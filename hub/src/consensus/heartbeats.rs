@@ -1,0 +1,87 @@
+//! What a node does all the time: it probes the others, and as leader it sends heartbeats or, to be replaced, none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+
+use super::handle::Consensus;
+use super::leadership::leadership;
+use crate::raft_types::is_quorum;
+use crate::timing::Timing;
+
+/// A leader with a full disk yields once in this interval.
+const YIELD_INTERVAL: Duration = Duration::from_secs(30);
+
+impl Consensus {
+    /// Also keeps track of whether this node has a quorum.
+    pub(super) async fn send_heartbeats(self: Arc<Self>) {
+        loop {
+            let (timing, leads) = (self.timing(), leadership(&self.raft).is_some());
+            let disk_full = self.environment.disk_full().is_some();
+            self.peers.set_silent(leads && self.should_yield(disk_full));
+            if !leads {
+                self.timers().yielded_at = None;
+            } else if !self.peers.is_silent() {
+                let _ = self.raft.trigger().heartbeat().await;
+                if self.leadership_confirmed_within(timing.election_timeout).is_some() {
+                    self.timers().in_quorum_at = Instant::now();
+                }
+            }
+            let silence = self.timers().in_quorum_at.elapsed();
+            self.report_quorum(silence < timing.quorum_timeout() || self.confirmed_leadership().is_some());
+            tokio::time::sleep(timing.heartbeat_interval).await;
+        }
+    }
+
+    fn should_yield(&self, disk_full: bool) -> bool {
+        let yielded_within = |time| self.timers().yielded_at.is_some_and(|at| at.elapsed() < time);
+        if disk_full && self.others_have_space() && !yielded_within(YIELD_INTERVAL) {
+            self.timers().yielded_at = Some(Instant::now());
+        }
+        // Without a quorum, its heartbeats would only keep those that still hear them from electing another.
+        yielded_within(self.timing().yield_time()) || !is_quorum(self.members().membership(), |id| self.reaches(id))
+    }
+
+    /// Whether the other voters could write without this one.
+    pub(super) fn others_have_space(&self) -> bool {
+        let has_space = |id| id != self.id() && self.reaches(id) && !self.peers.contacts().is_disk_full(id);
+        is_quorum(self.members().membership(), has_space)
+    }
+
+    fn report_quorum(&self, has_quorum: bool) {
+        self.metrics.has_quorum.set(i64::from(has_quorum));
+        if self.has_quorum.send_if_modified(|known| std::mem::replace(known, has_quorum) != has_quorum) {
+            match has_quorum {
+                true => tracing::info!("this node has a quorum"),
+                false => tracing::warn!("this node has no quorum; it ends its watches and confirms no leases"),
+            }
+        }
+    }
+
+    /// Measures the round trips, and witnesses the nodes that this one exchanges no entries with.
+    pub(super) async fn probe_members(self: Arc<Self>) {
+        let mut pending = JoinSet::new();
+        loop {
+            for (id, address) in self.addresses().into_iter().filter(|(id, _)| *id != self.id()) {
+                let peers = Arc::clone(&self.peers);
+                pending.spawn(async move {
+                    match peers.probe(id, &address).await?.status() {
+                        Some(status) if status.admitted && status.history_id == peers.envelope(id).history_id => {
+                            peers.witness(id).await
+                        }
+                        _ => Ok(()),
+                    }
+                });
+            }
+            tokio::time::sleep(self.timing().election_timeout / 2).await;
+            while pending.try_join_next().is_some() {}
+            let rtt =
+                self.members().voter_ids().filter_map(|id| self.peers.contacts().rtt(id)).max().unwrap_or_default();
+            self.peers.set_timing(Timing::new(self.settings.timing, rtt));
+            self.metrics.voter_rtt.set(rtt.as_secs_f64());
+            self.metrics.election_timeout.set(self.timing().election_timeout.as_secs_f64());
+        }
+    }
+}

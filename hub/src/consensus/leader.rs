@@ -1,0 +1,72 @@
+//! How a node handles requests as the leader.
+
+use std::sync::Arc;
+
+use hub_state::Action;
+use mesh::model::ClusterName;
+use tokio::task::JoinSet;
+
+use super::handle::Consensus;
+use super::leadership::while_leading;
+use super::leases::is_live;
+use super::members::MemberChange;
+use super::proposer::HUB_ACTOR;
+use crate::peer::{NodeRequest, NodeResponse};
+
+impl Consensus {
+    /// Handles a request on this node; returns `TryAgain` if it does not lead.
+    pub(super) async fn handle_request(&self, request: NodeRequest) -> NodeResponse {
+        let response = match request {
+            NodeRequest::Propose { actor, action } => self.handle_propose(actor, *action).await,
+            NodeRequest::ReadIndex => self.handle_read_index().await,
+            NodeRequest::RenewLease { cluster } => self.handle_renew_lease(cluster).await,
+            NodeRequest::AddMember { id, node } => self.handle_change(id, MemberChange::AddVoter(node)).await,
+            NodeRequest::AddLearner { id, node } => self.handle_change(id, MemberChange::AddLearner(node)).await,
+            NodeRequest::RemoveMember { id } => self.handle_change(id, MemberChange::Remove).await,
+            NodeRequest::IsInitialised | NodeRequest::Probe => {
+                self.raft.is_initialized().await.ok().map(NodeResponse::Initialised)
+            }
+        };
+        response.unwrap_or_else(|| NodeResponse::TryAgain(format!("node {} has no quorum that it leads", self.id())))
+    }
+
+    async fn handle_propose(&self, actor: String, action: Action) -> Option<NodeResponse> {
+        if let Some(result) = self.proposer.propose(actor, action).await {
+            return Some(NodeResponse::Proposed(result));
+        }
+        // Another node may lead in a moment; if none can, the caller should get the reason.
+        let reason = self.environment.disk_full()?;
+        Some(if self.others_have_space() { NodeResponse::TryAgain(reason) } else { NodeResponse::DiskFull(reason) })
+    }
+
+    async fn handle_read_index(&self) -> Option<NodeResponse> {
+        let read = while_leading(&self.raft, self.raft.ensure_linearizable()).await?.ok()?;
+        Some(NodeResponse::ReadIndex(read.map_or(0, |id| id.index)))
+    }
+
+    async fn handle_renew_lease(&self, cluster: ClusterName) -> Option<NodeResponse> {
+        self.leases.renew(self.confirmed_leadership(), &cluster).then_some(())?;
+        if is_live(&self.replica, &cluster) == Some(true) {
+            return Some(NodeResponse::Done);
+        }
+        Some(match self.handle_propose(HUB_ACTOR.to_owned(), Action::ReviveLease { cluster }).await? {
+            NodeResponse::Proposed(Ok(_)) => NodeResponse::Done,
+            NodeResponse::Proposed(Err(refusal)) => NodeResponse::Refused(refusal.to_string()),
+            other => other,
+        })
+    }
+
+    /// Expires leases while this node leads.
+    pub(super) async fn expire_leases(self: Arc<Self>) {
+        loop {
+            let expire = |(cluster, epoch)| {
+                let (proposer, action) = (self.proposer.clone(), Action::ExpireLease { cluster, epoch });
+                async move { proposer.propose(HUB_ACTOR.to_owned(), action).await }
+            };
+            // Those that are still queued at the next check are dropped, and decided again.
+            let _proposals: JoinSet<_> =
+                self.leases.expired(self.confirmed_leadership(), &self.replica).into_iter().map(expire).collect();
+            tokio::time::sleep(self.leases.check_interval()).await;
+        }
+    }
+}

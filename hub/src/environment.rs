@@ -1,0 +1,39 @@
+//! What consensus takes from the machine besides storage, network and tokio's clock. The simulation has its own.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use crate::disk::Disk;
+
+/// Wall clock, randomness and free space.
+pub(crate) trait Environment: Send + Sync + 'static {
+    /// Unix milliseconds.
+    fn now_ms(&self) -> u64;
+
+    fn random(&self) -> u128;
+
+    /// Why nothing may be written now; `None` if there is space.
+    fn disk_full(&self) -> Option<String>;
+}
+
+/// The real machine.
+pub(crate) struct Machine(pub(crate) Disk);
+
+impl Environment for Machine {
+    fn now_ms(&self) -> u64 {
+        now_ms()
+    }
+
+    fn random(&self) -> u128 {
+        rand::random()
+    }
+
+    fn disk_full(&self) -> Option<String> {
+        self.0.full_reason()
+    }
+}
+
+/// Unix milliseconds.
+pub(crate) fn now_ms() -> u64 {
+    let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
+    u64::try_from(since.as_millis()).unwrap_or(u64::MAX)
+}

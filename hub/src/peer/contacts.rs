@@ -1,0 +1,60 @@
+//! When each of the other nodes was last heard, and how far away it is.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use crate::raft_types::{NodeId, Vote};
+
+/// The round trip is the shortest of this many probes: handshakes and busy moments are no distance.
+const RTT_SAMPLES: usize = 8;
+
+#[derive(Default)]
+pub(crate) struct Contacts(BTreeMap<NodeId, Contact>);
+
+#[derive(Default)]
+struct Contact {
+    answered: Option<Instant>,
+    /// The leadership that it last accepted an append of, and when that was sent.
+    followed: Option<(Vote, Instant)>,
+    rtts: VecDeque<Duration>,
+    disk_full: bool,
+}
+
+impl Contacts {
+    pub(super) fn record_answer(&mut self, node: NodeId) {
+        self.0.entry(node).or_default().answered = Some(Instant::now());
+    }
+
+    pub(super) fn record_following(&mut self, node: NodeId, vote: Vote, sent: Instant) {
+        let followed = &mut self.0.entry(node).or_default().followed;
+        if *followed < Some((vote, sent)) {
+            *followed = Some((vote, sent));
+        }
+    }
+
+    pub(super) fn record_probe(&mut self, node: NodeId, rtt: Duration, disk_full: bool) {
+        let contact = self.0.entry(node).or_default();
+        contact.disk_full = disk_full;
+        contact.rtts.push_front(rtt);
+        contact.rtts.truncate(RTT_SAMPLES);
+    }
+
+    pub(crate) fn answered_within(&self, node: NodeId, time: Duration) -> bool {
+        self.0.get(&node).and_then(|contact| contact.answered).is_some_and(|at| at.elapsed() < time)
+    }
+
+    pub(crate) fn followed_within(&self, node: NodeId, vote: Vote, time: Duration) -> bool {
+        let followed = self.0.get(&node).and_then(|contact| contact.followed);
+        followed.is_some_and(|(accepted, at)| accepted == vote && at.elapsed() < time)
+    }
+
+    pub(crate) fn is_disk_full(&self, node: NodeId) -> bool {
+        self.0.get(&node).is_some_and(|contact| contact.disk_full)
+    }
+
+    pub(crate) fn rtt(&self, node: NodeId) -> Option<Duration> {
+        self.0.get(&node)?.rtts.iter().min().copied()
+    }
+}

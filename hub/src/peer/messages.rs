@@ -1,0 +1,123 @@
+//! What nodes say to each other besides Raft's own messages. The enums grow at their ends only.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use hub_state::{Action, FeatureLevel, HistoryId, Outcome, Refusal};
+use mesh::model::ClusterName;
+use serde::{Deserialize, Serialize};
+
+use crate::raft_types::{HubNode, LogId, NodeId, SnapshotMeta, Vote};
+
+/// What only the leader can do.
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) enum NodeRequest {
+    /// Put a command into the log.
+    Propose {
+        /// The authenticated caller.
+        actor: String,
+        /// The requested action.
+        action: Box<Action>,
+    },
+    /// The log index that a linearizable read must wait for.
+    ReadIndex,
+    /// Renew a cluster's lease.
+    RenewLease {
+        /// The cluster.
+        cluster: ClusterName,
+    },
+    /// Add a voter, or change the advertised addresses of one.
+    AddMember {
+        /// Its id.
+        id: NodeId,
+        /// Its addresses.
+        node: HubNode,
+    },
+    /// Remove a member.
+    RemoveMember {
+        /// Its id.
+        id: NodeId,
+    },
+    /// Whether the node belongs to an initialised hub. Any node answers it.
+    IsInitialised,
+    /// The node's [`NodeStatus`]. Any node answers it, except those of the first release.
+    Probe,
+    /// Add a node that does not vote, or change the advertised addresses of a member.
+    AddLearner {
+        /// Its id.
+        id: NodeId,
+        /// Its addresses.
+        node: HubNode,
+    },
+}
+
+/// The answer to a [`NodeRequest`].
+#[derive(Debug, Clone, Serialize, Deserialize)]
+pub(crate) enum NodeResponse {
+    /// To `Propose`.
+    Proposed(Result<Outcome, Refusal>),
+    /// To `ReadIndex`.
+    ReadIndex(u64),
+    /// To the rest.
+    Done,
+    /// The request is refused, whichever node leads.
+    Refused(String),
+    /// To `IsInitialised`.
+    Initialised(bool),
+    /// Retry, perhaps at another node.
+    TryAgain(String),
+    /// The leader has no space to write.
+    DiskFull(String),
+}
+
+/// Precedes the data of a snapshot.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct SnapshotHeader {
+    pub(crate) vote: Vote,
+    pub(crate) meta: SnapshotMeta,
+}
+
+/// What a node says of itself. It travels as JSON, with optional fields: this is how versions learn of each other.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct NodeStatus {
+    pub(crate) version: String,
+    pub(crate) max_feature_level: FeatureLevel,
+    pub(crate) history_id: Option<HistoryId>,
+    /// It takes part in Raft.
+    pub(crate) admitted: bool,
+    /// The nodes that it has seen take part.
+    pub(crate) witnessed: BTreeSet<NodeId>,
+    /// It leads, and a quorum follows.
+    pub(crate) leads: bool,
+    /// It is content with the present leader, and would vote for no other.
+    pub(crate) hears_leader: bool,
+    pub(crate) disk_full: bool,
+    pub(crate) last_log_id: Option<LogId>,
+    pub(crate) applied_index: u64,
+    /// The API addresses of voters and learners.
+    pub(crate) members: BTreeMap<NodeId, String>,
+    pub(crate) voters: BTreeSet<NodeId>,
+}
+
+/// The answer to a probe.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum Probe {
+    Status(NodeStatus),
+    /// A node of the first release, which tells only whether it has Raft state.
+    FirstRelease {
+        initialised: bool,
+    },
+}
+
+impl Probe {
+    pub(crate) fn status(&self) -> Option<&NodeStatus> {
+        match self {
+            Self::Status(status) => Some(status),
+            Self::FirstRelease { .. } => None,
+        }
+    }
+
+    pub(crate) fn max_feature_level(&self) -> FeatureLevel {
+        self.status().map_or(FeatureLevel::INITIAL, |status| status.max_feature_level)
+    }
+}

@@ -1,0 +1,170 @@
+//! Calls to the other nodes, and what this node learns from them.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use hub_state::{FeatureLevel, format};
+use serde::de::DeserializeOwned;
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::Instant;
+use tonic::{Code, Status};
+
+use super::contacts::Contacts;
+use super::envelope::{Envelope, undecodable};
+use super::messages::{NodeRequest, NodeResponse, NodeStatus, Probe};
+use super::transport::{PeerMessage, Transport};
+use crate::raft_types::NodeId;
+use crate::storage::{LogStore, Participation, Replica, StoreError};
+use crate::timing::Timing;
+
+/// The other nodes, as one node sees them.
+pub(crate) struct Peers {
+    transport: Box<dyn Transport>,
+    replica: Replica,
+    pub(crate) log: LogStore,
+    contacts: Mutex<Contacts>,
+    timing: watch::Sender<Timing>,
+    /// As it is on disk.
+    participation: watch::Sender<Participation>,
+    saving_participation: tokio::sync::Mutex<()>,
+    silent: AtomicBool,
+}
+
+impl Peers {
+    pub(crate) fn new(
+        transport: Box<dyn Transport>,
+        replica: Replica,
+        log: LogStore,
+        participation: Participation,
+        timing: Timing,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            transport,
+            replica,
+            log,
+            contacts: Mutex::default(),
+            timing: watch::Sender::new(timing),
+            participation: watch::Sender::new(participation),
+            saving_participation: tokio::sync::Mutex::default(),
+            silent: AtomicBool::new(false),
+        })
+    }
+
+    pub(crate) fn contacts(&self) -> MutexGuard<'_, Contacts> {
+        self.contacts.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn timing(&self) -> Timing {
+        *self.timing.borrow()
+    }
+
+    pub(crate) fn set_timing(&self, timing: Timing) {
+        self.timing.send_replace(timing);
+    }
+
+    /// Whether the leader withholds its appends, so that the others elect another: openraft 0.9 cannot step down.
+    pub(crate) fn is_silent(&self) -> bool {
+        self.silent.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_silent(&self, silent: bool) {
+        self.silent.store(silent, Ordering::Relaxed);
+    }
+
+    pub(crate) fn participation(&self) -> watch::Ref<'_, Participation> {
+        self.participation.borrow()
+    }
+
+    /// The change is visible only once it is durable.
+    pub(crate) async fn change_participation(&self, change: impl FnOnce(&mut Participation)) -> Result<(), StoreError> {
+        let _saving = self.saving_participation.lock().await;
+        let mut changed = self.participation().clone();
+        change(&mut changed);
+        if changed != *self.participation() {
+            self.log.save_participation(&changed).await?;
+            self.participation.send_replace(changed);
+        }
+        Ok(())
+    }
+
+    /// Remembers that a node takes part in Raft, before anything that it said is counted.
+    pub(crate) async fn witness(&self, node: NodeId) -> Result<(), Status> {
+        if self.participation().witnessed.contains(&node) {
+            return Ok(());
+        }
+        let saved = self.change_participation(|participation| participation.witnessed.extend([node])).await;
+        saved.map_err(|error| Status::unavailable(error.to_string()))
+    }
+
+    /// For messages to a node, at this node's feature level.
+    pub(crate) fn envelope(&self, recipient: NodeId) -> Envelope {
+        self.replica.read(|state| Envelope { level: state.feature_level(), history_id: state.history_id(), recipient })
+    }
+
+    /// Sends a request to a node.
+    pub(crate) async fn forward(
+        &self,
+        node: NodeId,
+        address: &str,
+        request: &NodeRequest,
+    ) -> Result<NodeResponse, Status> {
+        self.call(node, address, PeerMessage::Forward(self.envelope(node).wrap(request))).await
+    }
+
+    /// Probes the nodes at these addresses side by side.
+    pub(crate) fn probe_all(
+        self: &Arc<Self>,
+        nodes: impl IntoIterator<Item = (NodeId, String)>,
+    ) -> JoinSet<(NodeId, Result<Probe, Status>)> {
+        let probe = |(node, address): (NodeId, String)| {
+            let peers = Arc::clone(self);
+            async move { (node, peers.probe(node, &address).await) }
+        };
+        nodes.into_iter().map(probe).collect()
+    }
+
+    /// Asks a node for its status, in the format that every version reads.
+    pub(crate) async fn probe(&self, node: NodeId, address: &str) -> Result<Probe, Status> {
+        let envelope = Envelope { level: FeatureLevel::INITIAL, ..self.envelope(node) };
+        let message = |request| PeerMessage::Forward(envelope.wrap(&request));
+        let sent = Instant::now();
+        let answer = self.exchange(address, message(NodeRequest::Probe)).await;
+        let rtt = sent.elapsed();
+        let probe = match answer {
+            Ok(json) => {
+                let status: NodeStatus =
+                    serde_json::from_slice(&json).map_err(|error| Status::internal(error.to_string()))?;
+                envelope.check_history(status.history_id)?;
+                self.contacts().record_answer(node);
+                Probe::Status(status)
+            }
+            Err(status) if status.code() == Code::InvalidArgument => {
+                match self.call(node, address, message(NodeRequest::IsInitialised)).await? {
+                    NodeResponse::Initialised(initialised) => Probe::FirstRelease { initialised },
+                    _ => return Err(Status::unavailable("the node is stopping")),
+                }
+            }
+            Err(status) => return Err(status),
+        };
+        self.contacts().record_probe(node, rtt, probe.status().is_some_and(|status| status.disk_full));
+        Ok(probe)
+    }
+
+    pub(super) async fn call<A: DeserializeOwned>(
+        &self,
+        node: NodeId,
+        address: &str,
+        message: PeerMessage,
+    ) -> Result<A, Status> {
+        let answer = self.exchange(address, message).await?;
+        self.contacts().record_answer(node);
+        format::decode(&answer).map_err(undecodable)
+    }
+
+    async fn exchange(&self, address: &str, message: PeerMessage) -> Result<Vec<u8>, Status> {
+        let timeout = self.timing().call_timeout(message.size());
+        let answer = tokio::time::timeout(timeout, self.transport.call(address, message)).await;
+        answer.map_err(|_| Status::deadline_exceeded(format!("{address} did not answer in time")))?
+    }
+}
