@@ -2,11 +2,13 @@
 
 mod membership;
 mod nodes;
+mod quotas;
+mod reads;
 mod tokens;
 
 use api::hub as pb;
 use api::hub::hub_server::Hub;
-use hub_state::{Action, Key, Role, Viewer, projection};
+use hub_state::{Action, Key, Role, Viewer};
 use mesh::model::ClusterName;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
@@ -14,7 +16,7 @@ use tonic::{Request, Response, Status};
 use crate::node::{Caller, Node};
 use crate::peer::NodeRequest;
 use crate::signed_facts;
-use crate::watch::{self, WatchStream};
+use crate::watch::{self, Feed, WatchStream};
 use crate::wire;
 
 const AUDIT_DEFAULT: usize = 100;
@@ -22,6 +24,7 @@ const AUDIT_DEFAULT: usize = 100;
 /// `Hub` of one node.
 pub(crate) struct HubService {
     pub(crate) node: Node,
+    pub(crate) feed: Feed,
     /// `sha256:<hex>` of the hub's root.
     pub(crate) ca_hash: String,
     pub(crate) draining: CancellationToken,
@@ -88,27 +91,19 @@ impl Hub for HubService {
     }
 
     async fn read(&self, request: Request<pb::ReadRequest>) -> Result<Response<pb::ReadResponse>, Status> {
-        let viewer = self.viewer(&request)?;
-        let request = request.into_inner();
-        let kind = wire::kind(request.kind)?;
-        if !request.stale {
-            self.node.barrier().await?;
-        }
-        let (revision, visible) =
-            self.node.replica().read(|state| (state.revision(), projection(state.resources(), &viewer)));
-        let matching = visible.iter().filter(|(key, _)| {
-            kind.is_none_or(|kind| key.kind() == kind)
-                && (request.cluster.is_empty()
-                    || key.cluster().is_some_and(|cluster| cluster.as_str() == request.cluster))
-        });
-        let resources = matching.map(|(key, resource)| wire::to_resource(key, resource)).collect();
-        Ok(Response::new(pb::ReadResponse { revision, resources }))
+        Ok(Response::new(self.pages(request, usize::MAX).await?.next().unwrap_or_default()))
+    }
+
+    async fn read_pages(&self, request: Request<pb::ReadRequest>) -> Result<Response<Self::ReadPagesStream>, Status> {
+        let pages = self.pages(request, watch::PAGE_BYTES).await?;
+        Ok(Response::new(Box::pin(tokio_stream::iter(pages.map(Ok)))))
     }
 
     async fn watch(&self, request: Request<pb::WatchRequest>) -> Result<Response<WatchStream>, Status> {
         let viewer = self.viewer(&request)?;
-        let revision = request.into_inner().revision;
-        watch::start(&self.node, viewer, revision, self.draining.clone()).await.map(Response::new)
+        watch::start(&self.node, &self.feed, viewer, request.into_inner(), self.draining.clone())
+            .await
+            .map(Response::new)
     }
 
     async fn renew_lease(
@@ -223,18 +218,16 @@ impl Hub for HubService {
         self.raise_level(&caller, request.into_inner()).await.map(Response::new)
     }
 
-    async fn read_pages(&self, _request: Request<pb::ReadRequest>) -> Result<Response<Self::ReadPagesStream>, Status> {
-        Err(Status::unimplemented("ReadPages"))
-    }
-
     async fn list_quotas(
         &self,
-        _request: Request<pb::ListQuotasRequest>,
+        request: Request<pb::ListQuotasRequest>,
     ) -> Result<Response<pb::ListQuotasResponse>, Status> {
-        Err(Status::unimplemented("ListQuotas"))
+        self.require_operator(&request)?;
+        self.quotas().await.map(Response::new)
     }
 
-    async fn set_quota(&self, _request: Request<pb::SetQuotaRequest>) -> Result<Response<pb::ClusterQuota>, Status> {
-        Err(Status::unimplemented("SetQuota"))
+    async fn set_quota(&self, request: Request<pb::SetQuotaRequest>) -> Result<Response<pb::ClusterQuota>, Status> {
+        let caller = self.require_operator(&request)?;
+        self.change_quota(&caller, request.into_inner()).await.map(Response::new)
     }
 }

@@ -6,7 +6,7 @@
 
 use api::hub::join_server::Join;
 use api::hub::{JoinRequest, JoinResponse};
-use hub_state::{Action, PresentedToken, Refusal};
+use hub_state::{Action, Lineage, PresentedToken, Refusal, SignedFact};
 use identity::{sha256, verify_proof, verify_signed};
 use mesh::model::{ClusterName, TrustDomain};
 use prost::Message as _;
@@ -37,6 +37,10 @@ impl Join for JoinService {
         let claim = Claim::of(&request)?;
         self.check_token(&claim).await?;
         let join = verify_join_request(claim, request)?;
+        // The cluster's last bundle decides whether this is the same cluster.
+        self.node.barrier().await?;
+        let offered = join.bundle.clone();
+        let join = self.node.replica().read(|state| state.recognise(join, |last| lineage(&offered, last)));
         let actor = format!("token:{}", join.token_id);
         let outcome = self.node.propose(actor, Action::Join(join)).await?;
         Ok(Response::new(JoinResponse {
@@ -133,4 +137,15 @@ fn verify_join_request(claim: Claim, request: JoinRequest) -> Result<hub_state::
         key_fingerprint: sha256(signer),
         bundle: decoded.fact,
     })
+}
+
+fn lineage(offered: &SignedFact, last: &SignedFact) -> Lineage {
+    let Some(last) = signed_facts::stored_bundle(last) else { return Lineage::Unrelated };
+    if signed_facts::decode(offered.bytes.clone()).is_ok_and(|offered| verify_signed(&offered.parts, &last).is_ok()) {
+        return Lineage::Listed;
+    }
+    match hub_client::SignedBundle::decode(&offered.bytes) {
+        Some(offered) if offered.follows(&last) => Lineage::Successor,
+        _ => Lineage::Unrelated,
+    }
 }

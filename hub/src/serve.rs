@@ -96,6 +96,7 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let background = CancellationToken::new();
     tokio::spawn(trust::sync_bundles(own.clone(), node.replica().clone(), bundles, background.clone()));
     tokio::spawn(files.reload_certificate(svid, background.clone()));
+    tokio::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
     tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
     let ready = tokio::spawn({
         let node = node.clone();
@@ -127,7 +128,8 @@ async fn serve_listeners(
     let api = listeners::accept_api(node, listeners.api, &draining)?;
     let join = listeners::accept_join(node, listeners.join, &draining)?;
     let root = own.roots().first().context("hub-ca.crt has no certificate")?;
-    let hub = HubService { node: node.clone(), ca_hash: identity::root_hash(root), draining: draining.clone() };
+    let feed = crate::watch::Feed::start(node.replica().clone(), draining.clone());
+    let hub = HubService { node: node.clone(), feed, ca_hash: identity::root_hash(root), draining: draining.clone() };
     let roots = own.roots().iter().map(|root| root.to_vec()).collect();
     let join_service = JoinService { node: node.clone(), roots };
     let admin = admin::admin(node, registry, readiness);

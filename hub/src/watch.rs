@@ -1,143 +1,134 @@
-//! Watches: each is a projection that follows the state.
+//! Watches: each is a cursor in the projections that the node keeps for all of them.
 //!
-//! A watcher remembers what it has sent and sends the difference to the current projection. Revisions that pass while
-//! it waits for its reader are merged, so a slow reader costs one projection and never a queue; one that reads nothing
-//! for a minute is dropped and may resume from its last revision.
+//! Revisions that pass while a watch waits for its reader are merged, so a slow reader never costs a queue; one that
+//! reads nothing for a minute is dropped and may resume from its last revision.
 
+mod cursor;
+mod feed;
+mod pages;
+
+use std::convert::Infallible;
 use std::time::Duration;
 
 use api::hub as pb;
-use hub_state::{Resources, Viewer, diff, projection};
-use tokio::sync::mpsc;
+use hub_state::Viewer;
+use tokio::sync::{mpsc, watch};
+use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::Status;
 
 use crate::node::Node;
-use crate::storage::Replica;
-use crate::wire::{to_key, to_resource};
+pub(crate) use cursor::read;
+use cursor::{Cursor, Occasion};
+pub(crate) use feed::Feed;
+pub(crate) use pages::{PAGE_BYTES, Pages};
 
 pub(crate) type WatchStream = ReceiverStream<Result<pb::WatchResponse, Status>>;
+type Sender = mpsc::Sender<Result<pb::WatchResponse, Status>>;
 
 /// A reader that reads nothing for this long is dropped.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long a replica that is behind the client's revision has to catch up.
-const CATCH_UP_TIMEOUT: Duration = Duration::from_secs(5);
+/// How often a client learns of revisions that do not concern it. An agent waits for the revision of its own write,
+/// which may have changed nothing, and only a recent revision resumes at a node that has restarted.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
-/// What one watcher has sent so far.
 struct Watcher {
-    replica: Replica,
-    viewer: Viewer,
-    sent: Resources,
-    revision: u64,
-    installs: u64,
-    addresses: Vec<String>,
+    node: Node,
+    feed: Feed,
+    cursor: Cursor,
+    news: watch::Receiver<()>,
 }
 
-/// Starts a watch after `revision`.
+/// Starts a watch. The first message comes even if nothing changed: it has the addresses and the current revision.
 pub(crate) async fn start(
     node: &Node,
+    feed: &Feed,
     viewer: Viewer,
-    revision: u64,
+    request: pb::WatchRequest,
     draining: CancellationToken,
 ) -> Result<WatchStream, Status> {
-    let mut position = node.replica().position();
-    let caught_up = position.wait_for(|position| position.revision >= revision);
-    if !matches!(tokio::time::timeout(CATCH_UP_TIMEOUT, caught_up).await, Ok(Ok(_))) {
-        return Err(Status::unavailable(format!("this node has not applied revision {revision}; hint: ask another")));
+    // Refused as a call, the client tries the next node at once.
+    tokio::select! {
+        biased;
+        () = node.quorum_lost() => return Err(no_quorum()),
+        () = std::future::ready(()) => {}
+    }
+    let cursor = Cursor::new(viewer.clone(), request);
+    feed.catch_up();
+    if feed.read(|published| cursor.is_beyond(published)) {
+        // Either this node lags, or the hub was restored. Only the latter may take a client back, by a snapshot.
+        node.barrier().await?;
+        feed.catch_up();
     }
     let (sender, receiver) = mpsc::channel(2);
-    let node = node.clone();
-    tokio::spawn(async move {
-        node.inner.metrics.watches.inc();
-        run(&node, viewer, revision, sender, draining).await;
-        node.inner.metrics.watches.dec();
-    });
+    let watcher = Watcher { node: node.clone(), feed: feed.clone(), cursor, news: feed.subscribe(viewer) };
+    tokio::spawn(watcher.run(sender, draining));
     Ok(ReceiverStream::new(receiver))
 }
 
-async fn run(
-    node: &Node,
-    viewer: Viewer,
-    revision: u64,
-    sender: mpsc::Sender<Result<pb::WatchResponse, Status>>,
-    draining: CancellationToken,
-) {
-    // One permit of the channel is reserved for the final message.
-    let Ok(final_permit) = sender.clone().reserve_owned().await else { return };
-    let mut position = node.replica().position();
-    position.mark_changed();
-    let (mut watcher, mut message) = Watcher::begin(node, viewer, revision);
-    loop {
-        if let Some(message) = message.take() {
-            match tokio::time::timeout(STALL_TIMEOUT, sender.reserve()).await {
-                Ok(Ok(permit)) => permit.send(Ok(message)),
-                Ok(Err(_)) => return,
-                Err(_) => {
-                    let why = "the watch was not read for a minute; hint: resume from the last revision";
-                    final_permit.send(Err(Status::resource_exhausted(why)));
-                    return;
+impl Watcher {
+    async fn run(self, sender: Sender, draining: CancellationToken) {
+        // One permit of the channel is reserved for the final message.
+        let Ok(final_permit) = sender.reserve().await else { return };
+        let node = self.node.clone();
+        node.inner.metrics.watches.inc();
+        let status = tokio::select! {
+            biased;
+            () = draining.cancelled() => Status::unavailable("this node stops; hint: resume at another"),
+            () = node.quorum_lost() => no_quorum(),
+            () = sender.closed() => client_gone(),
+            Err(status) = self.deliver(&sender) => status,
+        };
+        final_permit.send(Err(status));
+        node.inner.metrics.watches.dec();
+    }
+
+    async fn deliver(mut self, sender: &Sender) -> Result<Infallible, Status> {
+        let mut occasion = Occasion::Progress;
+        let mut progress_due = Instant::now();
+        loop {
+            // Waiting first merges what happens meanwhile into this message.
+            drop(room(sender).await?);
+            let addresses = self.node.api_addresses();
+            if let Some(pages) = self.feed.read(|published| self.cursor.advance(published, addresses, occasion))? {
+                for page in pages {
+                    room(sender).await?.send(Ok(page));
                 }
+                progress_due = Instant::now() + PROGRESS_INTERVAL;
             }
+            occasion = self.next_occasion(progress_due).await;
         }
+    }
+
+    async fn next_occasion(&mut self, progress_due: Instant) -> Occasion {
+        let progress = async {
+            tokio::time::sleep_until(progress_due).await;
+            // Neither this nor the news can end: this watcher keeps their senders alive.
+            let _ = self.node.replica().position().wait_for(|position| position.revision > self.cursor.announced).await;
+            self.feed.catch_up();
+        };
         tokio::select! {
-            () = draining.cancelled() => {
-                final_permit.send(Err(Status::unavailable("this node stops; hint: resume at another")));
-                return;
-            }
-            () = sender.closed() => return,
-            changed = position.changed() => if changed.is_err() {
-                return;
-            },
+            biased;
+            () = progress => Occasion::Progress,
+            _ = self.news.changed() => Occasion::News,
         }
-        message = watcher.next(node);
     }
 }
 
-impl Watcher {
-    /// The first message always comes, even if nothing changed: it contains the addresses and the current revision.
-    fn begin(node: &Node, viewer: Viewer, revision: u64) -> (Self, Option<pb::WatchResponse>) {
-        let replica = node.replica().clone();
-        let installs = replica.position().borrow().installs;
-        let known = (revision > 0).then(|| replica.resources_at(revision)).flatten();
-        let is_snapshot = known.is_none();
-        let sent = known.map(|resources| projection(&resources, &viewer)).unwrap_or_default();
-        let mut watcher = Self { replica, viewer, sent, revision, installs, addresses: node.api_addresses() };
-        let mut message = watcher.advance();
-        message.snapshot = is_snapshot;
-        message.hub_addresses = watcher.addresses.clone();
-        (watcher, Some(message))
+async fn room(sender: &Sender) -> Result<mpsc::Permit<'_, Result<pb::WatchResponse, Status>>, Status> {
+    match tokio::time::timeout(STALL_TIMEOUT, sender.reserve()).await {
+        Ok(permit) => permit.map_err(|_| client_gone()),
+        Err(_) => {
+            Err(Status::resource_exhausted("the watch was not read for a minute; hint: resume from the last revision"))
+        }
     }
+}
 
-    /// What to send now, if anything.
-    fn next(&mut self, node: &Node) -> Option<pb::WatchResponse> {
-        let position = *self.replica.position().borrow();
-        let addresses = node.api_addresses();
-        let moved = addresses != self.addresses;
-        if position.revision == self.revision && position.installs == self.installs && !moved {
-            return None;
-        }
-        self.installs = position.installs;
-        let mut message = self.advance();
-        if moved {
-            message.hub_addresses = addresses.clone();
-            self.addresses = addresses;
-        }
-        Some(message)
-    }
+fn client_gone() -> Status {
+    Status::cancelled("the client ended the watch")
+}
 
-    fn advance(&mut self) -> pb::WatchResponse {
-        let (now, revision) =
-            self.replica.read(|state| (projection(state.resources(), &self.viewer), state.revision()));
-        let delta = diff(&self.sent, &now);
-        self.sent = now;
-        self.revision = revision;
-        pb::WatchResponse {
-            revision,
-            snapshot: false,
-            put: delta.put.iter().map(|(key, resource)| to_resource(key, resource)).collect(),
-            deleted: delta.deleted.iter().map(to_key).collect(),
-            ..pb::WatchResponse::default()
-        }
-    }
+fn no_quorum() -> Status {
+    Status::unavailable("this node has no quorum; hint: resume at another")
 }

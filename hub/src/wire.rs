@@ -110,7 +110,9 @@ pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
         | Refusal::LastExporter { .. } => Code::FailedPrecondition,
         Refusal::Quota { .. } | Refusal::AddressesExhausted => Code::ResourceExhausted,
         Refusal::Mismatch { .. } | Refusal::Invalid { .. } | Refusal::Reserved { .. } => Code::InvalidArgument,
-        Refusal::AlreadyMember { .. } | Refusal::TrustDomainTaken { .. } => Code::AlreadyExists,
+        Refusal::AlreadyMember { .. } | Refusal::FormerMember { .. } | Refusal::TrustDomainTaken { .. } => {
+            Code::AlreadyExists
+        }
     };
     let mut status = Status::new(code, refusal.to_string());
     if let Ok(reason) = refusal.code().parse() {

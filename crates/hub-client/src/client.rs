@@ -1,5 +1,7 @@
 //! The client of the hub's API: it uses any node that answers.
 
+mod quotas;
+
 use std::future::Future;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -21,7 +23,7 @@ use tonic::{Response, Status};
 use crate::connection;
 use crate::error::{HubError, is_retriable};
 use crate::nodes::{Node, Nodes};
-use crate::watch::Watch;
+use crate::watch::{Watch, WatchPosition};
 
 /// A call is retried for this long: longer than an election takes.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -29,7 +31,7 @@ const DEADLINE: Duration = Duration::from_secs(10);
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(4);
 /// Delays after every node was tried once.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(50), Duration::from_secs(1));
-/// A first watch message or a read contains the whole state.
+/// A node of the first release sends the whole state in one message.
 const MESSAGE_MAX: usize = 64 * 1024 * 1024;
 
 /// A client of the hub. Clones share connections and the known nodes.
@@ -102,15 +104,21 @@ impl HubClient {
 
     /// Reads the resources that the caller may see.
     pub async fn read(&self, request: ReadRequest) -> Result<ReadResponse, HubError> {
-        self.call(request, |mut rpc, request| async move { rpc.read(request).await }).await
+        self.call(request, crate::pages::read).await
     }
 
     /// Watches from a revision (0: from the beginning). The caller resumes when the watch ends.
     pub async fn watch(&self, revision: u64) -> Result<Watch, HubError> {
-        let request = WatchRequest { revision, ..WatchRequest::default() };
+        self.resume(WatchPosition { revision, history_id: Vec::new() }).await
+    }
+
+    /// Watches from where an earlier watch ended. If the hub was restored meanwhile, a snapshot comes first.
+    pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
+        let request =
+            WatchRequest { revision: position.revision, history_id: position.history_id.clone(), paged: true };
         let watching = |mut rpc: Rpc<Channel>, request| async move { rpc.watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
-        Ok(Watch::new(self.clone(), node, stream))
+        Ok(Watch::new(self.clone(), node, stream, position))
     }
 
     /// Renews the calling cluster's lease; agents only. Updates the addresses from the response.

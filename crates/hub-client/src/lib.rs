@@ -23,6 +23,7 @@ mod member;
 mod member_file;
 mod nodes;
 mod operator;
+mod pages;
 mod pinned;
 mod signed_bundle;
 mod watch;
@@ -40,7 +41,7 @@ pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
 pub use operator::{OperatorClientError, OperatorCredential, OperatorError};
 pub use signed_bundle::{SignedBundle, next_serial, sign_bundle};
-pub use watch::Watch;
+pub use watch::{Watch, WatchPosition};
 
 /// The system account of hub nodes in the hub's trust domain.
 pub const HUB_ACCOUNT: &str = "hub";

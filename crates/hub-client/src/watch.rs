@@ -6,18 +6,40 @@ use tonic::Streaming;
 use crate::client::HubClient;
 use crate::error::HubError;
 use crate::nodes::Node;
+use crate::pages::WatchPages;
 
-/// A running watch. When [`next`](Watch::next) fails, watch again from the revision of the last message: the client
+/// Where a watch resumes. The default is the beginning.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct WatchPosition {
+    /// The revision of the last message.
+    pub revision: u64,
+    /// The history that it belongs to; empty = not known.
+    pub history_id: Vec<u8>,
+}
+
+/// A running watch. When [`next`](Watch::next) fails, resume from its [`position`](Watch::position): the client
 /// begins with another node then, and the hub answers with what was missed, or with a snapshot if that is compacted.
 pub struct Watch {
     client: HubClient,
     node: Node,
     stream: Streaming<WatchResponse>,
+    pages: WatchPages,
+    position: WatchPosition,
 }
 
 impl Watch {
-    pub(crate) fn new(client: HubClient, node: Node, stream: Streaming<WatchResponse>) -> Self {
-        Self { client, node, stream }
+    pub(crate) fn new(
+        client: HubClient,
+        node: Node,
+        stream: Streaming<WatchResponse>,
+        position: WatchPosition,
+    ) -> Self {
+        Self { client, node, stream, pages: WatchPages::default(), position }
+    }
+
+    /// The position after the last message that [`next`](Watch::next) returned.
+    pub fn position(&self) -> &WatchPosition {
+        &self.position
     }
 
     /// The node that serves this watch.
@@ -25,19 +47,27 @@ impl Watch {
         &self.node.address
     }
 
-    /// The next message. Its addresses are applied before it is returned. Ends when a call finds the node unresponsive,
-    /// too. Cancel safe.
+    /// The next message, with all of its pages. Its addresses are applied before it is returned. Ends when a call finds
+    /// the node unresponsive, too. Cancel safe.
     pub async fn next(&mut self) -> Result<WatchResponse, HubError> {
+        loop {
+            let page = self.next_page().await?;
+            if let Some(message) = self.pages.push(page).map_err(|status| HubError::refused(&status))? {
+                self.client.update_addresses(&message.hub_addresses);
+                self.position = WatchPosition { revision: message.revision, history_id: message.history_id.clone() };
+                return Ok(message);
+            }
+        }
+    }
+
+    async fn next_page(&mut self) -> Result<WatchResponse, HubError> {
         let message = tokio::select! {
             biased;
             message = self.stream.message() => message,
             () = self.node.replaced.cancelled() => Ok(None),
         };
         match message {
-            Ok(Some(message)) => {
-                self.client.update_addresses(&message.hub_addresses);
-                Ok(message)
-            }
+            Ok(Some(message)) => Ok(message),
             Ok(None) => {
                 self.client.avoid(&self.node.address);
                 Err(HubError::WatchEnded { source: None })

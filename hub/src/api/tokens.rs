@@ -3,7 +3,7 @@
 use api::hub as pb;
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use hub_state::{Action, NewToken};
+use hub_state::{Action, FeatureLevel, NewToken};
 use identity::{hex, sha256};
 use mesh::model::{ClusterName, TrustDomain};
 use tonic::Status;
@@ -42,7 +42,11 @@ impl HubService {
             trust_domain: trust_domain.clone(),
             expires_at_ms,
         };
-        self.node.propose(caller.id.to_string(), Action::CreateToken(token)).await?;
+        let action = match request.reuse_name && self.reserves_names().await? {
+            true => Action::CreateTokenReusingName(token),
+            false => Action::CreateToken(token),
+        };
+        self.node.propose(caller.id.to_string(), action).await?;
         Ok(pb::CreateTokenResponse {
             token: format!("{id}.{secret}"),
             id,
@@ -51,6 +55,12 @@ impl HubService {
             join_addresses: self.node.join_addresses(),
             trust_domain: trust_domain.to_string(),
         })
+    }
+
+    /// Whether the names of clusters that left are reserved at all.
+    async fn reserves_names(&self) -> Result<bool, Status> {
+        self.node.barrier().await?;
+        Ok(self.node.replica().read(|state| state.feature_level() >= FeatureLevel::VERSIONED))
     }
 
     pub(super) fn tokens(&self) -> Vec<pb::TokenInfo> {

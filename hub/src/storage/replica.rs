@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 
-use hub_state::{Change, History, Refusal, Resources, State};
+use hub_state::{Change, History, Kind, Refusal, State};
 use tokio::sync::watch;
 
 use super::fingerprint::digest_of;
 use crate::raft_types::{Batch, BatchResults, HubNode, LogId, NodeId, StoredMembership};
 
-/// Changes that are kept for watches that resume.
+/// Changes that are kept until the feed of the watches takes them.
 const HISTORY_CHANGES: usize = 16_384;
 
 /// Position of the applied state.
@@ -21,6 +21,8 @@ pub(crate) struct Position {
     pub index: u64,
     /// Counts replacements of the whole state by a snapshot.
     pub installs: u64,
+    /// Grows whenever the bundle of a member may have changed.
+    pub bundles: u64,
 }
 
 /// The replicated state in memory; clones share it. Locks are held for computation only, never across a wait.
@@ -33,6 +35,8 @@ pub(crate) struct Replica {
 struct Inner {
     state: State,
     history: History,
+    /// See [`Position::bundles`].
+    bundles: u64,
     applied: Option<LogId>,
     membership: StoredMembership,
 }
@@ -40,8 +44,9 @@ struct Inner {
 impl Replica {
     pub(super) fn new(state: State, applied: Option<LogId>, membership: StoredMembership) -> Self {
         let history = History::new(HISTORY_CHANGES, state.revision());
-        let position = Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), installs: 0 };
-        let inner = Inner { state, history, applied, membership };
+        let position =
+            Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), installs: 0, bundles: 0 };
+        let inner = Inner { state, history, bundles: 0, applied, membership };
         Self { inner: Arc::new(RwLock::new(inner)), position: watch::Sender::new(position) }
     }
 
@@ -55,10 +60,10 @@ impl Replica {
         self.position.subscribe()
     }
 
-    /// All resources as they were at a revision, with the present revision and resources; `None` = too long ago.
-    pub(crate) fn resources_at(&self, revision: u64) -> Option<Resources> {
+    /// Reads the state together with its latest changes.
+    pub(crate) fn read_with_history<T>(&self, f: impl FnOnce(&State, &History) -> T) -> T {
         let inner = self.lock();
-        inner.history.resources_at(inner.state.resources(), revision)
+        f(&inner.state, &inner.history)
     }
 
     /// The applied index, the revision, and SHA-256 over all rows, all of one moment.
@@ -93,6 +98,7 @@ impl Replica {
         for command in &batch.commands {
             let applied = inner.state.apply(command);
             audit(command, &applied.outcome, &applied.changes);
+            inner.bundles += u64::from(applied.changes.iter().any(|change| change.key.kind() == Kind::Bundle));
             inner.history.push(applied.changes);
             rows.extend(applied.rows);
             answers.push(applied.outcome);
@@ -114,7 +120,7 @@ impl Replica {
     pub(super) fn install(&self, state: State, applied: Option<LogId>, membership: StoredMembership) {
         let mut inner = self.inner.write().unwrap_or_else(PoisonError::into_inner);
         inner.history = History::new(HISTORY_CHANGES, state.revision());
-        *inner = Inner { state, applied, membership, history: inner.history.clone() };
+        *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles: inner.bundles + 1 };
         drop(inner);
         self.position.send_modify(|position| position.installs += 1);
         self.publish();
@@ -123,9 +129,10 @@ impl Replica {
     pub(super) fn publish(&self) {
         let inner = self.lock();
         let (revision, index) = (inner.state.revision(), inner.applied.map_or(0, |id| id.index));
+        let bundles = inner.bundles;
         drop(inner);
         self.position.send_if_modified(|position| {
-            let next = Position { revision, index, installs: position.installs };
+            let next = Position { revision, index, installs: position.installs, bundles };
             std::mem::replace(position, next) != next
         });
     }

@@ -1,12 +1,18 @@
-//! Stable clusterset addresses: allocated once per service name, by a counter, and never reused.
+//! Stable clusterset addresses: one per service name, allocated by a counter.
 
 use std::net::{Ipv4Addr, Ipv6Addr};
+use std::time::Duration;
 
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
 /// Addresses in 243.0.0.0/8, less the all-zero one.
 pub(crate) const ADDRESSES_MAX: u32 = (1 << 24) - 1;
+
+/// The least time between two sweeps for unused addresses.
+pub const SWEEP_INTERVAL: Duration = Duration::from_secs(3600);
+/// An address is released this many sweeps after the first that found it unused.
+pub const SWEEPS_UNTIL_RELEASE: u64 = 24;
 
 /// The first 96 bits of every IPv6 address: fd49:5354:484d::/96 ("ISTHM" in a unique local prefix).
 const IPV6_PREFIX: [u16; 6] = [0xfd49, 0x5354, 0x484d, 0, 0, 0];

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use crate::authorize::Role;
 use crate::feature_level::{FeatureLevel, HistoryId};
 use crate::key::Key;
+use crate::quota::QuotaOverrides;
 use crate::record::NodeChange;
 use crate::refusal::Refusal;
 use crate::resource::{Resource, SignedFact};
@@ -88,6 +89,22 @@ pub enum Action {
         /// What happens to it.
         change: NodeChange,
     },
+    /// Changes the limits of a member.
+    SetQuota {
+        /// The cluster.
+        cluster: ClusterName,
+        /// The limits to change.
+        overrides: QuotaOverrides,
+        /// The other limits return to their defaults.
+        reset: bool,
+    },
+    /// Marks addresses that nobody exports, and releases those that were marked long enough.
+    SweepAddresses {
+        /// One more than the last sweep; any other number changes nothing.
+        sweep: u64,
+    },
+    /// Stores a token that admits another CA under the name or trust domain of a cluster that left.
+    CreateTokenReusingName(NewToken),
 }
 
 impl Action {
@@ -104,7 +121,10 @@ impl Action {
             | Self::Undrain { .. }
             | Self::Leave(_)
             | Self::RaiseFeatureLevel { .. } => FeatureLevel::INITIAL,
-            Self::ChangeNode { .. } => FeatureLevel::VERSIONED,
+            Self::ChangeNode { .. }
+            | Self::SetQuota { .. }
+            | Self::SweepAddresses { .. }
+            | Self::CreateTokenReusingName(_) => FeatureLevel::VERSIONED,
         }
     }
 
@@ -122,6 +142,9 @@ impl Action {
             Self::Leave(_) => "leave",
             Self::RaiseFeatureLevel { .. } => "raise-feature-level",
             Self::ChangeNode { .. } => "change-node",
+            Self::SetQuota { .. } => "set-quota",
+            Self::SweepAddresses { .. } => "sweep-addresses",
+            Self::CreateTokenReusingName(_) => "create-token-reusing-name",
         }
     }
 }
@@ -202,7 +225,7 @@ pub struct Join {
     pub trust_domain: TrustDomain,
     /// The same for every retry of one join.
     pub request_id: String,
-    /// SHA-256 of the root certificate that proved possession of its key.
+    /// Names the CA that proved possession of its key; see [`crate::State::recognise`].
     pub key_fingerprint: [u8; 32],
     /// The first bundle, signed by that root.
     pub bundle: SignedFact,

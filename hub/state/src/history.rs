@@ -1,10 +1,8 @@
-//! The recent past, so that a watch can resume where it stopped.
+//! The latest changes, for a reader that follows the state without holding it.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 
 use crate::command::Change;
-use crate::key::Key;
-use crate::resource::{Resource, Resources};
 
 /// A bounded ring of changes. It is memory only: after a restart older revisions count as compacted.
 #[derive(Debug, Clone)]
@@ -32,22 +30,9 @@ impl History {
         }
     }
 
-    /// The resources as they were at `revision`; `None` if that is too long ago.
-    pub fn resources_at(&self, current: &Resources, revision: u64) -> Option<Resources> {
-        if revision < self.oldest_revision {
-            return None;
-        }
-        let mut undone: BTreeMap<&Key, &Option<Resource>> = BTreeMap::new();
-        for change in self.changes.iter().rev().take_while(|change| change.revision > revision) {
-            undone.insert(&change.key, &change.before);
-        }
-        let mut resources = current.clone();
-        for (key, before) in undone {
-            match before {
-                Some(resource) => resources.insert(key.clone(), resource.clone()),
-                None => resources.remove(key),
-            };
-        }
-        Some(resources)
+    /// The changes after `revision`, in order; `None` if that is too long ago.
+    pub fn changes_after(&self, revision: u64) -> Option<Vec<Change>> {
+        let first = self.changes.partition_point(|change| change.revision <= revision);
+        (revision >= self.oldest_revision).then(|| self.changes.range(first..).cloned().collect())
     }
 }

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use mesh::model::ClusterName;
 use serde::{Deserialize, Serialize};
 
-use crate::key::Key;
+use crate::key::{Key, Kind};
+use crate::key_range;
 use crate::resource::{Resources, Value};
 
 /// Whether a cluster's announcements are fresh.
@@ -47,8 +48,7 @@ impl LeaseClock {
             let renewed = self.renewed.get(cluster).copied().unwrap_or(0).max(self.leading_since_ms);
             now_ms.saturating_sub(renewed) > self.ttl_ms
         };
-        resources
-            .iter()
+        key_range::of_kind(resources, Kind::Lease)
             .filter_map(|(key, resource)| match (key, &resource.value) {
                 (Key::Lease(cluster), Value::Lease(lease)) if lease.live && is_over(cluster) => {
                     Some((cluster.clone(), lease.epoch))

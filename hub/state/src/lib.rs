@@ -12,21 +12,25 @@
 //!   resource it touched has that revision;
 //! * **all or nothing**: a refused command changes no row;
 //! * **rows are the state**: `State::from_rows(state.rows()) == state`;
-//! * **an address is permanent**: once a service has an address it keeps it, and no two services share one;
+//! * **an address is stable**: a service keeps its address while it is exported, and no two services share one;
 //! * **projections do not leak**: an agent sees an export of another cluster only if it was exported to its own.
 //!
 //! Start reading at [`Command`], then `state/dispatch.rs`, `state/transact.rs` and `projection.rs`.
 
 mod address;
+mod audit;
 mod authorize;
 mod command;
 mod drain;
 mod feature_level;
 pub mod format;
 mod history;
+mod indexes;
 mod key;
+mod key_range;
 mod lease;
 mod projection;
+mod projections;
 mod quota;
 mod record;
 mod refusal;
@@ -36,7 +40,7 @@ mod state;
 mod token;
 mod validate;
 
-pub use address::AddressRecord;
+pub use address::{AddressRecord, SWEEP_INTERVAL, SWEEPS_UNTIL_RELEASE};
 pub use authorize::{Role, Verb, authorize};
 pub use command::{
     Action, ApplyResult, AuditEntry, Change, Command, Compare, Join, Leave, LeaveStep, NewToken, Operation, Outcome,
@@ -49,11 +53,13 @@ pub use history::History;
 pub use key::{Key, Kind};
 pub use lease::{LeaseClock, LeaseRecord};
 pub use projection::{Delta, Viewer, diff, patch, projection};
-pub use quota::{AUDIT_KEPT, ClusterQuota, REQUESTS_KEPT, TOKENS_KEPT, Usage};
+pub use projections::{Audience, Entry, Filter, Projections, Update};
+pub use quota::{AUDIT_KEPT, ClusterQuota, QuotaOverrides, REQUESTS_KEPT, TOKENS_KEPT, Usage};
 pub use record::NodeChange;
 pub use refusal::Refusal;
 pub use resource::{ClusterRecord, FactContent, Resource, Resources, SignedFact, Statement, Value};
 pub use row::RowError;
 pub use state::State;
+pub use state::former_members::Lineage;
 pub use token::{PresentedToken, Token, TokenState, TokenUse};
 pub use validate::InvariantViolation;

@@ -1,7 +1,7 @@
 //! What a caller may see: the privacy boundary between members.
 //!
-//! A change of one export can make other resources appear or disappear for a viewer (the exporter's bundle, say), so a
-//! delta is never filtered from the log of changes: it is the difference of two projections.
+//! This is the specification: a watch delivers the difference of two projections. [`crate::Projections`] computes the
+//! same at the cost of what changed.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ use crate::key::{Key, Kind};
 use crate::resource::{Resource, Resources, Statement, Value};
 
 /// The reader.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Viewer {
     /// Sees everything.
     Operator,

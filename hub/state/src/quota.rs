@@ -1,18 +1,19 @@
 //! Quotas: how much one cluster may store in the hub and at other members.
 
 use mesh::model::ClusterName;
+use serde::{Deserialize, Serialize};
 
 use crate::key::Key;
 use crate::resource::Value;
 
 /// Request ids that are remembered; an older retry is applied again.
 pub const REQUESTS_KEPT: usize = 4096;
-/// Audit entries that are kept.
+/// Audit entries that are kept; from feature level 2 on as many routine ones besides.
 pub const AUDIT_KEPT: usize = 1000;
 /// Tokens that exist at one time, used, revoked and expired ones included; the oldest of those are evicted.
 pub const TOKENS_KEPT: usize = 4096;
 
-/// Bounds per cluster. Constants of the protocol, not configuration: replicas must agree on them.
+/// Bounds per cluster. Replicas must agree on them, so they are changed by a command, not by configuration.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ClusterQuota {
     /// Exports at one time.
@@ -21,14 +22,14 @@ pub struct ClusterQuota {
     pub value_bytes: usize,
     /// Bytes of all values.
     pub total_bytes: usize,
-    /// Service names that the cluster was the first to export, ever (each keeps its address).
+    /// Service names that the cluster was the first to export and whose addresses are not released.
     pub addresses: usize,
     /// Operations and compares in one transaction.
     pub operations: usize,
 }
 
 impl ClusterQuota {
-    /// The limits in force.
+    /// The defaults.
     pub const CURRENT: Self = Self {
         exports: 2000,
         value_bytes: 64 * 1024,
@@ -36,6 +37,17 @@ impl ClusterQuota {
         addresses: 20_000,
         operations: 4096,
     };
+}
+
+/// The limits that an operator has set for one cluster.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct QuotaOverrides {
+    /// Replaces [`ClusterQuota::exports`].
+    pub exports: Option<u64>,
+    /// Replaces [`ClusterQuota::total_bytes`].
+    pub bytes: Option<u64>,
+    /// Replaces [`ClusterQuota::addresses`].
+    pub addresses: Option<u64>,
 }
 
 /// What a cluster uses of its quota; derived from the resources, never stored.

@@ -2,9 +2,13 @@
 //!
 //! New data needs a variant at the end of both enums; `ApplyContext::put_record` sees to rows and rollback.
 
+use mesh::model::{ClusterName, ServiceName, TrustDomain};
 use serde::{Deserialize, Serialize};
 
 use crate::feature_level::{FeatureLevel, HistoryId};
+use crate::key::Key;
+use crate::quota::QuotaOverrides;
+use crate::resource::{ClusterRecord, SignedFact};
 
 /// A change of the hub's own nodes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -22,6 +26,13 @@ pub enum NodeChange {
 pub(crate) enum RecordKey {
     Version,
     Node(u64),
+    Quota(ClusterName),
+    LastSweep,
+    UnusedAddress(ServiceName),
+    WithdrawnSerial(Key),
+    FormerMember(ClusterName),
+    FormerTrustDomain(TrustDomain),
+    NameReuse(String),
 }
 
 /// One record.
@@ -31,6 +42,20 @@ pub(crate) enum Record {
     Version { level: FeatureLevel, history_id: HistoryId },
     /// The last change of a node.
     Node { id: u64, change: NodeChange },
+    /// The limits of a member that are not the defaults.
+    Quota { cluster: ClusterName, overrides: QuotaOverrides },
+    /// The number of the last sweep for unused addresses.
+    LastSweep { sweep: u64 },
+    /// Nobody has exported the service since this sweep.
+    UnusedAddress { service: ServiceName, since_sweep: u64 },
+    /// The last serial of a fact that was deleted.
+    WithdrawnSerial { key: Key, serial: u64 },
+    /// A cluster that left, as it was then.
+    FormerMember { cluster: ClusterName, record: ClusterRecord, bundle: Option<SignedFact> },
+    /// The trust domain of a cluster that left.
+    FormerTrustDomain { trust_domain: TrustDomain },
+    /// The token admits another CA under the name or trust domain of a cluster that left.
+    NameReuse { token_id: String },
 }
 
 impl Record {
@@ -38,6 +63,13 @@ impl Record {
         match self {
             Self::Version { .. } => RecordKey::Version,
             Self::Node { id, .. } => RecordKey::Node(*id),
+            Self::Quota { cluster, .. } => RecordKey::Quota(cluster.clone()),
+            Self::LastSweep { .. } => RecordKey::LastSweep,
+            Self::UnusedAddress { service, .. } => RecordKey::UnusedAddress(service.clone()),
+            Self::WithdrawnSerial { key, .. } => RecordKey::WithdrawnSerial(key.clone()),
+            Self::FormerMember { cluster, .. } => RecordKey::FormerMember(cluster.clone()),
+            Self::FormerTrustDomain { trust_domain } => RecordKey::FormerTrustDomain(trust_domain.clone()),
+            Self::NameReuse { token_id } => RecordKey::NameReuse(token_id.clone()),
         }
     }
 }

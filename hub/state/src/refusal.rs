@@ -42,7 +42,9 @@ pub enum Refusal {
         key: Key,
     },
     /// A cluster would exceed what it may store.
-    #[error("cluster {cluster} would exceed its quota of {limit} {what}")]
+    #[error(
+        "cluster {cluster} would exceed its quota of {limit} {what}; hint: export less, or see `hubctl quota list`"
+    )]
     Quota {
         /// The cluster.
         cluster: ClusterName,
@@ -133,6 +135,15 @@ pub enum Refusal {
         /// The level of the state.
         current: FeatureLevel,
     },
+    /// The name or trust domain was that of another cluster.
+    #[error(
+        "{name} belonged to a cluster that left, and others may still export to it; hint: join with that cluster's \
+         CA, or with a token from `hubctl token create --reuse-name`"
+    )]
+    FormerMember {
+        /// The name or trust domain.
+        name: String,
+    },
 }
 
 impl Refusal {
@@ -158,6 +169,7 @@ impl Refusal {
             Self::Leaving { .. } => "leaving",
             Self::LastExporter { .. } => "last-exporter",
             Self::FeatureLevel { .. } => "feature-level",
+            Self::FormerMember { .. } => "former-member",
         }
     }
 }

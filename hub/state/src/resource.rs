@@ -55,7 +55,7 @@ pub struct ClusterRecord {
     pub trust_domain: TrustDomain,
     /// Unix milliseconds of the join.
     pub joined_at_ms: u64,
-    /// SHA-256 of the root certificate that the cluster joined with; a second join must present the same.
+    /// SHA-256 of the root certificate that the cluster first joined with. It names the CA through rotations.
     pub key_fingerprint: [u8; 32],
 }
 

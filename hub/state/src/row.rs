@@ -37,7 +37,7 @@ pub enum RowError {
 pub(crate) struct Meta {
     /// The revision of the last change.
     pub(crate) revision: u64,
-    /// Addresses allocated so far.
+    /// The address number that was allocated last.
     pub(crate) addresses: u32,
     /// Request ids remembered so far.
     pub(crate) requests: u64,

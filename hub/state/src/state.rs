@@ -1,13 +1,17 @@
 //! The state, and its conversion to and from rows.
 
+mod addresses;
 mod apply_context;
 mod dispatch;
+pub(crate) mod former_members;
 mod join;
 mod leases;
 mod membership;
 mod nodes;
+mod quotas;
 mod raise;
 mod restore;
+mod serials;
 mod tokens;
 mod transact;
 
@@ -17,10 +21,12 @@ use mesh::model::{ClusterName, TrustDomain};
 
 use crate::command::AuditEntry;
 use crate::feature_level::{FeatureLevel, HistoryId};
-use crate::key::Key;
+use crate::indexes::Indexes;
+use crate::key::{Key, Kind};
+use crate::key_range;
 use crate::quota::Usage;
 use crate::record::{Record, RecordKey};
-use crate::resource::{ClusterRecord, Resource, Resources, Value};
+use crate::resource::{ClusterRecord, Resource, Resources, SignedFact, Value};
 use crate::row::{self, AppliedRequest, Meta, Row, RowError};
 use crate::token::Token;
 
@@ -41,8 +47,8 @@ pub struct State {
     pub(crate) records: BTreeMap<RecordKey, Record>,
     /// Derived: where in `requests` an (actor, request id) is.
     pub(crate) request_index: BTreeMap<(String, String), u64>,
-    /// Derived: what each cluster uses of its quota.
-    pub(crate) usage: BTreeMap<ClusterName, Usage>,
+    /// Derived from the resources.
+    pub(crate) indexes: Indexes,
 }
 
 impl State {
@@ -102,17 +108,22 @@ impl State {
 
     /// The member that a trust domain belongs to.
     pub fn cluster_of(&self, trust_domain: &TrustDomain) -> Option<&ClusterName> {
-        // Clusters sort before everything else.
-        let clusters = self.resources.iter().map_while(|(key, resource)| match (key, &resource.value) {
-            (Key::Cluster(cluster), Value::Cluster(record)) => Some((cluster, record)),
-            _ => None,
-        });
-        clusters.filter(|(_, record)| record.trust_domain == *trust_domain).map(|(cluster, _)| cluster).next()
+        self.indexes.trust_domains.get(trust_domain)
+    }
+
+    /// The resources of one kind, without a scan of the others.
+    pub fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&Key, &Resource)> {
+        key_range::of_kind(&self.resources, kind)
+    }
+
+    /// The stored bundle of a member.
+    pub fn bundle(&self, cluster: &ClusterName) -> Option<&SignedFact> {
+        self.resources.get(&Key::Bundle(cluster.clone()))?.value.signed()
     }
 
     /// What a cluster uses of its quota.
     pub fn usage(&self, cluster: &ClusterName) -> Usage {
-        self.usage.get(cluster).copied().unwrap_or_default()
+        self.indexes.usage.get(cluster).copied().unwrap_or_default()
     }
 
     /// The whole state as rows, sorted by key.
@@ -168,23 +179,17 @@ impl State {
         Ok(state)
     }
 
-    /// Puts or removes a resource and updates the derived usage.
+    /// Puts or removes a resource and updates the indexes.
     pub(crate) fn set_resource(&mut self, key: Key, resource: Option<Resource>) {
-        let added = resource.as_ref().and_then(|resource| Usage::caused_by(&key, &resource.value));
-        let before = match resource {
-            Some(resource) => self.resources.insert(key.clone(), resource),
+        if let Some(before) = self.resources.get(&key) {
+            self.indexes.remove(&key, &before.value);
+        }
+        match resource {
+            Some(resource) => {
+                self.indexes.add(&key, &resource.value);
+                self.resources.insert(key, resource)
+            }
             None => self.resources.remove(&key),
         };
-        if let Some((cluster, usage)) = before.and_then(|resource| Usage::caused_by(&key, &resource.value)) {
-            let total = self.usage(&cluster).minus(usage);
-            self.usage.insert(cluster.clone(), total);
-            if total == Usage::default() {
-                self.usage.remove(&cluster);
-            }
-        }
-        if let Some((cluster, usage)) = added {
-            let total = self.usage(&cluster).plus(usage);
-            self.usage.insert(cluster, total);
-        }
     }
 }

@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::address::ADDRESSES_MAX;
+use crate::audit;
 use crate::key::Key;
-use crate::quota::{AUDIT_KEPT, ClusterQuota, REQUESTS_KEPT, TOKENS_KEPT};
+use crate::quota::{REQUESTS_KEPT, TOKENS_KEPT};
 use crate::resource::{Statement, Value, matches};
 use crate::state::State;
 
@@ -44,7 +45,7 @@ impl State {
         self.validate_addresses()?;
         self.validate_members()?;
         self.validate_rings()?;
-        self.validate_usage()
+        self.validate_indexes()
     }
 
     fn validate_resources(&self) -> Result<(), InvariantViolation> {
@@ -72,10 +73,12 @@ impl State {
     }
 
     fn validate_addresses(&self) -> Result<(), InvariantViolation> {
+        // From feature level 2 on the counter wraps around.
+        let highest = if self.is_versioned() { ADDRESSES_MAX } else { self.meta.addresses.min(ADDRESSES_MAX) };
         let mut seen = BTreeSet::new();
         for (key, resource) in &self.resources {
             let Value::Address(address) = &resource.value else { continue };
-            let allocated = (1..=self.meta.addresses.min(ADDRESSES_MAX)).contains(&address.number);
+            let allocated = (1..=highest).contains(&address.number);
             if !allocated || !seen.insert(address.number) {
                 return Err(InvariantViolation::Address(key.clone()));
             }
@@ -90,7 +93,8 @@ impl State {
                 Value::Cluster(record) if !seen.insert(&record.trust_domain) => {
                     return Err(InvariantViolation::TrustDomain(key.clone()));
                 }
-                Value::Signed(fact) => {
+                // At feature level 1 a second join could store such a bundle, and the state must load to be mended.
+                Value::Signed(fact) if self.is_versioned() => {
                     let Statement::Bundle { trust_domain } = &fact.content.statement else { continue };
                     let registered = self.cluster(&fact.content.cluster).map(|record| &record.trust_domain);
                     if registered != Some(trust_domain) {
@@ -107,7 +111,7 @@ impl State {
         if self.requests.len() > REQUESTS_KEPT {
             return Err(InvariantViolation::Bound("the memory of requests"));
         }
-        if self.audit.len() > AUDIT_KEPT {
+        if audit::excess(&self.audit, self.feature_level()).is_some() {
             return Err(InvariantViolation::Bound("the audit log"));
         }
         if self.tokens.len() > TOKENS_KEPT {
@@ -126,18 +130,12 @@ impl State {
         Ok(())
     }
 
-    fn validate_usage(&self) -> Result<(), InvariantViolation> {
+    fn validate_indexes(&self) -> Result<(), InvariantViolation> {
         let mut fresh = Self::default();
         for (key, resource) in &self.resources {
             fresh.set_resource(key.clone(), Some(resource.clone()));
         }
-        if fresh.usage != self.usage {
-            return Err(InvariantViolation::Derived("the usage"));
-        }
-        let quota = ClusterQuota::CURRENT;
-        match self.usage.values().any(|usage| usage.exports > quota.exports || usage.bytes > quota.total_bytes) {
-            true => Err(InvariantViolation::Bound("a quota")),
-            false => Ok(()),
-        }
+        // Usage above a quota is valid: an operator may lower the quota.
+        if fresh.indexes == self.indexes { Ok(()) } else { Err(InvariantViolation::Derived("an index of resources")) }
     }
 }

@@ -34,7 +34,7 @@ pub(crate) fn open_channel(address: &str, credentials: &Credentials) -> Channel 
     channel_with(address, credentials.client_config_without_client_cert(PeerPolicy::AnyKnown, &[b"h2"]).unwrap())
 }
 
-fn channel(address: &str, credentials: &Credentials) -> Channel {
+pub(crate) fn channel(address: &str, credentials: &Credentials) -> Channel {
     channel_with(address, credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap())
 }
 

@@ -4,10 +4,12 @@
 
 mod access;
 mod advertised;
+mod cluster_limits;
 mod joining;
 mod leases;
 mod members;
 mod recovery;
 mod serving;
 mod support;
+mod watch_limits;
 mod watching;

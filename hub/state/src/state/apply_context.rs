@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 
 use mesh::model::ClusterName;
 
+use crate::audit;
 use crate::command::{Action, ApplyResult, AuditEntry, Change, Command, Outcome, RowChange};
 use crate::key::Key;
-use crate::quota::{AUDIT_KEPT, REQUESTS_KEPT};
+use crate::quota::REQUESTS_KEPT;
 use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::resource::{Resource, Value};
@@ -79,6 +80,7 @@ impl<'a> ApplyContext<'a> {
 
     /// Removes a token, if it is there.
     pub(super) fn delete_token(&mut self, id: &str) {
+        self.delete_record(RecordKey::NameReuse(id.to_owned()));
         if let Some(before) = self.state.tokens.remove(id) {
             self.tokens.entry(id.to_owned()).or_insert(Some(before));
         }
@@ -98,10 +100,9 @@ impl<'a> ApplyContext<'a> {
         }
     }
 
-    /// The next unused address number.
-    pub(super) fn next_address(&mut self) -> u32 {
-        self.state.meta.addresses += 1;
-        self.state.meta.addresses
+    /// Notes the address number that was allocated last.
+    pub(super) fn set_last_address(&mut self, number: u32) {
+        self.state.meta.addresses = number;
     }
 
     /// Ends the command: either all of its changes stay, with rows and changes, or none does.
@@ -198,10 +199,9 @@ impl<'a> ApplyContext<'a> {
         };
         rows.insert(row::audit_key(position), Some(self.state.encode(&entry)));
         self.state.audit.insert(position, entry);
-        while self.state.audit.len() > AUDIT_KEPT {
-            if let Some((position, _)) = self.state.audit.pop_first() {
-                rows.insert(row::audit_key(position), None);
-            }
+        while let Some(position) = audit::excess(&self.state.audit, self.state.feature_level()) {
+            self.state.audit.remove(&position);
+            rows.insert(row::audit_key(position), None);
         }
     }
 

@@ -1,7 +1,7 @@
 //! Hands each command to the module that applies it.
 
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::{join, leases, membership, nodes, raise, tokens, transact};
+use super::{addresses, join, leases, membership, nodes, quotas, raise, tokens, transact};
 use crate::command::{Action, ApplyResult, Command};
 use crate::refusal::Refusal;
 use crate::state::State;
@@ -17,7 +17,11 @@ impl State {
     /// Refuses what must not enter the log, because a node of an older release could not read it or would apply it
     /// wrongly. For the leader.
     pub fn check_before_proposing(&self, action: &Action) -> Result<(), Refusal> {
-        self.check_feature_level(action)
+        self.check_feature_level(action)?;
+        match action {
+            Action::Join(join) if !self.is_versioned() => join::check_second_join(self, join),
+            _ => Ok(()),
+        }
     }
 
     fn check_feature_level(&self, action: &Action) -> Result<(), Refusal> {
@@ -45,5 +49,8 @@ fn dispatch(context: &mut ApplyContext<'_>, command: &Command) -> Result<Command
         Action::Leave(leave) => membership::leave(context, leave, command.now_ms),
         Action::RaiseFeatureLevel { level, history_id } => raise::apply(context, *level, *history_id),
         Action::ChangeNode { id, change } => nodes::change(context, *id, *change),
+        Action::SetQuota { cluster, overrides, reset } => quotas::set(context, cluster, *overrides, *reset),
+        Action::SweepAddresses { sweep } => Ok(addresses::sweep(context, *sweep)),
+        Action::CreateTokenReusingName(token) => tokens::create_reusing_name(context, token, command.now_ms),
     }
 }

@@ -4,10 +4,11 @@ use std::sync::Arc;
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use super::tokens::check_not_reserved;
+use super::{former_members, quotas, serials};
 use crate::command::Join;
 use crate::key::Key;
 use crate::lease::LeaseRecord;
-use crate::quota::ClusterQuota;
+use crate::quota::{ClusterQuota, Usage};
 use crate::refusal::Refusal;
 use crate::resource::{ClusterRecord, Statement, Value};
 use crate::state::State;
@@ -32,6 +33,11 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
     }
     check_bundle(join)?;
     check_members(context, join)?;
+    serials::accept(context, &Key::Bundle(join.cluster.clone()), join.bundle.content.serial)?;
+    if context.state().is_versioned() {
+        check_second_join(context.state(), join)?;
+        former_members::claim_names(context, join)?;
+    }
     context.put_token(&join.token_id, Token { used_by: Some(used_by(context, join)), ..token });
     admit(context, join, now_ms);
     Ok(CommandEffect::Changed(format!("join cluster {} ({})", join.cluster, join.trust_domain)))
@@ -88,19 +94,26 @@ fn check_members(context: &ApplyContext<'_>, join: &Join) -> Result<(), Refusal>
         Some(owner) if *owner != join.cluster => {
             Err(Refusal::TrustDomainTaken { trust_domain: join.trust_domain.clone(), cluster: owner.clone() })
         }
-        _ => check_serial(context, join),
+        _ => Ok(()),
     }
 }
 
-fn check_serial(context: &ApplyContext<'_>, join: &Join) -> Result<(), Refusal> {
-    let key = Key::Bundle(join.cluster.clone());
-    let stored = context.state().resources.get(&key).and_then(|resource| resource.value.signed());
-    match stored.map(|stored| stored.content.serial) {
-        Some(stored) if join.bundle.content.serial < stored => {
-            Err(Refusal::Serial { key, stored, offered: join.bundle.content.serial })
-        }
-        _ => Ok(()),
+/// What a member's second join must not change. Feature level 1 applies a join without these checks.
+pub(super) fn check_second_join(state: &State, join: &Join) -> Result<(), Refusal> {
+    let cluster = &join.cluster;
+    let Some(record) = state.cluster(cluster).filter(|record| record.key_fingerprint == join.key_fingerprint) else {
+        return Ok(());
+    };
+    if record.trust_domain != join.trust_domain {
+        let why = format!(
+            "trust_domain: cluster {cluster} is a member with {}; hint: join with that, or leave first",
+            record.trust_domain
+        );
+        return Err(Refusal::Invalid { why });
     }
+    let before = state.usage(cluster);
+    let replaced = state.bundle(cluster).map_or(0, |bundle| bundle.bytes.len());
+    quotas::check(state, cluster, Usage { bytes: before.bytes - replaced + join.bundle.bytes.len(), ..before }, before)
 }
 
 fn used_by(context: &ApplyContext<'_>, join: &Join) -> TokenUse {

@@ -8,10 +8,12 @@ use std::collections::BTreeSet;
 use mesh::model::{ClusterName, ServiceName};
 
 use super::apply_context::{ApplyContext, CommandEffect};
+use super::former_members;
 use crate::authorize::Role;
 use crate::command::{Leave, LeaveStep};
 use crate::drain::DrainRecord;
-use crate::key::{Key, Kind};
+use crate::key::Key;
+use crate::key_range;
 use crate::refusal::Refusal;
 use crate::resource::{Resources, Value};
 
@@ -61,7 +63,7 @@ pub(super) fn leave(context: &mut ApplyContext<'_>, leave: &Leave, now_ms: u64) 
     match leave.step {
         LeaveStep::Withdraw => withdraw(context, leave, now_ms),
         LeaveStep::Remove if drain_record(context, cluster).is_some_and(|known| known.leaving) => {
-            remove(context, cluster, |_| true);
+            former_members::remove(context, cluster);
             Ok(CommandEffect::Changed(format!("cluster {cluster} left")))
         }
         LeaveStep::Remove => Err(Refusal::Invalid { why: "its exports must be withdrawn first".to_owned() }),
@@ -78,7 +80,10 @@ fn withdraw(context: &mut ApplyContext<'_>, leave: &Leave, now_ms: u64) -> Resul
         let services = alone.iter().take(4).map(ToString::to_string).collect::<Vec<_>>().join(", ");
         return Err(Refusal::LastExporter { cluster: cluster.clone(), services, count: alone.len() as u64 });
     }
-    remove(context, cluster, |key| key.kind() == Kind::Export);
+    let exports = key_range::exports_of(&context.state().resources, cluster);
+    for key in exports.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+        context.delete(key);
+    }
     let tokens = context.state().tokens.iter().filter(|(_, token)| token.cluster == *cluster);
     for id in tokens.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
         context.delete_token(&id);
@@ -100,13 +105,6 @@ fn exported_by_nobody_else(resources: &Resources, cluster: &ClusterName) -> BTre
         };
     }
     own.difference(&others).cloned().collect()
-}
-
-fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName, which: impl Fn(&Key) -> bool) {
-    let owned = context.state().resources.keys().filter(|key| key.cluster() == Some(cluster) && which(key));
-    for key in owned.cloned().collect::<Vec<_>>() {
-        context.delete(key);
-    }
 }
 
 /// Allows operators, and a cluster for itself.

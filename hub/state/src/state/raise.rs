@@ -2,8 +2,10 @@
 
 use super::apply_context::{ApplyContext, CommandEffect};
 use crate::feature_level::{FeatureLevel, HistoryId};
+use crate::key::Kind;
 use crate::record::Record;
 use crate::refusal::Refusal;
+use crate::resource::Statement;
 
 pub(super) fn apply(
     context: &mut ApplyContext<'_>,
@@ -24,5 +26,19 @@ pub(super) fn apply(
 
 /// Brings the data to `level`. The changed version makes the context write every row again.
 pub(super) fn migrate(context: &mut ApplyContext<'_>, level: FeatureLevel, history_id: HistoryId) {
+    delete_foreign_bundles(context);
     context.put_record(Record::Version { level, history_id });
+}
+
+/// At level 1 a second join could store a bundle for a trust domain that is not the member's. It has to join again.
+fn delete_foreign_bundles(context: &mut ApplyContext<'_>) {
+    let state = context.state();
+    let bundles = state.of_kind(Kind::Bundle).filter_map(|(_, resource)| Some(&resource.value.signed()?.content));
+    let foreign = bundles.filter(|bundle| match &bundle.statement {
+        Statement::Bundle { trust_domain } => state.cluster_of(trust_domain) != Some(&bundle.cluster),
+        _ => false,
+    });
+    for key in foreign.map(|bundle| bundle.key()).collect::<Vec<_>>() {
+        context.delete(key);
+    }
 }

@@ -5,6 +5,7 @@ use mesh::model::{ClusterName, TrustDomain};
 use super::apply_context::{ApplyContext, CommandEffect};
 use crate::command::NewToken;
 use crate::quota::TOKENS_KEPT;
+use crate::record::Record;
 use crate::refusal::Refusal;
 use crate::token::{Token, TokenState};
 
@@ -31,6 +32,17 @@ pub(super) fn create(context: &mut ApplyContext<'_>, new: &NewToken, now_ms: u64
     }
     context.put_token(&new.id, token);
     Ok(CommandEffect::Changed(format!("create token {} for cluster {} ({})", new.id, new.cluster, new.trust_domain)))
+}
+
+pub(super) fn create_reusing_name(
+    context: &mut ApplyContext<'_>,
+    new: &NewToken,
+    now_ms: u64,
+) -> Result<CommandEffect, Refusal> {
+    let effect = create(context, new, now_ms)?;
+    let CommandEffect::Changed(description) = effect else { return Ok(effect) };
+    context.put_record(Record::NameReuse { token_id: new.id.clone() });
+    Ok(CommandEffect::Changed(format!("{description}, reusing the name")))
 }
 
 /// Evicts unusable tokens, those that expire first before the others, until there is space for one more.

@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use mesh::model::ClusterName;
-
 use super::apply_context::{ApplyContext, CommandEffect};
-use super::membership;
-use crate::address::{ADDRESSES_MAX, AddressRecord};
+use super::{addresses, former_members, membership, quotas, serials};
 use crate::authorize::{Role, Verb, authorize};
 use crate::command::{Command, Compare, Operation};
 use crate::key::{Key, Kind};
-use crate::quota::ClusterQuota;
+use crate::quota::{ClusterQuota, Usage};
 use crate::refusal::Refusal;
 use crate::resource::{SignedFact, Statement, Value};
 
@@ -37,10 +34,14 @@ pub(super) fn apply(
     if let Role::Agent(cluster) = request.role {
         context.require_member(cluster)?;
     }
+    let tolerated = match request.role {
+        Role::Agent(cluster) if context.state().is_versioned() => context.state().usage(cluster),
+        _ => Usage::default(),
+    };
     request.compares.iter().try_for_each(|compare| check_compare(context, request.role, compare))?;
     request.operations.iter().try_for_each(|operation| apply_operation(context, request.role, operation))?;
     if let Role::Agent(cluster) = request.role {
-        check_quota(context, cluster)?;
+        quotas::check(context.state(), cluster, context.state().usage(cluster), tolerated)?;
     }
     Ok(CommandEffect::Changed(describe(request.operations)))
 }
@@ -81,7 +82,10 @@ fn apply_operation(context: &mut ApplyContext<'_>, role: &Role, operation: &Oper
         }
         Operation::Delete { key } => {
             authorize(role, Verb::Delete, key)?;
-            delete(context, key);
+            match key {
+                Key::Cluster(cluster) => former_members::remove(context, cluster),
+                _ => serials::withdraw(context, key),
+            }
             Ok(())
         }
     }
@@ -102,13 +106,10 @@ fn put(context: &mut ApplyContext<'_>, key: &Key, fact: &SignedFact) -> Result<(
         return Err(Refusal::Leaving { cluster: fact.content.cluster.clone() });
     }
     check_trust_domain(context, key, fact)?;
-    check_serial(context, key, fact)?;
+    serials::accept(context, key, fact.content.serial)?;
     context.put(key.clone(), Value::Signed(Arc::new(fact.clone())));
     if let Statement::Export { service, .. } = &fact.content.statement {
-        let key = Key::Address(service.clone());
-        if !context.state().resources.contains_key(&key) {
-            allocate(context, key, &fact.content.cluster)?;
-        }
+        addresses::claim(context, service, &fact.content.cluster)?;
     }
     Ok(())
 }
@@ -119,49 +120,6 @@ fn check_trust_domain(context: &ApplyContext<'_>, key: &Key, fact: &SignedFact) 
     match context.state().cluster(&fact.content.cluster) {
         Some(record) if record.trust_domain == *trust_domain => Ok(()),
         _ => Err(Refusal::Mismatch { key: key.clone() }),
-    }
-}
-
-fn check_serial(context: &ApplyContext<'_>, key: &Key, fact: &SignedFact) -> Result<(), Refusal> {
-    let stored = context.state().resources.get(key).and_then(|resource| resource.value.signed());
-    match stored.map(|stored| stored.content.serial) {
-        Some(stored) if fact.content.serial < stored => {
-            Err(Refusal::Serial { key: key.clone(), stored, offered: fact.content.serial })
-        }
-        _ => Ok(()),
-    }
-}
-
-fn allocate(context: &mut ApplyContext<'_>, key: Key, cluster: &ClusterName) -> Result<(), Refusal> {
-    let number = context.next_address();
-    if number > ADDRESSES_MAX {
-        return Err(Refusal::AddressesExhausted);
-    }
-    context.put(key, Value::Address(AddressRecord { number, first_exporter: cluster.clone() }));
-    Ok(())
-}
-
-/// Deleting a member deletes all of its resources; addresses stay, they belong to the mesh.
-fn delete(context: &mut ApplyContext<'_>, key: &Key) {
-    let Key::Cluster(cluster) = key else { return context.delete(key.clone()) };
-    let owned = context.state().resources.keys().filter(|key| key.cluster() == Some(cluster));
-    for key in owned.cloned().collect::<Vec<_>>() {
-        context.delete(key);
-    }
-}
-
-fn check_quota(context: &ApplyContext<'_>, cluster: &ClusterName) -> Result<(), Refusal> {
-    let (usage, quota) = (context.state().usage(cluster), ClusterQuota::CURRENT);
-    let counted = [
-        (usage.exports, quota.exports, "exports"),
-        (usage.bytes, quota.total_bytes, "bytes"),
-        (usage.addresses, quota.addresses, "addresses"),
-    ];
-    match counted.into_iter().find(|(used, limit, _)| used > limit) {
-        Some((_, limit, what)) => {
-            Err(Refusal::Quota { cluster: cluster.clone(), what: what.to_owned(), limit: limit as u64 })
-        }
-        None => Ok(()),
     }
 }
 

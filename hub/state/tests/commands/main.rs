@@ -2,99 +2,20 @@
 
 #![expect(clippy::unwrap_used, clippy::expect_used, reason = "a test ends where it fails, helpers too")]
 
-use std::collections::BTreeSet;
+mod fan_out;
+mod golden;
+mod levels;
+mod limits;
+mod second_joins;
+mod support;
 
 use hub_state::{
-    Action, ApplyResult, ClusterQuota, Command, Compare, FactContent, Join, Key, Leave, LeaveStep, NewToken, Operation,
-    REQUESTS_KEPT, Refusal, Role, SignedFact, State, Statement, TOKENS_KEPT, TokenState, Value,
+    Action, ApplyResult, ClusterQuota, Command, Compare, Join, Key, Leave, LeaveStep, NewToken, Operation,
+    REQUESTS_KEPT, Refusal, Role, State, TOKENS_KEPT, TokenState, Value,
 };
-use mesh::model::{ClusterName, ServiceName, TrustDomain};
+use mesh::model::ServiceName;
 
-fn cluster(name: &str) -> ClusterName {
-    ClusterName::new(name).unwrap()
-}
-
-fn domain(name: &str) -> TrustDomain {
-    TrustDomain::new(name).unwrap()
-}
-
-fn apply_at(state: &mut State, now_ms: u64, action: Action) -> ApplyResult {
-    let applied = state.apply(&Command { actor: "spiffe://test".to_owned(), now_ms, action });
-    state.validate().unwrap();
-    applied
-}
-
-fn apply(state: &mut State, action: Action) -> ApplyResult {
-    apply_at(state, 1000, action)
-}
-
-fn refusal(applied: ApplyResult) -> &'static str {
-    applied.outcome.expect_err("it should be refused").code()
-}
-
-fn revision(applied: ApplyResult) -> u64 {
-    applied.outcome.expect("it should be accepted").revision
-}
-
-fn token(id: &str, name: &str, trust_domain: &str) -> Action {
-    Action::CreateToken(NewToken {
-        id: id.to_owned(),
-        secret_sha256: [1; 32],
-        cluster: cluster(name),
-        trust_domain: domain(trust_domain),
-        expires_at_ms: 2000,
-    })
-}
-
-fn bundle(name: &str, trust_domain: &str, serial: u64) -> SignedFact {
-    let statement = Statement::Bundle { trust_domain: domain(trust_domain) };
-    SignedFact { bytes: vec![1; 100], content: FactContent { cluster: cluster(name), serial, statement } }
-}
-
-fn join(id: &str, name: &str) -> Join {
-    let trust_domain = format!("{name}.demo");
-    Join {
-        token_id: id.to_owned(),
-        secret_sha256: [1; 32],
-        cluster: cluster(name),
-        trust_domain: domain(&trust_domain),
-        request_id: "request-1".to_owned(),
-        key_fingerprint: [9; 32],
-        bundle: bundle(name, &trust_domain, 1),
-    }
-}
-
-fn member(state: &mut State, name: &str) {
-    revision(apply(state, token(&format!("t-{name}"), name, &format!("{name}.demo"))));
-    revision(apply(
-        state,
-        Action::Join(Join { key_fingerprint: [name.len() as u8; 32], ..join(&format!("t-{name}"), name) }),
-    ));
-}
-
-fn export(name: &str, service: &str, serial: u64, to: &[&str]) -> Operation {
-    let statement = Statement::Export {
-        service: service.parse().unwrap(),
-        to_clusters: to.iter().map(|name| cluster(name)).collect::<BTreeSet<_>>(),
-    };
-    let facts = FactContent { cluster: cluster(name), serial, statement };
-    Operation::Put { key: facts.key(), fact: SignedFact { bytes: vec![2; 10], content: facts } }
-}
-
-fn transact(role: Role, id: &str, operations: Vec<Operation>) -> Action {
-    Action::Transact { request_id: id.to_owned(), role, compares: vec![], operations }
-}
-
-fn east() -> Role {
-    Role::Agent(cluster("east"))
-}
-
-fn two_members() -> State {
-    let mut state = State::default();
-    member(&mut state, "east");
-    member(&mut state, "west2");
-    state
-}
+use support::*;
 
 #[test]
 fn a_join_makes_a_member_with_a_live_lease() {

@@ -1,0 +1,38 @@
+//! Reads of the caller's projection.
+
+use api::hub as pb;
+use hub_state::{Filter, Update};
+use mesh::model::ClusterName;
+use tonic::{Request, Status};
+
+use super::HubService;
+use crate::watch::{self, Pages};
+use crate::wire;
+
+impl HubService {
+    /// At least one page, all of one revision.
+    pub(super) async fn pages(
+        &self,
+        request: Request<pb::ReadRequest>,
+        page_bytes: usize,
+    ) -> Result<impl Iterator<Item = pb::ReadResponse> + use<>, Status> {
+        let viewer = self.viewer(&request)?;
+        let request = request.into_inner();
+        let kind = wire::kind(request.kind)?;
+        let cluster = (!request.cluster.is_empty()).then(|| ClusterName::new(request.cluster)).transpose();
+        if !request.stale {
+            self.node.barrier().await?;
+        }
+        self.feed.catch_up();
+        let (revision, update) = self.feed.read(|published| {
+            let update = match cluster {
+                Ok(cluster) => watch::read(published, &viewer, &Filter { kind, cluster }),
+                // No cluster has such a name.
+                Err(_) => Ok(Update::default()),
+            };
+            (published.projections.revision(), update)
+        });
+        let pages = Pages::new(pb::WatchResponse::default(), update?, page_bytes);
+        Ok(pages.map(move |page| pb::ReadResponse { revision, resources: page.put }))
+    }
+}

@@ -1,0 +1,85 @@
+//! The resources now, and as they were at recent revisions.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use crate::key::Key;
+use crate::resource::Resource;
+
+/// About what remembering one change takes besides the old value.
+const CHANGE_BYTES: usize = 384;
+const EVENT_BYTES: usize = 64;
+
+/// A resource with its key; all readers share one copy.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// The key.
+    pub key: Key,
+    /// The resource.
+    pub resource: Resource,
+}
+
+/// What a key held until a revision.
+#[derive(Debug)]
+struct Superseded {
+    until: u64,
+    entry: Option<Arc<Entry>>,
+    /// The events that are kept as long as this is.
+    events: usize,
+}
+
+impl Superseded {
+    fn bytes(&self) -> usize {
+        let fact = self.entry.as_ref().and_then(|entry| entry.resource.value.signed());
+        CHANGE_BYTES + self.events * EVENT_BYTES + fact.map_or(0, |fact| fact.bytes.len())
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Timeline {
+    pub(super) current: BTreeMap<Key, Arc<Entry>>,
+    past: BTreeMap<Arc<Key>, VecDeque<Superseded>>,
+    /// The revision and key of every change in `past`, oldest first.
+    order: VecDeque<(u64, Arc<Key>)>,
+    pub(super) past_bytes: usize,
+    /// The oldest revision that can be read.
+    pub(super) oldest: u64,
+}
+
+impl Timeline {
+    pub(super) fn set(&mut self, revision: u64, key: &Arc<Key>, resource: Option<Resource>, events: usize) {
+        let entry = match resource {
+            Some(resource) => self.current.insert(Key::clone(key), Arc::new(Entry { key: Key::clone(key), resource })),
+            None => self.current.remove(key),
+        };
+        let superseded = Superseded { until: revision, entry, events };
+        self.past_bytes += superseded.bytes();
+        self.past.entry(Arc::clone(key)).or_default().push_back(superseded);
+        self.order.push_back((revision, Arc::clone(key)));
+    }
+
+    pub(super) fn at(&self, key: &Key, revision: u64) -> Option<&Arc<Entry>> {
+        let superseded = self.past.get(key).and_then(|past| past.get(past.partition_point(|it| it.until <= revision)));
+        superseded.map_or_else(|| self.current.get(key), |superseded| superseded.entry.as_ref())
+    }
+
+    pub(super) fn changed_after(&self, revision: u64) -> impl Iterator<Item = &Key> {
+        self.order.iter().rev().take_while(move |(changed, _)| *changed > revision).map(|(_, key)| &**key)
+    }
+
+    /// Forgets the oldest changes until the rest fits into `bytes`.
+    pub(super) fn compact(&mut self, bytes: usize) {
+        while self.past_bytes > bytes
+            && let Some((revision, key)) = self.order.pop_front()
+        {
+            self.oldest = revision;
+            let Some(past) = self.past.get_mut(&key) else { continue };
+            self.past_bytes -= past.pop_front().map_or(0, |superseded| superseded.bytes());
+            if past.is_empty() {
+                self.past.remove(&key);
+            } else if past.len() < past.capacity() / 4 {
+                past.shrink_to_fit();
+            }
+        }
+    }
+}

@@ -1,0 +1,96 @@
+//! Clusters that left. Exports and policies of others still name them, so their names and trust domains stay reserved.
+
+use mesh::model::ClusterName;
+
+use super::apply_context::ApplyContext;
+use super::serials;
+use crate::command::Join;
+use crate::key_range;
+use crate::record::{Record, RecordKey};
+use crate::refusal::Refusal;
+use crate::resource::{ClusterRecord, SignedFact, Statement};
+use crate::state::State;
+
+/// How the root that signed a join relates to the cluster's last bundle.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lineage {
+    /// The bundle has it.
+    Listed,
+    /// A root of the bundle has handed over to it.
+    Successor,
+    /// Neither.
+    Unrelated,
+}
+
+/// A member, or a cluster that was one.
+struct KnownCluster<'a> {
+    record: &'a ClusterRecord,
+    bundle: Option<&'a SignedFact>,
+}
+
+impl State {
+    /// Prepares the join of a cluster that may have rotated its CA since it first joined. `lineage` compares the
+    /// root that signed the join with a bundle.
+    ///
+    /// Any root of the cluster's last bundle stands for its first one, and a root that was retired for nobody.
+    pub fn recognise(&self, mut join: Join, lineage: impl FnOnce(&SignedFact) -> Lineage) -> Join {
+        let Some(KnownCluster { record, bundle: Some(last) }) = self.known_cluster(&join.cluster) else { return join };
+        if last.content.statement != (Statement::Bundle { trust_domain: record.trust_domain.clone() }) {
+            return join;
+        }
+        let lineage = lineage(last);
+        if lineage != Lineage::Unrelated {
+            join.key_fingerprint = record.key_fingerprint;
+        } else if join.key_fingerprint == record.key_fingerprint {
+            // Any other value will do: to the rules of every level this is now the CA of a stranger.
+            join.key_fingerprint = join.key_fingerprint.map(|byte| !byte);
+        }
+        if lineage == Lineage::Listed && join.bundle.content.statement == last.content.statement {
+            // A rotation may be under way, and the offered bundle has only one of its roots.
+            join.bundle = last.clone();
+        }
+        join
+    }
+
+    fn known_cluster(&self, cluster: &ClusterName) -> Option<KnownCluster<'_>> {
+        match self.records.get(&RecordKey::FormerMember(cluster.clone())) {
+            Some(Record::FormerMember { record, bundle, .. }) => Some(KnownCluster { record, bundle: bundle.as_ref() }),
+            _ => Some(KnownCluster { record: self.cluster(cluster)?, bundle: self.bundle(cluster) }),
+        }
+    }
+}
+
+/// Removes a member with all of its resources. Addresses stay, they belong to the mesh.
+pub(super) fn remove(context: &mut ApplyContext<'_>, cluster: &ClusterName) {
+    if context.state().is_versioned()
+        && let Some(record) = context.state().cluster(cluster).cloned()
+    {
+        let bundle = context.state().bundle(cluster).cloned();
+        context.put_record(Record::FormerTrustDomain { trust_domain: record.trust_domain.clone() });
+        context.put_record(Record::FormerMember { cluster: cluster.clone(), record, bundle });
+        context.delete_record(RecordKey::Quota(cluster.clone()));
+        serials::forget(context, |key| key.cluster() == Some(cluster));
+    }
+    let owned = key_range::of_cluster(&context.state().resources, cluster);
+    for key in owned.map(|(key, _)| key.clone()).collect::<Vec<_>>() {
+        context.delete(key);
+    }
+}
+
+/// Ends the reservations that stand in the way of a join, if it is the same cluster or an operator allowed it.
+pub(super) fn claim_names(context: &mut ApplyContext<'_>, join: &Join) -> Result<(), Refusal> {
+    let returns = context.state().known_cluster(&join.cluster).is_some_and(|known| {
+        known.record.key_fingerprint == join.key_fingerprint && known.record.trust_domain == join.trust_domain
+    });
+    let allowed = returns || context.state().records.contains_key(&RecordKey::NameReuse(join.token_id.clone()));
+    for (reservation, name) in [
+        (RecordKey::FormerMember(join.cluster.clone()), join.cluster.as_str()),
+        (RecordKey::FormerTrustDomain(join.trust_domain.clone()), join.trust_domain.as_str()),
+    ] {
+        if !allowed && context.state().records.contains_key(&reservation) {
+            return Err(Refusal::FormerMember { name: name.to_owned() });
+        }
+        context.delete_record(reservation);
+    }
+    Ok(())
+}

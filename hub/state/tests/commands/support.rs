@@ -1,0 +1,133 @@
+//! Builders of actions, and states to begin with.
+
+use std::collections::BTreeSet;
+
+use hub_state::{
+    Action, ApplyResult, Command, FactContent, FeatureLevel, HistoryId, Join, Key, Leave, LeaveStep, NewToken,
+    Operation, Role, SignedFact, State, Statement,
+};
+use mesh::model::{ClusterName, TrustDomain};
+
+pub(crate) fn cluster(name: &str) -> ClusterName {
+    ClusterName::new(name).unwrap()
+}
+
+pub(crate) fn domain(name: &str) -> TrustDomain {
+    TrustDomain::new(name).unwrap()
+}
+
+pub(crate) fn apply_at(state: &mut State, now_ms: u64, action: Action) -> ApplyResult {
+    let applied = state.apply(&Command { actor: "spiffe://test".to_owned(), now_ms, action });
+    state.validate().unwrap();
+    applied
+}
+
+pub(crate) fn apply(state: &mut State, action: Action) -> ApplyResult {
+    apply_at(state, 1000, action)
+}
+
+pub(crate) fn refusal(applied: ApplyResult) -> &'static str {
+    applied.outcome.expect_err("it should be refused").code()
+}
+
+pub(crate) fn revision(applied: ApplyResult) -> u64 {
+    applied.outcome.expect("it should be accepted").revision
+}
+
+pub(crate) fn token(id: &str, name: &str, trust_domain: &str) -> Action {
+    Action::CreateToken(NewToken {
+        id: id.to_owned(),
+        secret_sha256: [1; 32],
+        cluster: cluster(name),
+        trust_domain: domain(trust_domain),
+        expires_at_ms: 2000,
+    })
+}
+
+pub(crate) fn bundle(name: &str, trust_domain: &str, serial: u64) -> SignedFact {
+    let statement = Statement::Bundle { trust_domain: domain(trust_domain) };
+    SignedFact { bytes: vec![1; 100], content: FactContent { cluster: cluster(name), serial, statement } }
+}
+
+pub(crate) fn join(id: &str, name: &str) -> Join {
+    let trust_domain = format!("{name}.demo");
+    Join {
+        token_id: id.to_owned(),
+        secret_sha256: [1; 32],
+        cluster: cluster(name),
+        trust_domain: domain(&trust_domain),
+        request_id: "request-1".to_owned(),
+        key_fingerprint: [9; 32],
+        bundle: bundle(name, &trust_domain, 1),
+    }
+}
+
+pub(crate) fn member(state: &mut State, name: &str) {
+    revision(apply(state, token(&format!("t-{name}"), name, &format!("{name}.demo"))));
+    revision(apply(
+        state,
+        Action::Join(Join { key_fingerprint: [name.len() as u8; 32], ..join(&format!("t-{name}"), name) }),
+    ));
+}
+
+pub(crate) fn export(name: &str, service: &str, serial: u64, to: &[&str]) -> Operation {
+    let statement = Statement::Export {
+        service: service.parse().unwrap(),
+        to_clusters: to.iter().map(|name| cluster(name)).collect::<BTreeSet<_>>(),
+    };
+    let facts = FactContent { cluster: cluster(name), serial, statement };
+    Operation::Put { key: facts.key(), fact: SignedFact { bytes: vec![2; 10], content: facts } }
+}
+
+pub(crate) fn transact(role: Role, id: &str, operations: Vec<Operation>) -> Action {
+    Action::Transact { request_id: id.to_owned(), role, compares: vec![], operations }
+}
+
+pub(crate) fn east() -> Role {
+    Role::Agent(cluster("east"))
+}
+
+pub(crate) fn two_members() -> State {
+    let mut state = State::default();
+    member(&mut state, "east");
+    member(&mut state, "west2");
+    state
+}
+
+pub(crate) fn raise() -> Action {
+    Action::RaiseFeatureLevel { level: FeatureLevel::VERSIONED, history_id: HistoryId([5; 16]) }
+}
+
+/// [`two_members`] at feature level 2.
+pub(crate) fn versioned() -> State {
+    let mut state = two_members();
+    revision(apply(&mut state, raise()));
+    state
+}
+
+pub(crate) fn withdrawal(service: &str) -> Operation {
+    Operation::Delete { key: Key::Export(cluster("east"), service.parse().unwrap()) }
+}
+
+/// A new transaction of east.
+pub(crate) fn write(state: &mut State, operation: Operation) -> ApplyResult {
+    let id = state.revision().to_string();
+    apply(state, transact(east(), &id, vec![operation]))
+}
+
+pub(crate) fn departure(name: &str) -> [Action; 2] {
+    [LeaveStep::Withdraw, LeaveStep::Remove]
+        .map(|step| Action::Leave(Leave { cluster: cluster(name), role: Role::Operator, force: true, step }))
+}
+
+pub(crate) fn reusing_name(token: Action) -> Action {
+    let Action::CreateToken(new) = token else { unreachable!() };
+    Action::CreateTokenReusingName(new)
+}
+
+pub(crate) fn address(state: &State, service: &str) -> Option<u32> {
+    match &state.resources().get(&Key::Address(service.parse().unwrap()))?.value {
+        hub_state::Value::Address(address) => Some(address.number),
+        _ => None,
+    }
+}
