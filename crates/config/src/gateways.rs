@@ -20,7 +20,7 @@ use crate::traffic;
 use context::{Context, SelectedGateway};
 
 pub(crate) use secrets::material;
-pub use secrets::share_secret;
+pub use secrets::{read_secret, share_secret};
 
 /// The label that identifies Istio's own gateways: `ingressgateway`, `egressgateway`.
 pub(crate) const GATEWAY_LABEL: &str = "istio";

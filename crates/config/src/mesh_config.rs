@@ -1,10 +1,12 @@
 //! MeshConfig: the key `mesh` of the ConfigMap `istio` in the root namespace.
 
+mod federation;
 mod field_reader;
 mod fields;
 mod isthmus;
 mod providers;
 mod settings;
+mod trust_domains;
 
 use federation_crds::{ConfigMap, Kind, Manifest};
 use serde_json::Value;
@@ -13,6 +15,7 @@ use crate::finding::Finding;
 use crate::object;
 use field_reader::FieldReader;
 
+pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, OwnEndpoint};
 pub use settings::{MeshConfig, ROOT_NAMESPACE};
 
 /// The name of the ConfigMap, and the key in it.

@@ -9,7 +9,7 @@ use api::discovery as wire;
 use mesh::model::{Service, ServiceName, View};
 
 use crate::resource::{self, Edit, NotUnderstood, ResourceError, ViewField};
-use crate::types::{MESH_NAME, Role, TYPE_URL_PREFIX};
+use crate::types::{MESH_NAME, REVOCATIONS_NAME, Role, TYPE_URL_PREFIX};
 
 /// What client and server know of a kind.
 pub(crate) struct Declaration {
@@ -93,6 +93,16 @@ macro_rules! kinds {
 }
 
 kinds! {
+    /// Who is cut off.
+    Revocations(Revocations) {
+        level: 4, wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: revocations,
+        name: |_| REVOCATIONS_NAME.to_owned(),
+    }
+    /// The roots of a trust domain outside the mesh.
+    FederatedBundle(FederatedBundle) {
+        level: 4, wildcard: [Sidecar], on_demand: [], view: federated,
+        name: |bundle| bundle.trust_domain.clone(),
+    }
     /// Another member cluster.
     Cluster(Cluster) {
         level: 1, wildcard: [Sidecar, Edge, Gateway], on_demand: [], view: clusters,

@@ -15,7 +15,8 @@ pub const TYPE_URL_PREFIX: &str = "type.isthmus.dev/isthmus.discovery.v1.";
 /// | 1, not announced | refuses resources with fields that it does not know | ends a stream that asks for a kind that it does not know |
 /// | 2 | keeps what it understands, and says in its ack what it does not | answers such a request with nothing |
 /// | 3 | takes [`api::discovery::Endpoints`] in place of a service that it has | sends them if nothing else changed |
-pub const LEVEL: u32 = 3;
+/// | 4 | refuses revoked peers, and knows federated trust domains | has both kinds |
+pub const LEVEL: u32 = 4;
 /// The gRPC header with the [`LEVEL`] of client and server.
 pub const LEVEL_HEADER: &str = "isthmus-discovery-level";
 
@@ -31,6 +32,8 @@ pub(crate) fn announce_level(headers: &mut MetadataMap) {
 
 /// The name of the one `Mesh` resource.
 pub const MESH_NAME: &str = "mesh";
+/// The name of the one `Revocations` resource.
+pub const REVOCATIONS_NAME: &str = "revocations";
 /// Subscribes to every resource of a type (xDS "wildcard").
 pub const WILDCARD: &str = "*";
 /// Resources that a refusal or a remark names.

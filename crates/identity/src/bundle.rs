@@ -1,9 +1,10 @@
 //! Trust bundles: the roots of a trust domain, and the bundles of all trust domains that this process knows.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::SystemTime;
 
-use mesh::model::TrustDomain;
+use mesh::model::{Revocations, SpiffeId, TrustDomain};
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 
 use crate::chain::PeerError;
@@ -133,7 +134,12 @@ fn parse_root(trust_domain: &TrustDomain, index: usize, der: &CertificateDer<'_>
 
 /// The bundles of all known trust domains. A peer is only ever checked against the one that it claims.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct TrustBundles(BTreeMap<TrustDomain, TrustBundle>);
+pub struct TrustBundles {
+    of_mesh: BTreeMap<TrustDomain, TrustBundle>,
+    /// Apart from the others, so that only who asks for them trusts them.
+    federated: BTreeMap<TrustDomain, TrustBundle>,
+    revocations: Arc<Revocations>,
+}
 
 impl TrustBundles {
     /// No trust domain is known, so nobody is trusted.
@@ -143,33 +149,61 @@ impl TrustBundles {
 
     /// The bundle of a trust domain, if it is known.
     pub fn get(&self, trust_domain: &TrustDomain) -> Option<&TrustBundle> {
-        self.0.get(trust_domain)
+        self.of_mesh.get(trust_domain)
     }
 
     /// Sets the bundle of its trust domain and gives back the one before it. Serials are not compared here: whoever
     /// imports bundles does that, against a serial that outlives the process.
     pub fn insert(&mut self, bundle: TrustBundle) -> Option<TrustBundle> {
-        self.0.insert(bundle.trust_domain.clone(), bundle)
+        self.of_mesh.insert(bundle.trust_domain.clone(), bundle)
+    }
+
+    /// Sets the bundle of a trust domain outside the mesh. It never counts for a trust domain of the mesh.
+    pub fn insert_federated(&mut self, bundle: TrustBundle) {
+        self.federated.insert(bundle.trust_domain.clone(), bundle);
+    }
+
+    /// The bundle of a trust domain outside the mesh.
+    pub(crate) fn federated(&self, trust_domain: &TrustDomain) -> Option<&TrustBundle> {
+        self.federated.get(trust_domain)
+    }
+
+    /// Replaces the list of those who are refused, whatever root signed their certificates.
+    pub fn set_revocations(&mut self, revocations: Arc<Revocations>) {
+        self.revocations = revocations;
+    }
+
+    /// Whether both come to the same verdict on any certificate of an identity.
+    pub(crate) fn judges_like(&self, other: &Self, id: &SpiffeId) -> bool {
+        let claimed = id.trust_domain();
+        self.get(claimed) == other.get(claimed)
+            && self.federated(claimed) == other.federated(claimed)
+            && self.revocations.covers(id) == other.revocations.covers(id)
+    }
+
+    /// Who is refused.
+    pub(crate) fn revocations(&self) -> &Revocations {
+        &self.revocations
     }
 
     /// Forgets a trust domain.
     pub fn remove(&mut self, trust_domain: &TrustDomain) -> Option<TrustBundle> {
-        self.0.remove(trust_domain)
+        self.of_mesh.remove(trust_domain)
     }
 
     /// All bundles, ordered by trust domain.
     pub fn iter(&self) -> impl Iterator<Item = &TrustBundle> {
-        self.0.values()
+        self.of_mesh.values()
     }
 
     /// How many trust domains are known.
     pub fn len(&self) -> usize {
-        self.0.len()
+        self.of_mesh.len()
     }
 
     /// Whether no trust domain is known.
     pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.of_mesh.is_empty()
     }
 }
 

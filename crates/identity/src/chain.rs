@@ -108,6 +108,12 @@ pub enum PeerError {
         /// The claimed identity.
         id: SpiffeId,
     },
+    /// An operator has cut off the identity or its cluster.
+    #[error("{id} is revoked")]
+    Revoked {
+        /// The claimed identity.
+        id: SpiffeId,
+    },
     /// The chain is valid, but this peer is not expected here.
     #[error("{id} is not a peer that is expected here")]
     NotExpected {
@@ -157,7 +163,11 @@ pub(crate) fn validate(
 ) -> Result<ValidatedPeer, PeerError> {
     let peer = peer_identity(chain)?;
     let unknown = || PeerError::UnknownTrustDomain { id: peer.id.clone() };
-    let bundle = bundles.get(peer.id.trust_domain()).ok_or_else(unknown)?;
+    if bundles.revocations().covers(&peer.id) {
+        return Err(PeerError::Revoked { id: peer.id });
+    }
+    let claimed = peer.id.trust_domain();
+    let bundle = bundles.get(claimed).or_else(|| bundles.federated(claimed)).ok_or_else(unknown)?;
     let usages: &[KeyUsage] = match usage {
         PeerUsage::Client => &[KeyUsage::client_auth()],
         PeerUsage::Server => &[KeyUsage::server_auth()],

@@ -27,6 +27,13 @@ pub enum EndReason {
     LifetimeOver(Duration),
 }
 
+impl EndReason {
+    /// How long requests in flight may go on: as `usual`, but not at all with a revoked peer.
+    pub fn grace_period(&self, usual: Duration) -> Duration {
+        if matches!(self, Self::NotTrusted(PeerError::Revoked { .. })) { Duration::ZERO } else { usual }
+    }
+}
+
 impl Credentials {
     /// Resolves when the connection to `peer` must end, at most a second after the fact: its certificate has expired by
     /// the wall clock, or the bundles no longer validate it. Callers close within 5 s.
@@ -38,7 +45,8 @@ impl Credentials {
                 Ok(until) => until,
                 Err(reason) => return reason,
             };
-            wait(until, &mut bundles).await;
+            let is_same = |next: &TrustBundles| next.judges_like(&current, &peer.id);
+            wait(until, &mut bundles, is_same).await;
         }
     }
 
@@ -74,9 +82,13 @@ fn verify_peer(peer: &PeerIdentity, bundles: &TrustBundles, now: SystemTime) -> 
     }
 }
 
-/// Waits until the clock has passed `until` or the bundles have changed. The chain is validated again only then: an
-/// idle connection costs one check of the clock a second.
-async fn wait(until: SystemTime, bundles: &mut watch::Receiver<std::sync::Arc<TrustBundles>>) {
+/// Waits until the clock has passed `until` or the bundles have changed for this peer. The chain is validated again
+/// only then: an idle connection costs one check of the clock a second.
+async fn wait(
+    until: SystemTime,
+    bundles: &mut watch::Receiver<std::sync::Arc<TrustBundles>>,
+    is_same: impl Fn(&TrustBundles) -> bool,
+) {
     let mut watching = true;
     loop {
         let left = until.duration_since(SystemTime::now()).unwrap_or(Duration::ZERO);
@@ -84,6 +96,7 @@ async fn wait(until: SystemTime, bundles: &mut watch::Receiver<std::sync::Arc<Tr
         let pause = (left + Duration::from_millis(20)).min(CLOCK_CHECK_INTERVAL);
         tokio::select! {
             changed = bundles.changed(), if watching => match changed {
+                Ok(()) if is_same(&bundles.borrow()) && SystemTime::now() <= until => {}
                 Ok(()) => return,
                 Err(_) => watching = false,
             },

@@ -25,6 +25,13 @@ pub(crate) struct Leaf {
 /// present with `digitalSignature` and neither `keyCertSign` nor `cRLSign`.
 pub(crate) fn parse_leaf(der: &CertificateDer<'_>) -> Result<Leaf, PeerError> {
     let certificate = parse(der)?;
+    let id = svid_uri(&certificate)?.parse::<SpiffeId>().map_err(PeerError::Name)?;
+    let (not_before, not_after) = validity(&certificate);
+    Ok(Leaf { id, not_before, not_after })
+}
+
+/// The URI of a certificate that obeys these rules, whatever its path is.
+pub(crate) fn svid_uri<'a>(certificate: &'a X509Certificate<'_>) -> Result<&'a str, PeerError> {
     if certificate.is_ca() {
         return Err(PeerError::IsCa);
     }
@@ -32,13 +39,11 @@ pub(crate) fn parse_leaf(der: &CertificateDer<'_>) -> Result<Leaf, PeerError> {
     if !usage.digital_signature() || usage.key_cert_sign() || usage.crl_sign() {
         return Err(PeerError::KeyUsage);
     }
-    let uris = uri_names(&certificate)?;
+    let uris = uri_names(certificate)?;
     let [uri] = uris.as_slice() else {
         return Err(PeerError::UriNames { found: uris.len() });
     };
-    let id = uri.parse::<SpiffeId>().map_err(PeerError::Name)?;
-    let (not_before, not_after) = validity(&certificate);
-    Ok(Leaf { id, not_before, not_after })
+    Ok(uri)
 }
 
 /// Parses a certificate, refusing trailing bytes.

@@ -44,7 +44,10 @@ mod tls;
 mod verifier;
 
 pub mod bootstrap;
+pub mod bundle_endpoint;
 pub mod files;
+pub mod revocation_list;
+pub mod spiffe_bundle;
 pub mod versioned;
 
 pub use bundle::{BundleError, TrustBundle, TrustBundles, root_hash};

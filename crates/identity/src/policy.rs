@@ -2,13 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use mesh::model::{SpiffeId, TrustDomain};
+use mesh::model::{SYSTEM_NAMESPACE, SpiffeId, TrustDomain};
 
 /// Applied after a chain has been validated: is this peer expected here?
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum PeerPolicy {
     /// Anybody whose trust domain is known.
     AnyKnown,
+    /// The same, and workloads of federated trust domains, which no other policy admits.
+    AnyKnownOrFederated,
     /// Anybody of one of these trust domains.
     TrustDomains(BTreeSet<TrustDomain>),
     /// Exactly one of these identities.
@@ -33,10 +35,15 @@ impl PeerPolicy {
         Self::TrustDomains(BTreeSet::from([trust_domain]))
     }
 
+    /// Whether the policy accepts an identity of a trust domain outside the mesh: never as a component of Isthmus.
+    pub(crate) fn admits_federated(&self, id: &SpiffeId) -> bool {
+        *self == Self::AnyKnownOrFederated && id.namespace().as_str() != SYSTEM_NAMESPACE
+    }
+
     /// Whether the policy accepts this (authenticated) identity.
     pub fn admits(&self, id: &SpiffeId) -> bool {
         match self {
-            Self::AnyKnown => true,
+            Self::AnyKnown | Self::AnyKnownOrFederated => true,
             Self::TrustDomains(domains) => domains.contains(id.trust_domain()),
             Self::Exactly(ids) => ids.contains(id),
             Self::System { account, trust_domain } => {

@@ -48,7 +48,9 @@ pub(crate) fn verify_peer(
     let chain = std::iter::once(own).chain(rest).cloned().collect::<Vec<_>>();
     let now = SystemTime::UNIX_EPOCH + std::time::Duration::from_secs(now.as_secs());
     let peer = validate_chain(&chain, bundles, usage, now).map_err(to_rustls_error)?;
-    if !peers.admits(&peer.id) {
+    let is_of_mesh = bundles.get(peer.id.trust_domain()).is_some();
+    let is_admitted = if is_of_mesh { peers.admits(&peer.id) } else { peers.admits_federated(&peer.id) };
+    if !is_admitted {
         return Err(to_rustls_error(PeerError::NotExpected { id: peer.id }));
     }
     Ok(())
@@ -94,4 +96,51 @@ impl ClientCertVerifier for LiveVerifier {
     }
 
     verify_signatures!();
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::Revocations;
+
+    use super::*;
+    use crate::testing::{HandmadeCa, domain, handmade_bundle, handmade_root, id, leaf_params, mint};
+
+    const WEB: &str = "spiffe://east.demo/ns/default/sa/web";
+
+    fn admits(bundles: &TrustBundles, peers: &PeerPolicy, id: &str, issuer: &HandmadeCa) -> bool {
+        verify_peer(&mint(&leaf_params(&[id]), issuer).0, &[], bundles, peers, PeerUsage::Client, UnixTime::now())
+            .is_ok()
+    }
+
+    #[test]
+    fn a_federated_root_stands_for_no_member_gateway_or_hub() {
+        let (east, foreign, namesake) =
+            (handmade_root("east.demo"), handmade_root("example.org"), handmade_root("east.demo"));
+        let mut bundles = TrustBundles::from(handmade_bundle("east.demo", &east));
+        bundles.insert_federated(handmade_bundle("example.org", &foreign));
+        bundles.insert_federated(handmade_bundle("east.demo", &namesake));
+        let (sidecar, client) = (PeerPolicy::AnyKnownOrFederated, "spiffe://example.org/ns/default/sa/web");
+        assert!(admits(&bundles, &sidecar, client, &foreign) && admits(&bundles, &sidecar, WEB, &east));
+        assert!(!admits(&bundles, &sidecar, WEB, &foreign) && !admits(&bundles, &sidecar, WEB, &namesake));
+        assert!(!admits(&bundles, &PeerPolicy::AnyKnown, client, &foreign));
+        for account in ["gateway", "hub", "agent", "operator"] {
+            let component = format!("spiffe://example.org/ns/isthmus-system/sa/{account}");
+            assert!(!admits(&bundles, &PeerPolicy::System { account, trust_domain: None }, &component, &foreign));
+            assert!(!admits(&bundles, &sidecar, &component, &foreign));
+        }
+    }
+
+    #[test]
+    fn a_valid_certificate_of_a_revoked_peer_is_refused() {
+        let (east, other) = (handmade_root("east.demo"), "spiffe://east.demo/ns/default/sa/other");
+        let mut bundles = TrustBundles::from(handmade_bundle("east.demo", &east));
+        bundles.set_revocations(Arc::new(Revocations { ids: [id(WEB)].into(), ..Revocations::default() }));
+        assert!(!admits(&bundles, &PeerPolicy::AnyKnown, WEB, &east));
+        assert!(admits(&bundles, &PeerPolicy::AnyKnown, other, &east));
+        bundles.set_revocations(Arc::new(Revocations {
+            trust_domains: [domain("east.demo")].into(),
+            ..Revocations::default()
+        }));
+        assert!(!admits(&bundles, &PeerPolicy::AnyKnown, other, &east));
+    }
 }

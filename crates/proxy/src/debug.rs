@@ -82,7 +82,7 @@ pub fn describe_authorization(view: &View, debug_request: &DebugRequest, scope: 
         matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp)
     };
     let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some("http");
-    let mut answer = describe_policy(view.revision, workload, debug_request, own_port, http);
+    let mut answer = describe_policy(view, workload, debug_request, own_port, http);
     // That no policy forbids the transport adds nothing to the policies' reasons on the request.
     let of_transport = transport.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault).cloned();
     let mut because = reason_texts(&of_transport.collect::<Vec<_>>());
@@ -97,7 +97,7 @@ pub fn describe_authorization(view: &View, debug_request: &DebugRequest, scope: 
 /// The verdict of a workload's policies on a port, once the connection is open: tokens, authorization, limits. Without
 /// a scheme it is a connection.
 pub fn describe_policy(
-    revision: u64,
+    view: &View,
     workload: &Workload,
     debug_request: &DebugRequest,
     port: u16,
@@ -111,7 +111,7 @@ pub fn describe_policy(
         claims: debug_request.claims.as_ref(),
         ..AccessRequest::default()
     };
-    let inbound = &workload.config.inbound;
+    let inbound = &*mesh::request::policy_for_peer(view, &workload.config.inbound, request.peer);
     let access = mesh::request::authorize(inbound, &request);
     let counted = mesh::request::applicable_rate_limits(inbound, &request);
     let counted = counted.iter().map(|applied| {
@@ -122,7 +122,7 @@ pub fn describe_policy(
     let tokens = inbound.tokens.iter().map(|rule| json!({"rule": rule.origin.to_string(), "issuer": rule.issuer}));
     json!({
         "workload": format!("{}/{}", workload.namespace, workload.name),
-        "revision": revision,
+        "revision": view.revision,
         "because": reason_texts(&access.reasons),
         "authorization": to_json(&access),
         "tokens": tokens.collect::<Vec<_>>(),

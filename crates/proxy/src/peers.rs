@@ -62,7 +62,7 @@ pub async fn serve<P: PeerHandler>(
             tracing::info!(peer = %peer.id, ?reason, "a connection must end");
             // GOAWAY, a grace period for requests in flight, then close.
             drain.cancel();
-            let _ = tokio::time::timeout(END_GRACE, serving).await;
+            let _ = tokio::time::timeout(reason.grace_period(END_GRACE), serving).await;
         }
     }
 }

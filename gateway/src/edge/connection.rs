@@ -206,7 +206,7 @@ impl Edge {
             reason = self.credentials.wait_for_expiry(&peer) => {
                 tracing::info!(peer = %peer.id, ?reason, "a connection must end");
                 own.draining.cancel();
-                let _ = tokio::time::timeout(EXPIRED_GRACE, serving).await;
+                let _ = tokio::time::timeout(reason.grace_period(EXPIRED_GRACE), serving).await;
             }
         }
     }

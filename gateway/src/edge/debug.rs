@@ -77,7 +77,7 @@ impl Edge {
         let http = protocol.scheme.is_some();
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;
         let mut answer = debug::describe_route(&described, &decision, http, None);
-        answer["admission"] = debug::describe_policy(view.revision, &workload, &described, port, protocol.scheme);
+        answer["admission"] = debug::describe_policy(&view, &workload, &described, port, protocol.scheme);
         answer
     }
 }

@@ -1,9 +1,9 @@
-//! Ports and groups of signed exports and discovery.
+//! Ports and groups of signed exports and discovery; revocations and federated bundles.
 
-use mesh::model::{Group, GroupKey, ServicePort};
+use mesh::model::{FederatedBundle, Group, GroupKey, Revocations, ServicePort};
 
-use super::{WireError, port_number, protocol};
-use crate::trust;
+use super::{WireError, parse, parse_all, port_number, protocol};
+use crate::{discovery, trust};
 
 impl TryFrom<&trust::Port> for ServicePort {
     type Error = WireError;
@@ -35,5 +35,37 @@ impl From<&Group> for trust::Group {
     fn from(group: &Group) -> Self {
         let GroupKey { service_account, labels, locality } = group.key.clone();
         Self { service_account, labels, locality, meshed: group.meshed, healthy: group.healthy }
+    }
+}
+
+impl TryFrom<&discovery::Revocations> for Revocations {
+    type Error = WireError;
+    fn try_from(revoked: &discovery::Revocations) -> Result<Self, WireError> {
+        Ok(Self {
+            ids: parse_all("ids", &revoked.ids)?.into_iter().collect(),
+            trust_domains: parse_all("trust_domains", &revoked.trust_domains)?.into_iter().collect(),
+        })
+    }
+}
+
+impl From<&Revocations> for discovery::Revocations {
+    fn from(revoked: &Revocations) -> Self {
+        Self {
+            ids: revoked.ids.iter().map(ToString::to_string).collect(),
+            trust_domains: revoked.trust_domains.iter().map(ToString::to_string).collect(),
+        }
+    }
+}
+
+impl TryFrom<&discovery::FederatedBundle> for FederatedBundle {
+    type Error = WireError;
+    fn try_from(bundle: &discovery::FederatedBundle) -> Result<Self, WireError> {
+        Ok(Self { trust_domain: parse("trust_domain", &bundle.trust_domain)?, roots: bundle.roots.clone() })
+    }
+}
+
+impl From<&FederatedBundle> for discovery::FederatedBundle {
+    fn from(bundle: &FederatedBundle) -> Self {
+        Self { trust_domain: bundle.trust_domain.to_string(), roots: bundle.roots.clone() }
     }
 }

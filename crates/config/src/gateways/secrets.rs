@@ -31,7 +31,7 @@ pub(super) fn gateway_node_id(workload: &str) -> String {
 /// Secret.
 pub fn share_secret(input: &Input<'_>, key: &str, reader: &str, compiled: &mut Compiled) -> bool {
     if !compiled.secrets.contains_key(key) {
-        let Some(secret) = find(input, key) else { return false };
+        let Some(secret) = find(input.manifests, key) else { return false };
         let shared = SharedSecret { secret: Arc::new(material(key, secret)), readers: BTreeSet::new() };
         compiled.secrets.insert(key.to_owned(), shared);
     }
@@ -72,12 +72,17 @@ fn check_pem(name: &str, value: &[u8], rule: impl Fn(&[u8]) -> Result<(), String
 }
 
 pub(super) fn exists(input: &Input<'_>, key: &str) -> bool {
-    find(input, key).is_some()
+    find(input.manifests, key).is_some()
 }
 
-fn find<'a>(input: &Input<'a>, key: &str) -> Option<&'a Secret> {
+/// The TLS material of the Secret `<namespace>/<name>`.
+pub fn read_secret(manifests: &[Manifest], key: &str) -> Option<mesh::model::Secret> {
+    find(manifests, key).map(|secret| material(key, secret))
+}
+
+fn find<'a>(manifests: &'a [Manifest], key: &str) -> Option<&'a Secret> {
     let (namespace, name) = key.split_once('/')?;
-    input.manifests.iter().find_map(|manifest| match manifest {
+    manifests.iter().find_map(|manifest| match manifest {
         Manifest::Secret(secret) => {
             let metadata = &secret.metadata;
             let own = object::namespace(metadata) == namespace && metadata.name.as_deref() == Some(name);

@@ -12,6 +12,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "rootNamespace",
     "trustDomain",
     "trustDomainAliases",
+    "caCertificates",
     "outboundTrafficPolicy",
     "extensionProviders",
     "enableAutoMtls",
@@ -60,7 +61,6 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
             "discoverySelectors",
             "dnsRefreshRate",
             "certificates",
-            "caCertificates",
             "ca",
             "verifyCertificateAtClient",
             "meshMTLS",
@@ -101,6 +101,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
                 config.trust_domain_aliases.sort();
                 config.trust_domain_aliases.dedup();
             }
+            "caCertificates" => super::trust_domains::read_istio(&mut config.federation, value, &path, reader),
             "outboundTrafficPolicy" => outbound(config, value, &path, reader),
             "extensionProviders" => config.authorizers = providers::read(value, &path, reader),
             "enableAutoMtls" => config.auto_mtls = reader.typed(&path, value).unwrap_or(true),

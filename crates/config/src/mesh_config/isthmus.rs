@@ -5,7 +5,8 @@ use serde_json::Value;
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-const FIELDS: &str = "possible are unmeshedClients, unmeshedServers, accessLogKeys";
+const FIELDS: &str =
+    "possible are unmeshedClients, unmeshedServers, accessLogKeys, federatedTrustDomains, bundleEndpoint";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -17,6 +18,14 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "unmeshedClients" => (&mut config.unmeshed_clients, "allow", "deny"),
             "unmeshedServers" => (&mut config.unmeshed_servers, "allow", "deny"),
             "accessLogKeys" => (&mut config.istio_access_log, "istio", "isthmus"),
+            "federatedTrustDomains" => {
+                super::trust_domains::read_spire(&mut config.federation, value, &path, reader);
+                continue;
+            }
+            "bundleEndpoint" => {
+                config.federation.endpoint = reader.typed(&path, value);
+                continue;
+            }
             _ => {
                 reader.invalid(&path, "unknown field", FIELDS);
                 continue;

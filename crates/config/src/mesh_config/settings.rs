@@ -6,6 +6,8 @@ use std::sync::Arc;
 use federation_crds::istio::destination_rule::LocalitySetting;
 use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 
+use super::federation::Federation;
+
 /// The namespace of mesh-wide objects (MeshConfig `rootNamespace`), and of MeshConfig itself.
 pub const ROOT_NAMESPACE: &str = "istio-system";
 
@@ -34,6 +36,8 @@ pub struct MeshConfig {
     pub unmeshed_servers: bool,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
+    /// Trust domains outside the mesh.
+    pub federation: Federation,
 }
 
 impl Default for MeshConfig {
@@ -50,6 +54,7 @@ impl Default for MeshConfig {
             unmeshed_clients: false,
             unmeshed_servers: false,
             istio_access_log: false,
+            federation: Federation::default(),
         }
     }
 }

@@ -139,3 +139,47 @@ fn other_config_maps_are_users_own() {
     assert_eq!(MeshConfig::read(&manifests, &mut findings), MeshConfig::default());
     assert!(findings.is_empty());
 }
+
+#[test]
+fn foreign_trust_domains_are_read_in_the_words_of_istio_and_spire() {
+    let (config, findings) = read(
+        "caCertificates:
+- {pem: one, trustDomains: [a.org]}
+- {pem: two, trustDomains: [a.org]}
+- {spiffeBundleUrl: 'https://b.test/bundle', trustDomains: [b.org]}
+isthmus:
+  bundleEndpoint: {port: 8443}
+  federatedTrustDomains:
+  - trustDomain: c.org
+    bundleEndpointURL: https://c.test:8443
+    bundleEndpointProfile: {type: https_spiffe, endpointSPIFFEID: 'spiffe://a.org/spire/server'}",
+    );
+    assert_eq!(findings, []);
+    let sources: Vec<_> = config.federation.trust_domains.into_values().collect();
+    assert_eq!(sources[0].bundle.as_deref(), Some("one\ntwo"));
+    assert_eq!(sources[1].endpoint.as_ref().unwrap().profile, EndpointProfile::HttpsWeb { ca_bundle: None });
+    assert_eq!(sources[2].endpoint.as_ref().unwrap().profile.trust_domain().unwrap().as_str(), "a.org");
+    assert_eq!(config.federation.endpoint.unwrap().port.get(), 8443);
+}
+
+#[test]
+fn a_foreign_trust_domain_that_is_written_wrongly_is_not_trusted() {
+    let spire = |rest: &str| {
+        format!(
+            "isthmus: {{federatedTrustDomains: [{{trustDomain: a.org, bundleEndpointURL: 'https://a.test', {rest}}}]}}"
+        )
+    };
+    for text in [
+        "caCertificates: [{pem: one}]",
+        "caCertificates: [{trustDomains: [a.org]}]",
+        "caCertificates: [{pem: one, trustDomains: ['*']}]",
+        "caCertificates: [{spiffeBundleUrl: 'http://a.test', trustDomains: [a.org]}]",
+        "caCertificates: [{spiffeBundleUrl: 'https://me@a.test', trustDomains: [a.org]}]",
+        &spire("trustDomainBundle: one"),
+        &spire("bundleEndpointProfile: {type: https_spiffe, endpointSPIFFEID: server}"),
+        &spire("bundleEndpointProfile: {type: https_spiffe, endpointSPIFFEID: 'spiffe://a.org/server'}"),
+    ] {
+        let (config, findings) = read(text);
+        assert_eq!((config.federation, findings.len()), (Federation::default(), 1), "{text}");
+    }
+}

@@ -48,6 +48,14 @@ impl TrustAnchors {
             }
         }
         *last_good = bundles.clone();
+        for federated in view.federated.values() {
+            let roots = federated.roots.iter().map(|der| der.clone().into()).collect();
+            match TrustBundle::new(federated.trust_domain.clone(), 0, roots) {
+                Ok(bundle) => bundles.insert_federated(bundle),
+                Err(error) => tracing::error!(%error, "a federated bundle cannot be used"),
+            }
+        }
+        bundles.set_revocations(view.revocations.clone().unwrap_or_default());
         bundles
     }
 }

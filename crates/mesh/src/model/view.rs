@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
+use super::trust::{FederatedBundle, Revocations};
 use super::{
     AddressEntry, ClusterName, ExportPolicy, HostEntry, MeshId, Namespace, PathNormalization, Protocol, Service,
     ServiceName, SpiffeId, TrustDomain, UnmeshedWorkload, WorkloadConfig,
@@ -30,6 +31,12 @@ pub struct View {
     pub services: BTreeMap<ServiceName, Arc<Service>>,
     /// The other members that services are exchanged with.
     pub clusters: BTreeMap<ClusterName, Arc<RemoteCluster>>,
+    /// Who is cut off; `None` if nobody is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub revocations: Option<Arc<Revocations>>,
+    /// Trust domains outside the mesh; only sidecars know them.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub federated: BTreeMap<TrustDomain, Arc<FederatedBundle>>,
     /// East-west gateways of the local cluster, by name.
     pub gateways: BTreeMap<String, Arc<LocalGateway>>,
     /// The workload in the proxy's pod; only sidecars have one.
@@ -93,6 +100,11 @@ impl View {
     /// How paths of requests are normalized.
     pub fn paths(&self) -> PathNormalization {
         self.workload.as_deref().map(|workload| workload.config.paths).unwrap_or_default()
+    }
+
+    /// Whether an identity is of a federated trust domain.
+    pub fn is_federated(&self, id: &SpiffeId) -> bool {
+        self.federated.contains_key(id.trust_domain())
     }
 
     /// The member that owns a trust domain. Trust domains are unique among members.

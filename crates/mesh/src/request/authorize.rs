@@ -5,6 +5,7 @@
 //! other actions ignore the field.
 
 mod attributes;
+mod federated;
 mod inbound;
 mod path;
 mod principal;
@@ -23,6 +24,7 @@ use crate::request::{Claims, ConnectionFacts, HttpRequest};
 use attributes::RequestAttributes;
 use rule::{MissingHttp, matching_rule};
 
+pub use federated::policy_for_peer;
 pub use inbound::{InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp};
 
 /// The input of [`authorize`].

@@ -243,8 +243,9 @@ impl Engine {
         connection: &mut InboundConnection,
     ) -> Result<Option<Permit>, (Denial, &'static str)> {
         let Some(workload) = &connection.view.workload else { return Err((Denial::Draining, flag::NONE)) };
-        let policy = &workload.config.inbound;
         let downstream = connection.caller.downstream_info(connection.admitted.port.number);
+        let peer = downstream.peer.as_ref().map(|peer| &peer.id);
+        let policy = &*mesh::request::policy_for_peer(&connection.view, &workload.config.inbound, peer);
         let record = &mut connection.record;
         if connection.admitted.protocol == Protocol::Auto && evades_authorizer(policy, &downstream) {
             let text = "an HTTP authorizer applies, and this is no HTTP request; hint: declare the port's protocol";

@@ -151,6 +151,7 @@ impl Engine {
         let grpc = reply::is_grpc(request.headers());
         let nothing = InboundPolicy::default();
         let policy = view.workload.as_ref().map_or(&nothing, |workload| &workload.config.inbound);
+        let policy = &*mesh::request::policy_for_peer(view, policy, downstream.peer.as_ref().map(|peer| &peer.id));
         let admission = self.config.policy_enforcer.admit(policy, downstream, request).await?;
         let Admission { request, response_headers, reasons, audit, claims: _ } = admission;
         let permit = match policy.pool_of(downstream.port) {

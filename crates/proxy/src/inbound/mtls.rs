@@ -46,7 +46,7 @@ impl Engine {
     {
         let limits = &self.config.limits;
         let handshake = async {
-            let config = self.config.credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
+            let config = self.config.credentials.server_config(PeerPolicy::AnyKnownOrFederated, &[b"h2"]);
             let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
             let (io, raw) = detect_side_channel(stream, limits.handshake_timeout).await?;
             match identity::accept_tls(config, io, limits.handshake_timeout).await {
@@ -105,7 +105,7 @@ impl Engine {
                 tracing::info!(peer = %peer.id, ?reason, "a connection must end");
                 // GOAWAY, a grace period for requests in flight, then close.
                 drain.cancel();
-                tokio::time::timeout(END_GRACE, serve).await.unwrap_or(Ok(()))
+                tokio::time::timeout(reason.grace_period(END_GRACE), serve).await.unwrap_or(Ok(()))
             }
         };
         if let Err(error) = result {

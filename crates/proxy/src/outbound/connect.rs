@@ -319,8 +319,8 @@ fn abort_on_identity_expiry(
 ) -> tokio_util::task::AbortOnDropHandle<()> {
     let (credentials, hbone) = (engine.config.credentials.clone(), hbone.clone());
     tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async move {
-        credentials.wait_for_expiry(&peer).await;
-        tokio::time::sleep(crate::pool::http::END_GRACE).await;
+        let reason = credentials.wait_for_expiry(&peer).await;
+        tokio::time::sleep(reason.grace_period(crate::pool::http::END_GRACE)).await;
         hbone.abort();
     }))
 }

@@ -19,6 +19,6 @@ pub(crate) fn end_with_identity(hbone: &HboneConnection, credentials: &Credentia
     hbone.limit_lifetime(old, async move {
         let reason = credentials.wait_for_expiry(&peer).await;
         tracing::info!(peer = %peer.id, ?reason, "connection to a peer must end");
-        tokio::time::sleep(END_GRACE).await;
+        tokio::time::sleep(reason.grace_period(END_GRACE)).await;
     });
 }

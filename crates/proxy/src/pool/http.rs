@@ -202,7 +202,7 @@ where
             shared.retired.store(true, Ordering::Release);
             tracing::info!(?reason, peer = peer.map(|peer| peer.id.to_string()), "connection to a peer must end");
             // Requests in flight get a moment; then the connection is dropped.
-            let _ = tokio::time::timeout(END_GRACE, connection).await;
+            let _ = tokio::time::timeout(reason.grace_period(END_GRACE), connection).await;
         }
     }
 }

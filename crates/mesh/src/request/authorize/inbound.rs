@@ -74,6 +74,8 @@ fn inbound(
     let mesh = view.mesh.as_deref().ok_or(Denial::Draining)?;
     if let InboundPeer::Mutual(peer) = peer
         && *peer.trust_domain() != mesh.trust_domain
+        // No export concerns these: `policy_for_peer` lets them in only where a rule names them.
+        && !view.is_federated(peer)
     {
         // The gateway checked the export but cannot read the request inside the inner TLS. Like there, an unknown and
         // an unexported port look the same. Between clusters mTLS is the only transport, so a mode that requires plain

@@ -5,6 +5,7 @@
 
 mod conditions;
 mod connections;
+mod federation;
 mod newer;
 mod operations;
 mod order;
