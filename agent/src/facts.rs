@@ -84,7 +84,6 @@ impl RemoteFacts {
 
 /// Unsigned facts of the hub itself.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub(crate) struct HubFacts {
     /// Clusterset addresses; never forgotten, since they never change.
     pub(crate) addresses: BTreeMap<ServiceName, Vec<IpAddr>>,

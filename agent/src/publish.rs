@@ -184,7 +184,7 @@ pub(crate) fn read_registrations(directory: &Path) -> BTreeMap<String, WorkloadR
         if path.extension().is_none_or(|extension| extension != "json") {
             return None;
         }
-        let registered: RegistrationRecord = serde_json::from_slice(&std::fs::read(path).ok()?).ok()?;
+        let registered: RegistrationRecord = identity::versioned::read(&path).ok()?;
         let registration = WorkloadRegistration {
             namespace: registered.namespace,
             account: registered.service_account,

@@ -1,4 +1,4 @@
-//! Small files under `data_dir`: replaced whole, fsynced, private.
+//! Small files under `data_dir`: replaced whole, fsynced, private, [`versioned`].
 //!
 //! Where the machine's disk does not outlive the agent, the directory has a [`Replica`]: [`write`] stores there first, so
 //! whatever is on disk, and so may be used, is stored.
@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
+use identity::versioned::{self, FormatError};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -30,6 +31,14 @@ pub enum StateError {
         path: PathBuf,
         /// What is wrong.
         why: String,
+    },
+    /// A newer release wrote it in a form that this one does not know. It stays as it is.
+    #[error("{} is of a newer release", path.display())]
+    Newer {
+        /// The file.
+        path: PathBuf,
+        /// Its version.
+        source: FormatError,
     },
     /// It cannot be written.
     #[error("{} cannot be written", path.display())]
@@ -108,17 +117,28 @@ pub(crate) fn read<T: DeserializeOwned>(path: &Path) -> Result<Option<T>, StateE
     if let Some(replica) = replica(path) {
         replica.before_read(path);
     }
-    let bytes = match std::fs::read(path) {
-        Ok(bytes) => bytes,
-        Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(None),
-        Err(source) => return Err(StateError::Read { path: path.to_owned(), source }),
-    };
-    serde_json::from_slice(&bytes).map(Some).map_err(|error| damaged(path, &error))
+    read_bytes(path)?.map(|bytes| versioned::decode(&bytes).map_err(|error| unusable(path, error))).transpose()
 }
 
-/// Replaces a JSON file. Blocking.
-pub(crate) fn write(path: &Path, value: &impl Serialize) -> Result<(), StateError> {
-    let bytes = serde_json::to_vec(value).map_err(|error| damaged(path, &error))?;
+fn read_bytes(path: &Path) -> Result<Option<Vec<u8>>, StateError> {
+    match std::fs::read(path) {
+        Ok(bytes) => Ok(Some(bytes)),
+        Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
+        Err(source) => Err(StateError::Read { path: path.to_owned(), source }),
+    }
+}
+
+fn unusable(path: &Path, error: FormatError) -> StateError {
+    match error {
+        FormatError::Malformed(why) => damaged(path, &why),
+        source @ FormatError::Newer(_) => StateError::Newer { path: path.to_owned(), source },
+    }
+}
+
+/// Replaces a JSON file, and keeps what a newer release added to it. Blocking.
+pub(crate) fn write<T: Serialize + DeserializeOwned>(path: &Path, value: &T) -> Result<(), StateError> {
+    let json = versioned::encode(value, read_bytes(path)?.as_deref()).map_err(|error| unusable(path, error))?;
+    let bytes = json.to_string().into_bytes();
     if let Some(replica) = replica(path) {
         replica.store(path, &bytes).map_err(|source| StateError::Replica { path: path.to_owned(), source })?;
     }

@@ -46,7 +46,6 @@ pub(crate) struct SignedExports {
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 struct StoredExports {
     serial: u64,
     gateways: Option<String>,

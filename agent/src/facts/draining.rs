@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 
 /// The progress of a drain in this cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub(crate) struct DrainProgress {
     /// When this cluster first saw it, in Unix milliseconds of its own clock: the hub's may differ.
     pub(super) since_ms: u64,

@@ -17,7 +17,6 @@ use super::{AcceptedFact, AcceptedFacts, AcceptedMember};
 use crate::state::{self, StateError};
 
 #[derive(Debug, Default, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 struct StoredImports {
     members: BTreeMap<ClusterName, StoredMember>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
@@ -25,7 +24,6 @@ struct StoredImports {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 struct StoredMember {
     bundle: StoredFact,
     #[serde(default)]
@@ -35,7 +33,6 @@ struct StoredMember {
 }
 
 #[derive(Debug, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 struct StoredFact {
     /// Base64 of the `Signed`.
     signed: String,

@@ -22,7 +22,6 @@ const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from
 
 /// The values of the line that `hubctl token create` printed, JSON.
 #[derive(Deserialize)]
-#[serde(deny_unknown_fields)]
 struct JoinFile {
     /// `host:port` of the hub's join listeners.
     hub: Vec<String>,
@@ -40,7 +39,7 @@ enum AttemptError {
     #[error("there is no join token\nhint: `hubctl token create` prints the command that brings one")]
     NoToken(#[source] FileError),
     #[error("{} is not valid\nhint: run the command that `hubctl token create` prints again", path.display())]
-    Format { path: PathBuf, source: serde_json::Error },
+    Format { path: PathBuf, source: identity::versioned::FormatError },
     #[error("the cluster did not join")]
     Join(#[from] JoinError),
     #[error("the cluster does not join before its state is stored")]
@@ -119,7 +118,8 @@ async fn retry<T, F: Future<Output = Result<T, AttemptError>>>(attempt: impl Fn(
 
 fn read(path: &Path) -> Result<JoinFile, AttemptError> {
     let text = files::read_text(path).map_err(AttemptError::NoToken)?;
-    serde_json::from_str(&text).map_err(|source| AttemptError::Format { path: path.to_owned(), source })
+    identity::versioned::decode(text.as_bytes())
+        .map_err(|source| AttemptError::Format { path: path.to_owned(), source })
 }
 
 #[cfg(test)]

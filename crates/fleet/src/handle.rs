@@ -68,7 +68,7 @@ impl Fleet {
             let hint = "start one with `hubctl fleet up -f deploy/fleets/two-clusters.yaml`";
             Hint::error(format!("there is no fleet in {}", layout.root().display()), hint)
         })?;
-        let state = serde_json::from_slice(&text).with_context(|| format!("{}", layout.state().display()))?;
+        let state = identity::versioned::decode(&text).with_context(|| format!("{}", layout.state().display()))?;
         Ok(Self { layout, state })
     }
 

@@ -88,6 +88,9 @@ pub enum JoinError {
     /// A file could not be read or written.
     #[error("the data directory is not usable")]
     File(#[from] files::FileError),
+    /// `join-request` could not be read or written.
+    #[error("the data directory is not usable")]
+    Request(#[from] identity::versioned::VersionedError),
     /// The cluster's own CA could not be made, loaded or used.
     #[error("the cluster's certificate authority failed")]
     Ca(#[from] identity::CaError),

@@ -26,7 +26,7 @@ impl Agent {
     }
 
     fn write(&self, file: &str, value: &impl serde::Serialize) -> Result<(), StateError> {
-        state::write(&self.disk.path().join(file), value)
+        state::write(&self.disk.path().join(file), &json!(value))
     }
 
     fn read(&self, file: &str) -> Option<serde_json::Value> {

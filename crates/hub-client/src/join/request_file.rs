@@ -2,10 +2,8 @@
 
 use std::path::Path;
 
-use identity::files;
+use identity::versioned::{self, FormatError, VersionedError};
 use serde::{Deserialize, Serialize};
-
-use super::JoinError;
 
 /// `join-request`: which token was tried under which request id. A new token is a new request.
 #[derive(Serialize, Deserialize)]
@@ -15,21 +13,20 @@ struct RequestFile {
 }
 
 /// The request id for this token: the one on disk, or a new one that is on disk when this returns.
-pub(super) fn request_id(data_dir: &Path, token_id: &str) -> Result<String, JoinError> {
+pub(super) fn request_id(data_dir: &Path, token_id: &str) -> Result<String, VersionedError> {
     let path = data_dir.join("join-request");
-    let found = match files::read_text(&path) {
+    let found = match versioned::read::<RequestFile>(&path) {
+        Ok(found) => Some(found),
         // A file that does not parse was not written by this function; a new id is as good as any.
-        Ok(text) => serde_json::from_str::<RequestFile>(&text).ok(),
+        Err(VersionedError::Format { source: FormatError::Malformed(_), .. }) => None,
         Err(error) if error.is_not_found() => None,
-        Err(error) => return Err(error.into()),
+        Err(error) => return Err(error),
     };
     if let Some(found) = found.filter(|found| found.token_id == token_id) {
         return Ok(found.request_id);
     }
     let file = RequestFile { token_id: token_id.to_owned(), request_id: format!("{:032x}", rand::random::<u128>()) };
-    // A struct of two strings always serialises.
-    let text = serde_json::to_vec(&file).unwrap_or_default();
-    files::write_private(&path, &text)?;
+    versioned::write(&path, &file)?;
     Ok(file.request_id)
 }
 
@@ -43,5 +40,16 @@ mod tests {
         let first = request_id(dir.path(), "t1").unwrap();
         assert_eq!(request_id(dir.path(), "t1").unwrap(), first);
         assert_ne!(request_id(dir.path(), "t2").unwrap(), first);
+    }
+
+    #[test]
+    fn the_released_form_is_read_and_a_newer_one_is_left_alone() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("join-request");
+        std::fs::write(&path, r#"{"token_id":"t1","request_id":"r1"}"#).unwrap();
+        assert_eq!(request_id(dir.path(), "t1").unwrap(), "r1");
+        std::fs::write(&path, r#"{"version":2}"#).unwrap();
+        request_id(dir.path(), "t1").unwrap_err();
+        assert_eq!(std::fs::read_to_string(&path).unwrap(), r#"{"version":2}"#);
     }
 }
