@@ -1,61 +1,30 @@
 //! From the hub's watch to accepted facts: a mirror of the hub, and the pure function that reads it.
 
+mod addresses;
 mod draining;
+mod history;
 mod importer;
+mod mirror;
 pub(crate) mod pods;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use api::hub::{Address, Key, Kind, Lease, Resource, WatchResponse};
+use api::hub::{Key, Kind, Lease, Resource};
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
 use crate::imports::{AcceptancePolicy, AcceptedFacts, FactRefusal, accept, store, withdraw};
 use crate::state::{self, StateError};
+use addresses::UnusedAddresses;
 pub(crate) use draining::now_ms;
 use draining::{DrainProgress, draining};
+use history::History;
 pub(crate) use importer::Importer;
-
-/// The hub's state, at a revision.
-#[derive(Debug, Clone, Default)]
-pub(crate) struct HubMirror {
-    /// As of this revision; 0 before the first message.
-    pub(crate) revision: u64,
-    /// By kind, cluster and name: bundles come before what depends on them.
-    pub(crate) resources: BTreeMap<(i32, String, String), Resource>,
-}
-
-impl HubMirror {
-    /// Applies a message of the watch.
-    pub(crate) fn handle_message(&mut self, message: WatchResponse) {
-        if message.snapshot {
-            self.resources.clear();
-        }
-        for key in &message.deleted {
-            self.resources.remove(&index(key));
-        }
-        for resource in message.put {
-            if let Some(key) = &resource.key {
-                self.resources.insert(index(key), resource);
-            }
-        }
-        self.revision = message.revision;
-    }
-
-    /// The resources of one kind.
-    pub(crate) fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&Key, &Resource)> {
-        let first = (i32::from(kind), String::new(), String::new());
-        let of_kind = self.resources.range(first..).take_while(move |((other, ..), _)| *other == i32::from(kind));
-        of_kind.filter_map(|(_, resource)| Some((resource.key.as_ref()?, resource)))
-    }
-}
-
-fn index(key: &Key) -> (i32, String, String) {
-    (key.kind, key.cluster.clone(), key.name.clone())
-}
+pub(crate) use mirror::HubMirror;
+use mirror::index;
 
 /// A refusal and the hub's revision of what was refused.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,6 +38,8 @@ pub(crate) struct RefusedFact {
 pub(crate) struct RemoteFacts {
     pub(crate) accepted: AcceptedFacts,
     pub(crate) hub_facts: HubFacts,
+    pub(crate) history: History,
+    pub(crate) unused_addresses: UnusedAddresses,
     /// Facts in the hub that were refused.
     pub(crate) refused: Vec<RefusedFact>,
     /// Revision of the hub that this reflects.
@@ -85,7 +56,7 @@ impl RemoteFacts {
 /// Unsigned facts of the hub itself.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct HubFacts {
-    /// Clusterset addresses; never forgotten, since they never change.
+    /// Clusterset addresses; see [`addresses`].
     pub(crate) addresses: BTreeMap<ServiceName, Vec<IpAddr>>,
     /// Clusters whose lease ran out, and since when (Unix milliseconds).
     pub(crate) stale: BTreeMap<ClusterName, u64>,
@@ -105,17 +76,20 @@ pub(crate) fn import(
     now_ms: u64,
 ) -> RemoteFacts {
     let mut facts = RemoteFacts { refused: Vec::new(), hub_revision: mirror.revision, ..previous.clone() };
-    for resource in mirror.resources.values() {
+    facts.history = previous.history.follow(&previous.accepted, mirror, previous.hub_revision, now_ms);
+    for resource in mirror.resources.values().filter(|it| !it.key.as_ref().is_some_and(|key| facts.history.awaits(key)))
+    {
         if let Err(refusal) = accept(&mut facts.accepted, policy, resource) {
             facts.refused.push(RefusedFact { refusal, revision: resource.revision });
         }
     }
     for key in present_keys(&facts.accepted) {
-        if !mirror.resources.contains_key(&index(&key)) {
+        if !mirror.resources.contains_key(&index(&key)) && !facts.history.awaits(&key) {
             withdraw(&mut facts.accepted, &key);
         }
     }
-    facts.hub_facts.add_addresses(mirror);
+    facts.unused_addresses.expire(&mut facts.hub_facts.addresses, &facts.accepted, mirror, now_ms);
+    addresses::add_new(&mut facts.hub_facts.addresses, mirror);
     facts.hub_facts.pods = pods::assign_numbers(&facts.hub_facts.pods, &facts.accepted);
     facts.hub_facts.stale = mirror.of_kind(Kind::Lease).filter_map(|(_, resource)| stale(resource)).collect();
     facts.hub_facts.draining = drains(&previous.hub_facts, mirror, now_ms);
@@ -125,39 +99,6 @@ pub(crate) fn import(
 fn drains(previous: &HubFacts, mirror: &HubMirror, now_ms: u64) -> BTreeMap<ClusterName, DrainProgress> {
     let drains = mirror.of_kind(Kind::Drain);
     drains.filter_map(|(_, resource)| draining(&previous.draining, resource, now_ms)).collect()
-}
-
-impl HubFacts {
-    /// Addresses are unsigned, and they decide where clients connect: a known one never changes, and a new one must be
-    /// in the range that no network uses and belong to no other service. So the hub cannot redirect a name, or the
-    /// address of another service, to a destination of its choice.
-    fn add_addresses(&mut self, mirror: &HubMirror) {
-        let mut taken: BTreeSet<IpAddr> = self.addresses.values().flatten().copied().collect();
-        for (key, resource) in mirror.of_kind(Kind::Address) {
-            let Ok(name) = key.name.parse::<ServiceName>() else { continue };
-            let Ok(address) = Address::decode(resource.value.as_slice()) else { continue };
-            let texts = [address.ipv4, address.ipv6];
-            let addresses: Vec<IpAddr> =
-                texts.iter().filter_map(|text| text.parse().ok()).filter(is_clusterset_address).collect();
-            if addresses.is_empty() || self.addresses.contains_key(&name) {
-                continue;
-            }
-            if addresses.iter().any(|address| taken.contains(address)) {
-                tracing::debug!(service = %name, "the hub gave it the address of another service");
-                continue;
-            }
-            taken.extend(&addresses);
-            self.addresses.insert(name, addresses);
-        }
-    }
-}
-
-/// In 243.0.0.0/8 (class E) or fd49:5354:484d::/96, from which the hub allocates.
-fn is_clusterset_address(address: &IpAddr) -> bool {
-    match address {
-        IpAddr::V4(address) => address.octets()[0] == 243,
-        IpAddr::V6(address) => address.segments()[..6] == [0xfd49, 0x5354, 0x484d, 0, 0, 0],
-    }
 }
 
 fn stale(resource: &Resource) -> Option<(ClusterName, u64)> {
@@ -185,16 +126,50 @@ fn hub_facts_path(data_dir: &Path) -> PathBuf {
     data_dir.join("state/hub.json")
 }
 
+fn history_path(data_dir: &Path) -> PathBuf {
+    data_dir.join("state/history.json")
+}
+
+fn unused_addresses_path(data_dir: &Path) -> PathBuf {
+    data_dir.join("state/unused-addresses.json")
+}
+
+/// The files that [`load`] reads.
+fn paths(data_dir: &Path) -> [PathBuf; 4] {
+    [imports_path, hub_facts_path, history_path, unused_addresses_path].map(|path| path(data_dir))
+}
+
+/// Writes what changed. Blocking.
+fn save(data_dir: &Path, before: &RemoteFacts, facts: &RemoteFacts) -> Result<(), StateError> {
+    if facts.history != before.history {
+        state::write(&history_path(data_dir), &facts.history)?;
+    }
+    if facts.accepted != before.accepted {
+        store::save(&imports_path(data_dir), &facts.accepted)?;
+    }
+    if facts.hub_facts != before.hub_facts {
+        state::write(&hub_facts_path(data_dir), &facts.hub_facts)?;
+    }
+    if facts.unused_addresses != before.unused_addresses {
+        state::write(&unused_addresses_path(data_dir), &facts.unused_addresses)?;
+    }
+    Ok(())
+}
+
 /// The facts that were accepted when the agent last ran.
 pub(crate) fn load(data_dir: &Path) -> Result<RemoteFacts, StateError> {
     let accepted = store::load(&imports_path(data_dir))?;
     let hub_facts = state::read(&hub_facts_path(data_dir))?.unwrap_or_default();
-    Ok(RemoteFacts { accepted, hub_facts, ..RemoteFacts::default() })
+    let history = state::read(&history_path(data_dir))?.unwrap_or_default();
+    let unused_addresses = state::read(&unused_addresses_path(data_dir))?.unwrap_or_default();
+    Ok(RemoteFacts { accepted, hub_facts, history, unused_addresses, ..RemoteFacts::default() })
 }
 
 #[cfg(test)]
 pub(crate) mod tests {
     use std::sync::Arc;
+
+    use api::hub::{Address, WatchResponse};
 
     use super::*;
     use crate::imports::tests::{Signer, policy};
@@ -250,7 +225,7 @@ pub(crate) mod tests {
         ];
         let hub_facts = import(&facts, &policy(), &mirror(2, put), 0).hub_facts;
         let known: Vec<String> = hub_facts.addresses.iter().map(|(name, at)| format!("{name} {}", at[0])).collect();
-        assert_eq!(known, ["default/reviews 243.0.0.1", "default/web 243.0.0.2"]);
+        assert_eq!(known, ["default/copy 243.255.255.254", "default/reviews 243.0.0.1", "default/web 243.0.0.2"]);
     }
 
     #[test]

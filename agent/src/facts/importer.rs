@@ -10,12 +10,12 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::draining::now_ms;
-use super::{HubMirror, RefusedFact, RemoteFacts, drains, hub_facts_path, import, imports_path, load};
+use super::{HubMirror, RefusedFact, RemoteFacts, drains, import, load, paths, save};
 use crate::config::Acceptance;
-use crate::imports::{AcceptancePolicy, store};
+use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
-use crate::state::{self, StateError};
+use crate::state::StateError;
 
 /// How often files that operators write (acceptance) are read.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -33,7 +33,7 @@ pub(crate) struct Importer {
     pub(crate) leadership: Leadership,
 }
 
-/// What facts were imported from. Nothing else changes them but time, and only while a cluster drains.
+/// What facts were imported from. Nothing else changes them but time, and only while a cluster drains or is awaited.
 struct Imported {
     mirror: Arc<HubMirror>,
     policy: AcceptancePolicy,
@@ -44,6 +44,7 @@ impl Imported {
     fn is_current(&self, facts: &RemoteFacts, policy: &AcceptancePolicy, mirror: &Arc<HubMirror>, now_ms: u64) -> bool {
         Arc::ptr_eq(&self.mirror, mirror)
             && self.policy == *policy
+            && !facts.history.is_overdue(now_ms)
             && drains(&facts.hub_facts, mirror, now_ms) == facts.hub_facts.draining
     }
 }
@@ -61,8 +62,7 @@ impl Importer {
                 () = self.leadership.changed() => {}
             }
             let leads = self.leadership.leads();
-            let files = [imports_path(&self.data_dir), hub_facts_path(&self.data_dir)];
-            let has_news = files.map(|file| self.leadership.take_news(&file)).contains(&true);
+            let has_news = paths(&self.data_dir).map(|file| self.leadership.take_news(&file)).contains(&true);
             if std::mem::replace(&mut led, leads) != leads || has_news {
                 self.reload().await;
                 imported = None;
@@ -87,11 +87,8 @@ impl Importer {
             if !leads && !facts.configures_like(&before) {
                 facts = RemoteFacts { refused: facts.refused, ..RemoteFacts::clone(&before) };
             }
-            if facts.accepted != before.accepted {
-                store::save(&imports_path(&data_dir), &facts.accepted)?;
-            }
-            if facts.hub_facts != before.hub_facts {
-                state::write(&hub_facts_path(&data_dir), &facts.hub_facts)?;
+            if leads {
+                save(&data_dir, &before, &facts)?;
             }
             let changed = (facts != *before).then(|| Arc::new(facts));
             Ok::<_, StateError>((imported, changed))
@@ -134,6 +131,9 @@ impl Importer {
     }
 
     fn report(&self, previous: &RemoteFacts, facts: &RemoteFacts) {
+        for cluster in facts.history.awaited.keys().filter(|it| !previous.history.awaited.contains_key(*it)) {
+            tracing::warn!(%cluster, "the hub has gone back; the cluster's facts stay until it has sent them again");
+        }
         let of = |refused: &RefusedFact| {
             let refusal = &refused.refusal;
             (refusal.kind, refusal.cluster.clone(), refusal.name.clone())

@@ -1,0 +1,160 @@
+//! A hub that was restored from a backup knows less than its importers. Until the exporters have sent their facts again,
+//! what it says about those that changed since the backup is passed over. Pure.
+
+use std::collections::BTreeMap;
+
+use api::hub::{Key, Kind, Lease, Resource};
+use api::trust::{Bundle, Export, GatewaySet, Signed};
+use mesh::model::ClusterName;
+use prost::Message;
+use serde::{Deserialize, Serialize};
+
+use super::mirror::HubMirror;
+use crate::imports::{AcceptedFact, AcceptedFacts, AcceptedMember};
+
+/// How long an agent with a live lease may take. What it has not sent by then, it withdrew while the hub was away.
+const LIVE_WAIT_MS: u64 = 60_000;
+/// The same for a cluster that the hub does not show: it may be no member, or all that it exports is newer than the backup.
+const UNLISTED_WAIT_MS: u64 = 600_000;
+
+/// The content of `state/history.json`.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct History {
+    /// The hub's history id, hexadecimal; empty at feature level 1. `None` before the first contact.
+    id: Option<String>,
+    /// Clusters about which the hub is behind.
+    pub(crate) awaited: BTreeMap<ClusterName, AwaitedCluster>,
+}
+
+/// What a cluster has yet to send again.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub(crate) struct AwaitedCluster {
+    standing: Standing,
+    /// Since when it has this standing, in Unix milliseconds.
+    since_ms: u64,
+    /// By [`fact_name`].
+    facts: BTreeMap<String, Lag>,
+}
+
+/// What the hub says about a cluster.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Standing {
+    Unlisted,
+    Live,
+    /// Its agent is away. Lost contact deletes nothing, so there is no deadline.
+    Stale,
+}
+
+/// How the hub is behind an accepted fact.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum Lag {
+    Missing,
+    /// It has one that was replaced or withdrawn since.
+    Outdated,
+}
+
+impl History {
+    /// Goes on to a mirror. `seen` is the last revision: at feature level 1 only that shows a restore.
+    pub(super) fn follow(&self, accepted: &AcceptedFacts, mirror: &HubMirror, seen: u64, now_ms: u64) -> Self {
+        let id = identity::hex(&mirror.history_id);
+        let is_restored =
+            self.id.as_ref().is_some_and(|known| *known != id && !id.is_empty()) || mirror.revision < seen;
+        let concerned =
+            accepted.members.iter().filter(|(cluster, _)| is_restored || self.awaited.contains_key(*cluster));
+        let awaited = concerned.filter_map(|(cluster, member)| {
+            let (standing, facts) = (standing(cluster, mirror), lags(cluster, member, mirror));
+            let found = AwaitedCluster { standing, since_ms: now_ms, facts };
+            let next = if is_restored { found } else { self.awaited.get(cluster)?.narrowed_to(found)? };
+            (!next.facts.is_empty() && !next.is_overdue(now_ms)).then(|| (cluster.clone(), next))
+        });
+        Self { awaited: awaited.collect(), id: Some(id) }
+    }
+
+    /// Whether the accepted fact stays as it is, whatever the hub has under the key.
+    pub(super) fn awaits(&self, key: &Key) -> bool {
+        let cluster = || self.awaited.get(&key.cluster.parse::<ClusterName>().ok()?);
+        !self.awaited.is_empty()
+            && cluster().zip(fact_name(key.kind(), &key.name)).is_some_and(|(it, name)| it.facts.contains_key(name))
+    }
+
+    /// Whether a wait has run out.
+    pub(super) fn is_overdue(&self, now_ms: u64) -> bool {
+        self.awaited.values().any(|cluster| cluster.is_overdue(now_ms))
+    }
+}
+
+impl AwaitedCluster {
+    /// What is still awaited. Whatever disappears from the restored hub was removed on purpose, which counts at once.
+    fn narrowed_to(&self, mut found: Self) -> Option<Self> {
+        if found.standing == self.standing {
+            found.since_ms = self.since_ms;
+        } else if found.standing == Standing::Unlisted {
+            return None;
+        }
+        found.facts.retain(|name, lag| *lag == Lag::Outdated || self.facts.get(name) == Some(&Lag::Missing));
+        Some(found)
+    }
+
+    fn is_overdue(&self, now_ms: u64) -> bool {
+        let waited = now_ms.abs_diff(self.since_ms);
+        match self.standing {
+            Standing::Unlisted => waited >= UNLISTED_WAIT_MS,
+            Standing::Live => waited >= LIVE_WAIT_MS,
+            Standing::Stale => false,
+        }
+    }
+}
+
+/// `bundle`, `gateways`, or `<namespace>/<name>` of an export.
+fn fact_name(kind: Kind, name: &str) -> Option<&str> {
+    match kind {
+        Kind::Bundle => Some("bundle"),
+        Kind::Gateways => Some("gateways"),
+        Kind::Export => Some(name),
+        _ => None,
+    }
+}
+
+fn standing(cluster: &ClusterName, mirror: &HubMirror) -> Standing {
+    let lease = mirror.get(Kind::Lease, cluster, "").and_then(|it| Lease::decode(it.value.as_slice()).ok());
+    match mirror.get(Kind::Bundle, cluster, "") {
+        None => Standing::Unlisted,
+        Some(_) if lease.is_some_and(|lease| lease.live) => Standing::Live,
+        Some(_) => Standing::Stale,
+    }
+}
+
+fn lags(cluster: &ClusterName, member: &AcceptedMember, mirror: &HubMirror) -> BTreeMap<String, Lag> {
+    let mut lags = BTreeMap::new();
+    let mut add = |kind, name: &str, lag_of: &dyn Fn(Option<&Resource>) -> Option<Lag>| {
+        lags.extend(fact_name(kind, name).map(str::to_owned).zip(lag_of(mirror.get(kind, cluster, name))));
+    };
+    let bundle = &member.bundle;
+    add(Kind::Bundle, "", &|found| lag(bundle, found, |it: Bundle| it.serial < bundle.value.serial));
+    if let Some(fact) = &member.gateways {
+        add(Kind::Gateways, "", &|found| lag(fact, found, |it: GatewaySet| it.serial < fact.value.serial));
+    }
+    for (name, fact) in &member.exports {
+        // A service that is exported anew gets a new serial.
+        let is_outdated =
+            |it: Export| it.serial < fact.value.serial || (it.serial == fact.value.serial && !fact.present);
+        add(Kind::Export, &name.to_string(), &|found| lag(fact, found, is_outdated));
+    }
+    lags
+}
+
+/// No signature is checked: the most that a forged fact achieves here is to be passed over.
+fn lag<T: Message + Default>(
+    fact: &AcceptedFact<T>,
+    found: Option<&Resource>,
+    is_outdated: impl Fn(T) -> bool,
+) -> Option<Lag> {
+    let Some(found) = found else { return fact.present.then_some(Lag::Missing) };
+    let signed = Signed::decode(found.value.as_slice()).ok()?;
+    is_outdated(T::decode(signed.payload.as_slice()).ok()?).then_some(Lag::Outdated)
+}
+
+#[cfg(test)]
+mod tests;

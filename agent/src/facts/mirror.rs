@@ -1,0 +1,52 @@
+//! What the hub's watch has said so far.
+
+use std::collections::BTreeMap;
+
+use api::hub::{Key, Kind, Resource, WatchResponse};
+use mesh::model::ClusterName;
+
+/// The hub's state, at a revision.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct HubMirror {
+    /// As of this revision; 0 before the first message.
+    pub(crate) revision: u64,
+    /// The history that the revision belongs to; empty at feature level 1.
+    pub(crate) history_id: Vec<u8>,
+    /// By kind, cluster and name: bundles come before what depends on them.
+    pub(crate) resources: BTreeMap<(i32, String, String), Resource>,
+}
+
+impl HubMirror {
+    /// Applies a message of the watch.
+    pub(crate) fn handle_message(&mut self, message: WatchResponse) {
+        if message.snapshot {
+            self.resources.clear();
+        }
+        for key in &message.deleted {
+            self.resources.remove(&index(key));
+        }
+        for resource in message.put {
+            if let Some(key) = &resource.key {
+                self.resources.insert(index(key), resource);
+            }
+        }
+        self.revision = message.revision;
+        self.history_id = message.history_id;
+    }
+
+    /// One resource of a cluster.
+    pub(crate) fn get(&self, kind: Kind, cluster: &ClusterName, name: &str) -> Option<&Resource> {
+        self.resources.get(&(kind.into(), cluster.to_string(), name.to_owned()))
+    }
+
+    /// The resources of one kind.
+    pub(crate) fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&Key, &Resource)> {
+        let first = (i32::from(kind), String::new(), String::new());
+        let of_kind = self.resources.range(first..).take_while(move |((other, ..), _)| *other == i32::from(kind));
+        of_kind.filter_map(|(_, resource)| Some((resource.key.as_ref()?, resource)))
+    }
+}
+
+pub(super) fn index(key: &Key) -> (i32, String, String) {
+    (key.kind, key.cluster.clone(), key.name.clone())
+}
