@@ -123,7 +123,7 @@ impl DebugState {
                 "session_affinity_seconds": export.session_affinity_seconds,
                 "labels": export.labels,
                 "annotations": export.annotations,
-                "conditions": conditions(signed_exports.cluster(), name, export, &facts.accepted),
+                "conditions": conditions(&signed_exports, name, export, &facts.accepted),
             })
         };
         let gateways =
@@ -187,6 +187,7 @@ impl DebugState {
             "clusters": members,
             "refused": refused.collect::<Vec<_>>(),
             "addresses": addresses,
+            "awaited": facts.history.awaited,
         })
     }
 

@@ -4,7 +4,9 @@
 //! the hub in sync with it.
 
 pub(crate) mod conditions;
+mod outbox;
 pub(crate) mod reconcile;
+mod refused;
 pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -15,8 +15,8 @@ use api::trust::{Bundle, Export, GatewaySet, Signed};
 use identity::TrustBundle;
 use mesh::model::{ClusterName, ServiceName, TrustDomain};
 
-pub(crate) use accept::signed_parts;
 pub use accept::{accept, withdraw};
+pub(crate) use accept::{check_export, signed_parts};
 
 /// An accepted fact.
 #[derive(Debug, Clone, PartialEq)]

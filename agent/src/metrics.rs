@@ -33,6 +33,7 @@ pub(crate) struct Metrics {
     hub_failures: Counter,
     lease_renewals: Counter,
     published: Counter,
+    refused_exports: Gauge<u64, AtomicU64>,
     source_age: Gauge<u64, AtomicU64>,
     source_failures: Counter,
 }
@@ -47,6 +48,8 @@ impl Metrics {
             hub_failures: registry.make("isthmus_agent_hub_failures", "Failed calls to the hub"),
             lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the lease at the hub"),
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
+            refused_exports: registry
+                .make("isthmus_agent_refused_exports", "Exports of this cluster whose newest content is refused"),
             source_age: registry.make(
                 "isthmus_agent_source_age_seconds",
                 "Seconds since the agent lost sight of a part of the Kubernetes API; 0 while it sees everything",
@@ -84,6 +87,10 @@ impl Metrics {
 
     pub(crate) fn published(&self, count: usize) {
         self.published.inc_by(count as u64);
+    }
+
+    pub(crate) fn refused_exports(&self, count: usize) {
+        self.refused_exports.set(count as u64);
     }
 
     /// `None`: the agent sees the whole cluster.

@@ -19,6 +19,40 @@ pub const UNMESHED_ANNOTATION: &str = "isthmus.dev/unmeshed";
 /// = the pods' own.
 pub const UNMESHED_ACCOUNT_ANNOTATION: &str = "isthmus.dev/unmeshed-service-account";
 
+/// Entries of `exportedLabels`, and of `exportedAnnotations`.
+const EXPORTED_ENTRIES_MAX: usize = 64;
+/// Bytes of the keys and values of both together. Importers of the first release refuse more.
+const EXPORTED_BYTES_MAX: usize = 16 * 1024;
+
+/// An export has too many labels or annotations, or too long ones.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ExportedSizeError {
+    /// The field of the ServiceExport.
+    pub field: &'static str,
+    /// Its size and the limit.
+    pub message: String,
+}
+
+/// The one limit on exported labels and annotations: the validator, the exporter and every importer apply it.
+pub fn check_exported_size(
+    labels: &BTreeMap<String, String>,
+    annotations: &BTreeMap<String, String>,
+) -> Result<(), ExportedSizeError> {
+    let mut bytes = 0;
+    for (field, entries) in [("spec.exportedLabels", labels), ("spec.exportedAnnotations", annotations)] {
+        bytes += entries.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
+        let message = if entries.len() > EXPORTED_ENTRIES_MAX {
+            format!("has {} entries, more than {EXPORTED_ENTRIES_MAX}", entries.len())
+        } else if bytes > EXPORTED_BYTES_MAX {
+            format!("exported labels and annotations have {bytes} bytes, more than {EXPORTED_BYTES_MAX}")
+        } else {
+            continue;
+        };
+        return Err(ExportedSizeError { field, message });
+    }
+    Ok(())
+}
+
 /// The clusters that an export names in [`EXPORT_TO_ANNOTATION`]; `None` = every member.
 pub fn export_to(export: &ServiceExport) -> Option<Vec<String>> {
     let value = export.metadata.annotations.as_ref()?.get(EXPORT_TO_ANNOTATION)?;

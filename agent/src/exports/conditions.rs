@@ -2,9 +2,10 @@
 
 use api::trust::Export;
 use config::InvalidExport;
-use mesh::model::{ClusterExport, ClusterName, ServiceName, merge_exports};
+use mesh::model::{ClusterExport, ServiceName, merge_exports};
 use serde::{Serialize, Serializer};
 
+use super::signed_exports::SignedExports;
 use crate::imports::AcceptedFacts;
 
 /// What a condition says, without its times.
@@ -44,12 +45,12 @@ fn as_status<S: Serializer>(holds: &bool, serializer: S) -> Result<S::Ok, S::Err
 /// The conditions of one export of this cluster. Conflicts are shown on all exports of a service (KEP-1645). Exports
 /// that others do not offer to this cluster are not known here and do not count.
 pub(crate) fn conditions(
-    own: &ClusterName,
+    signed: &SignedExports,
     name: &ServiceName,
     export: &Export,
     accepted: &AcceptedFacts,
 ) -> Vec<ConditionState> {
-    let others = accepted.members.values().flat_map(|member| member.offered_to(own));
+    let others = accepted.members.values().flat_map(|member| member.offered_to(signed.cluster()));
     let exports = others.filter(|(other, _)| *other == name).map(|(_, export)| export).chain([export]);
     let exports: Vec<ClusterExport> = exports.filter_map(|export| ClusterExport::try_from(export).ok()).collect();
     let conflict = match merge_exports(&exports).filter(|merged| !merged.conflicts.is_empty()) {
@@ -57,7 +58,11 @@ pub(crate) fn conditions(
         None => ConditionState::new("Conflict", false, "NoConflicts", ""),
     };
     let valid = ConditionState::new("Valid", true, "Valid", "");
-    vec![valid, ConditionState::new("Ready", true, "Exported", ""), conflict]
+    let ready = match signed.refused.reasons.get(name) {
+        Some(why) => ConditionState::new("Ready", false, "Refused", why),
+        None => ConditionState::new("Ready", true, "Exported", ""),
+    };
+    vec![valid, ready, conflict]
 }
 
 /// The conditions of a ServiceExport that exports nothing.

@@ -7,7 +7,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use api::hub::{Key, Kind, Operation, Put, TransactRequest, operation};
 use api::trust::Bundle;
-use hub_client::{FIRST_BUNDLE_SERIAL, HubClient};
+use hub_client::{FIRST_BUNDLE_SERIAL, HubClient, HubError};
 use identity::ClusterCa;
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
@@ -16,6 +16,8 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::outbox::{Outbox, Subject};
+use super::refused::RefusedExports;
 use super::signed_exports::{SignedExports, SignedExportsError, sign};
 use super::{ExportChange, name_of, plan_exports};
 use crate::facts::{HubMirror, now_ms};
@@ -24,14 +26,13 @@ use crate::imports::FactKind;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::source::Content;
+use crate::state;
 use config::local::LocalCluster;
 
 /// At most one publication of counts per export in this time, and the period of the timer.
 const COUNT_UPDATE_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the hub's watch may take to contain a transaction before the state is compared again.
 const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
-/// Operations of one transaction.
-const MAX_OPERATIONS: usize = 256;
 
 /// The task that keeps the hub in sync.
 pub(crate) struct Exporter {
@@ -53,6 +54,7 @@ impl Exporter {
         let mut published: BTreeMap<ServiceName, Instant> = BTreeMap::new();
         let mut timer = tokio::time::interval(COUNT_UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+        let mut outbox = Outbox::default();
         let mut backoff = BACKOFF;
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
@@ -76,12 +78,13 @@ impl Exporter {
                 }
                 self.sign(&mut published).await?;
                 // Changes are held back only for exports in `published`.
-                self.write().await.map(|in_sync| in_sync && published.is_empty())
+                self.write(&mut outbox).await.map(|in_sync| in_sync && published.is_empty())
             };
             let outcome = tokio::select! {
                 () = shutdown.cancelled() => return,
                 outcome = round => outcome,
             };
+            self.metrics.refused_exports(self.signed_exports.borrow().refused.reasons.len());
             is_settled = matches!(outcome, Ok(true));
             match outcome {
                 Ok(_) => backoff.reset(),
@@ -96,7 +99,8 @@ impl Exporter {
     /// Takes over what another agent of the cluster has signed.
     async fn reload(&mut self) -> Result<(), SignedExportsError> {
         let (path, cluster) = (self.signed_exports.borrow().path().to_owned(), self.cluster.clone());
-        if self.leadership.take_news(&path)
+        let news = [&path, &RefusedExports::path(&path)].map(|file| self.leadership.take_news(file));
+        if news.contains(&true)
             && let Ok(stored) = tokio::task::spawn_blocking(move || SignedExports::load(&path, cluster)).await
         {
             self.signed_exports.send_replace(Arc::new(stored?));
@@ -134,28 +138,70 @@ impl Exporter {
     }
 
     /// Writes to the hub what differs there; returns whether there was nothing to write.
-    async fn write(&mut self) -> Result<bool, ReconcileError> {
+    async fn write(&mut self, outbox: &mut Outbox) -> Result<bool, ReconcileError> {
         let (client, mirror) = (self.client.borrow().clone(), self.mirror.borrow().clone());
-        let (Some(client), Some(mirror)) = (client, mirror) else { return Ok(true) };
+        let mut reasons = self.signed_exports.borrow().beyond_limits();
+        let (Some(client), Some(mirror)) = (client, mirror) else {
+            // What the hub said last stands until it can be asked again.
+            let known = self.signed_exports.borrow().refused.reasons.clone();
+            self.report(RefusedExports { reasons: known.into_iter().chain(reasons).collect() }).await?;
+            return Ok(true);
+        };
         let mut operations: Vec<Operation> = self.missing_bundle(&mirror)?.into_iter().collect();
         operations.extend(self.signed_exports.borrow().hub_operations(&mirror));
-        let mut revision = 0;
-        for batch in operations.chunks(MAX_OPERATIONS) {
-            if !self.leadership.leads() {
-                break;
-            }
-            let request_id = format!("{:032x}", rand::rng().random::<u128>());
-            let request = TransactRequest { request_id, compare: Vec::new(), operations: batch.to_vec() };
-            revision = client.transact(request).await?.revision;
-            self.metrics.published(batch.len());
-            tracing::info!(facts = batch.len(), revision, "published to the hub");
-        }
+        operations.retain(|it| Subject::of(it).service().is_none_or(|name| !reasons.contains_key(&name)));
+        let in_sync = operations.is_empty();
+        outbox.begin_round(operations, Instant::now());
+        let revision = self.send(&client, outbox).await?;
+        reasons.extend(outbox.refused_exports().map(|(name, why)| (name, format!("the hub refuses it: {why}"))));
+        self.report(RefusedExports { reasons }).await?;
         if revision > 0 {
             let caught_up = self.mirror.wait_for(|mirror| mirror.as_ref().is_some_and(|it| it.revision >= revision));
             // Too late or ended: the next round compares again.
             let _late = tokio::time::timeout(WATCH_TIMEOUT, caught_up).await.map(drop);
         }
-        Ok(operations.is_empty())
+        Ok(in_sync)
+    }
+
+    /// Sends the transactions of a round; returns the revision of the last that the hub took, or 0.
+    async fn send(&self, client: &HubClient, outbox: &mut Outbox) -> Result<u64, HubError> {
+        let mut revision = 0;
+        while let Some(operations) = outbox.poll_transaction().filter(|_| self.leadership.leads()) {
+            let request_id = format!("{:032x}", rand::rng().random::<u128>());
+            let request = TransactRequest { request_id, compare: Vec::new(), operations: operations.clone() };
+            match client.transact(request).await {
+                Ok(response) => {
+                    revision = response.revision;
+                    outbox.handle_commit(&operations);
+                    self.metrics.published(operations.len());
+                    tracing::info!(facts = operations.len(), revision, "published to the hub");
+                }
+                Err(HubError::Refused { message, .. }) => {
+                    if let Some(fact) = outbox.handle_refusal(operations, &message, Instant::now()) {
+                        tracing::warn!(
+                            ?fact,
+                            reason = message,
+                            "the hub refuses a fact; the others are sent without it"
+                        );
+                    }
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(revision)
+    }
+
+    /// Puts the reasons on the exports.
+    async fn report(&self, refused: RefusedExports) -> Result<(), SignedExportsError> {
+        if refused == self.signed_exports.borrow().refused || !self.leadership.leads() {
+            return Ok(());
+        }
+        let path = RefusedExports::path(self.signed_exports.borrow().path());
+        if let Ok(stored) = tokio::task::spawn_blocking(move || state::write_or_reload(&path, refused)).await {
+            let stored = stored?;
+            self.signed_exports.send_modify(|signed| Arc::make_mut(signed).refused = stored);
+        }
+        Ok(())
     }
 
     /// Joining registers the bundle; a hub that lost it gets it back.
@@ -185,7 +231,7 @@ enum ReconcileError {
     #[error("the signed exports are not up to date")]
     SignedExports(#[from] SignedExportsError),
     #[error("the exports were not written to the hub")]
-    Hub(#[from] hub_client::HubError),
+    Hub(#[from] HubError),
 }
 
 fn is_rate_limited(step: &ExportChange, published: &BTreeMap<ServiceName, Instant>, now: Instant) -> bool {

@@ -12,10 +12,11 @@ use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
 use serde::{Deserialize, Serialize};
 
+use super::refused::RefusedExports;
 use super::{ExportChange, name_of};
 use crate::config::GatewayConfig;
 use crate::facts::HubMirror;
-use crate::imports::FactKind;
+use crate::imports::{FactKind, check_export};
 use crate::state::{self, StateError};
 
 /// Why signed exports cannot be updated.
@@ -43,6 +44,7 @@ pub(crate) struct SignedExports {
     serial: u64,
     exports: BTreeMap<ServiceName, SignedFact<Export>>,
     gateways: Option<SignedFact<GatewaySet>>,
+    pub(crate) refused: RefusedExports,
 }
 
 #[derive(Debug, Default, Serialize, Deserialize)]
@@ -62,12 +64,21 @@ impl SignedExports {
         }
         let gateways = stored.gateways.map(|text| decode_signed_fact(&text)).transpose();
         let gateways = gateways.map_err(|why| state::damaged(path, &why))?;
-        Ok(Self { path: path.to_owned(), cluster, serial: stored.serial, exports, gateways })
+        let refused = state::read(&RefusedExports::path(path))?.unwrap_or_default();
+        Ok(Self { path: path.to_owned(), cluster, serial: stored.serial, exports, gateways, refused })
     }
 
     /// The exports as signed, for planning.
     pub(crate) fn exports(&self) -> BTreeMap<ServiceName, Export> {
         self.exports.iter().map(|(name, entry)| (name.clone(), entry.value.clone())).collect()
+    }
+
+    /// The exports that every importer would refuse, and why.
+    pub(crate) fn beyond_limits(&self) -> BTreeMap<ServiceName, String> {
+        let broken = self.exports.iter().filter_map(|(name, entry)| Some((name, check_export(&entry.value).err()?)));
+        broken
+            .map(|(name, why)| (name.clone(), format!("other clusters would refuse it, as {why}; hint: export less")))
+            .collect()
     }
 
     /// The file that they are stored in.
@@ -280,6 +291,26 @@ mod tests {
         assert_eq!(lost.exports(), restarted.exports());
         lost.apply_changes(&ca, vec![export("b")], 0).expect("signed");
         assert_eq!(lost.exports().values().map(|export| export.serial).collect::<Vec<_>>(), [5]);
+    }
+
+    #[test]
+    fn a_restored_hub_gets_what_changed_since_its_backup() {
+        let directory = tempfile::tempdir().expect("directory");
+        let ca = ClusterCa::create(&directory.path().join("ca"), &"east.demo".parse().expect("valid")).expect("a CA");
+        let mut signed =
+            SignedExports::load(&directory.path().join("x.json"), "east".parse().expect("valid")).expect("empty");
+        signed.apply_changes(&ca, vec![export("changed"), export("same"), export("gone")], 0).expect("signed");
+        let backup = mirror_of(signed.hub_operations(&HubMirror::default()));
+        let gone = ExportChange::Withdraw("default/gone".parse().expect("valid"));
+        signed.apply_changes(&ca, vec![export("changed"), export("new"), gone], 0).expect("signed");
+        let before = signed.clone();
+        signed.adopt_from_hub(&ca, &backup);
+        assert_eq!(signed, before, "nothing of the backup is adopted");
+        let sent = signed.hub_operations(&backup).into_iter().map(|it| match it.operation.expect("one") {
+            operation::Operation::Put(put) => format!("put {}", put.key.expect("a key").name),
+            operation::Operation::Delete(key) => format!("delete {}", key.name),
+        });
+        assert_eq!(sent.collect::<Vec<_>>(), ["put default/changed", "put default/new", "delete default/gone"]);
     }
 
     #[test]

@@ -16,10 +16,6 @@ use crate::exports::{MAX_GROUPS, MAX_PODS};
 
 /// Ports of one export.
 const MAX_PORTS: usize = 64;
-/// Labels, and annotations, of one export.
-const MAX_LABELS: usize = 64;
-/// Bytes of all of them.
-const MAX_LABEL_BYTES: usize = 16_384;
 /// The longest session affinity, in seconds (Kubernetes: a day).
 const MAX_AFFINITY: u32 = 86_400;
 /// Gateways of one cluster.
@@ -217,18 +213,16 @@ fn accept_export(
     Ok(())
 }
 
-fn check_export(export: &Export) -> Result<(), Reason> {
+/// The rules for the content of an export. Its own cluster applies them too, before it sends one.
+pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
     if export.groups.len() > MAX_GROUPS || export.ports.len() > MAX_PORTS {
         return Err(Reason::Malformed(format!("it has more than {MAX_GROUPS} groups or {MAX_PORTS} ports")));
     }
     if export.pods.len() > MAX_PODS {
         return Err(Reason::Malformed(format!("it names more than {MAX_PODS} pods")));
     }
-    let texts = || export.labels.iter().chain(&export.annotations);
-    let bytes: usize = texts().map(|(key, value)| key.len() + value.len()).sum();
-    if export.labels.len().max(export.annotations.len()) > MAX_LABELS || bytes > MAX_LABEL_BYTES {
-        return Err(Reason::Malformed(format!("it has more than {MAX_LABELS} labels or annotations, or long ones")));
-    }
+    federation_crds::mcs::check_exported_size(&export.labels, &export.annotations)
+        .map_err(|excess| Reason::Malformed(format!("{}: {}", excess.field, excess.message)))?;
     if export.session_affinity_seconds > MAX_AFFINITY {
         return Err(Reason::Malformed(format!("its session affinity is longer than {MAX_AFFINITY} s")));
     }

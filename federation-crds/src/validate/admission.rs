@@ -4,6 +4,7 @@
 mod destination_rule;
 mod listeners;
 mod security;
+mod service_export;
 mod virtual_service;
 
 use crate::error::FieldErrors;
@@ -20,6 +21,7 @@ pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::WorkloadEntry(object) => errors.check("spec.address", listeners::socket(&object.spec.address)),
         Manifest::AuthorizationPolicy(object) => security::authorization(&object.spec, errors),
         Manifest::RequestAuthentication(object) => security::tokens(&object.spec, errors),
+        Manifest::ServiceExport(object) => service_export::check(object, errors),
         _ => {}
     }
 }

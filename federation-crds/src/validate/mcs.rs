@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::metadata::{check_annotations, check_labels};
+use super::metadata::{check_annotation_keys, check_labels};
 use super::rules;
 use crate::error::FieldErrors;
 use crate::mcs::{
@@ -27,7 +27,7 @@ pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
     check_unmeshed(export, errors);
     if let Some(spec) = &export.spec.spec {
         check_labels(&spec.exported_labels, "spec.exportedLabels", errors);
-        check_annotations(&spec.exported_annotations, "spec.exportedAnnotations", errors);
+        check_annotation_keys(&spec.exported_annotations, "spec.exportedAnnotations", errors);
     }
 }
 

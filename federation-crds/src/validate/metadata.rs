@@ -92,10 +92,14 @@ pub(super) fn check_labels(labels: &BTreeMap<String, String>, path: &str, errors
 }
 
 /// Keys of annotations and their size; any value is allowed.
-pub(super) fn check_annotations(annotations: &BTreeMap<String, String>, path: &str, errors: &mut FieldErrors) {
+pub(super) fn check_annotation_keys(annotations: &BTreeMap<String, String>, path: &str, errors: &mut FieldErrors) {
     for key in annotations.keys() {
         errors.check(format!("{path}[{key:?}]"), rules::qualified_name(&key.to_lowercase()));
     }
+}
+
+fn check_annotations(annotations: &BTreeMap<String, String>, path: &str, errors: &mut FieldErrors) {
+    check_annotation_keys(annotations, path, errors);
     let size: usize = annotations.iter().map(|(key, value)| key.len() + value.len()).sum();
     if size > ANNOTATIONS_MAX {
         errors.add(

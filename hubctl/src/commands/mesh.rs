@@ -155,8 +155,11 @@ pub(super) async fn exports(context: &Context) -> Result<u8> {
     let mut table =
         Table::new(&["CLUSTER", "SERVICE", "PORTS", "HEALTHY", "GROUPS", "UNMESHED", "TO", "SERIAL", "CONFLICT"]);
     let mut rows: Vec<Value> = Vec::new();
+    let mut unready = unready_exports(context).await;
     for (cluster, export) in &exports {
         let service = format!("{}/{}", export.namespace, export.name);
+        // The hub may have an earlier content of an export that is refused now.
+        let refused = unready.remove(&(cluster.clone(), service.clone()));
         let same = exports.iter().map(|(_, other)| other);
         let all = merged(same.filter(|other| (&other.namespace, &other.name) == (&export.namespace, &export.name)));
         let (reason, message) = all.map(|all| (all.reason(), all.message())).unwrap_or_default();
@@ -175,15 +178,17 @@ pub(super) async fn exports(context: &Context) -> Result<u8> {
         rows.push(json!({
             "cluster": cluster, "service": service, "ports": ports(&export.ports), "healthy": healthy,
             "groups": groups, "unmeshed": unmeshed(export), "to": export.to_clusters, "serial": export.serial,
-            "labels": export.labels, "annotations": export.annotations, "conditions": conditions(&reason, &message),
+            "labels": export.labels, "annotations": export.annotations,
+            "conditions": refused.clone().unwrap_or_else(|| conditions(&reason, &message)),
         }));
         let (groups, serial) = (export.groups.len().to_string(), export.serial.to_string());
         let conflict = if message.is_empty() { String::new() } else { reason };
+        let conflict = refused.as_ref().and_then(why_unready).unwrap_or(conflict);
         let (ports, unmeshed) = (ports(&export.ports), unmeshed(export));
         table.row([cluster.clone(), service, ports, healthy.to_string(), groups, unmeshed, to, serial, conflict]);
     }
-    for (cluster, service, conditions) in invalid_exports(context).await {
-        let reason = conditions[0]["reason"].as_str().unwrap_or("Invalid").to_owned();
+    for ((cluster, service), conditions) in unready {
+        let reason = why_unready(&conditions).unwrap_or_default();
         rows.push(json!({"cluster": cluster, "service": service, "conditions": conditions}));
         let nothing = || "-".to_owned();
         table.row([cluster, service, nothing(), nothing(), nothing(), nothing(), nothing(), nothing(), reason]);
@@ -202,18 +207,23 @@ fn conditions(conflict: &str, message: &str) -> Value {
     ])
 }
 
-/// ServiceExports that export nothing: cluster, service, conditions. Only the clusters' agents know them, and are queried
-/// if they can be reached.
-async fn invalid_exports(context: &Context) -> Vec<(String, String, Value)> {
-    let Ok(installation) = context.installation().await else { return Vec::new() };
-    let mut found = Vec::new();
+/// The reason of the first of `Valid` and `Ready` that does not hold.
+fn why_unready(conditions: &Value) -> Option<String> {
+    let failed = conditions.as_array()?.iter().find(|it| it["type"] != "Conflict" && it["status"] == "False")?;
+    failed["reason"].as_str().map(str::to_owned)
+}
+
+/// The conditions of invalid and refused ServiceExports, by cluster and service. Only the clusters' agents know them, and
+/// are queried if they can be reached.
+async fn unready_exports(context: &Context) -> BTreeMap<(String, String), Value> {
+    let Ok(installation) = context.installation().await else { return BTreeMap::new() };
+    let mut found = BTreeMap::new();
     for cluster in &installation.clusters {
         let answer = cluster.agent.get_json("/debug/exports", Duration::from_secs(2)).await;
         let exports = answer.ok().and_then(|answer| answer["exports"].as_array().cloned()).unwrap_or_default();
         for export in exports {
-            let valid = export["conditions"][0]["status"] != "False";
-            if let (false, Some(service)) = (valid, export["service"].as_str()) {
-                found.push((cluster.name.clone(), service.to_owned(), export["conditions"].clone()));
+            if let (Some(_), Some(service)) = (why_unready(&export["conditions"]), export["service"].as_str()) {
+                found.insert((cluster.name.clone(), service.to_owned()), export["conditions"].clone());
             }
         }
     }

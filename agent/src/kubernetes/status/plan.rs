@@ -122,8 +122,8 @@ fn export_states(
     }
     match name.and_then(|name| exports.get_key_value(&name)) {
         Some((name, export)) => {
-            let mut states = conditions(inputs.signed_exports.cluster(), name, export, inputs.accepted);
-            for ready in states.iter_mut().filter(|state| state.kind == "Ready") {
+            let mut states = conditions(inputs.signed_exports, name, export, inputs.accepted);
+            for ready in states.iter_mut().filter(|state| state.kind == "Ready" && state.holds) {
                 ready.message = format!("since revision {}", inputs.in_force.revision);
             }
             states

@@ -107,6 +107,32 @@ fn check(found: &[(String, Vec<String>, Vec<String>)], expect: &[(&str, &[&str],
 }
 
 #[test]
+fn a_refused_export_is_not_ready_and_says_why() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let ca = identity::ClusterCa::create(directory.path(), &"east.demo".parse().expect("valid")).expect("a CA");
+    let export = api::trust::Export { namespace: "default".into(), name: "reviews".into(), ..Default::default() };
+    let mut signed = no_exports();
+    signed
+        .apply_changes(&ca, vec![crate::exports::ExportChange::Publish { export, only_counts: false }], 0)
+        .expect("signed");
+    signed.refused.reasons.insert("default/reviews".parse().expect("a name"), "over quota".into());
+    let inputs = Inputs {
+        in_force: &in_force(EXPORTS, 7, &[]),
+        refused: &BTreeMap::new(),
+        local: &LocalCluster::default(),
+        signed_exports: &signed,
+        accepted: &Default::default(),
+    };
+    let change = plan(&inputs, &Conditions::new(), Timestamp::UNIX_EPOCH).pop().expect("that of reviews");
+    let ready = &change.conditions[1];
+    assert_eq!(
+        [&ready.type_, &ready.status, &ready.reason, &ready.message],
+        ["Ready", "False", "Refused", "over quota"]
+    );
+    assert!(change.events.iter().any(|event| event.warning && event.reason == "Refused"), "{change:?}");
+}
+
+#[test]
 fn conditions_are_written_only_when_they_change() {
     const OBJECT: &str = "VirtualService default/reviews";
     let mut known = Conditions::new();
