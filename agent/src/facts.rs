@@ -140,7 +140,7 @@ fn paths(data_dir: &Path) -> [PathBuf; 4] {
 }
 
 /// Writes what changed. Blocking.
-fn save(data_dir: &Path, before: &RemoteFacts, facts: &RemoteFacts) -> Result<(), StateError> {
+pub(crate) fn save(data_dir: &Path, before: &RemoteFacts, facts: &RemoteFacts) -> Result<(), StateError> {
     if facts.history != before.history {
         state::write(&history_path(data_dir), &facts.history)?;
     }

@@ -163,3 +163,6 @@ impl StateError {
         matches!(self, Self::Replica { source: ReplicaError::Superseded, .. })
     }
 }
+
+#[cfg(test)]
+mod tests;
