@@ -91,6 +91,7 @@ impl DebugState {
             "leader": self.leadership.leads(),
             "lost_since_ms": lost_since.map(|since| since.as_millis() as u64),
             "duplicates": files.duplicates(),
+            "lost": self.lost(),
             "problems": local.problems,
             "in_force": &**self.in_force.borrow(),
             "generations": self.generations(),
@@ -98,6 +99,12 @@ impl DebugState {
             "services": services,
             "workloads": local.workloads.keys().collect::<Vec<_>>(),
         })
+    }
+
+    fn lost(&self) -> Vec<Value> {
+        let compiled = self.compiled.borrow().clone().unwrap_or_default();
+        let lost = compiled.inventory.lost.iter();
+        lost.map(|lost| json!({"object": lost.object.as_ref().map(ToString::to_string), "error": lost.error})).collect()
     }
 
     /// On Kubernetes, `metadata.generation` of each object that the newest snapshot was compiled from; 0 if its kind has none.
@@ -212,7 +219,7 @@ impl DebugState {
                 "kinds": progress.collect::<serde_json::Map<_, _>>(),
             })
         };
-        json!({"clients": clients.iter().map(client).collect::<Vec<_>>()})
+        json!({"level": discovery::types::LEVEL, "clients": clients.iter().map(client).collect::<Vec<_>>()})
     }
 
     /// What kube-proxy would have: the endpoints behind service addresses, for unmeshed pods.

@@ -5,6 +5,7 @@ mod addresses;
 mod changes;
 mod hosts;
 mod imports;
+mod lost;
 mod services;
 mod sources;
 mod topology;
@@ -99,6 +100,7 @@ impl Compiler {
         let configs = std::mem::take(&mut self.configured.workloads);
         workloads::put(&mut self.snapshot, &self.sources, &mut self.local, configs, &keys);
         add_configured(&mut self.snapshot, &self.configured);
+        lost::hold(&mut self.snapshot, &self.sources.content.inventory);
         self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect());
     }
 

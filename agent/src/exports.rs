@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use api::trust::{Export, Group, Pod, Port};
 use mesh::model::{ClusterName, Endpoint, ServiceName};
 
-use config::local::{LocalCluster, LocalService};
+use config::{Inventory, LocalCluster, LocalService, LostObject};
 
 /// Groups of one export; the smallest are merged beyond.
 pub const MAX_GROUPS: usize = 32;
@@ -75,6 +75,17 @@ pub fn plan_exports(
     let wanted = |name: &ServiceName| local.services.get(name).is_some_and(|service| service.export.is_some());
     steps.extend(signed.keys().filter(|name| !wanted(name)).cloned().map(ExportChange::Withdraw));
     steps
+}
+
+/// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.
+fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName, Export>, inventory: &Inventory) {
+    for (_, scope) in inventory.scopes_of_lost(LostObject::routed) {
+        let is_held = |name: &ServiceName| signed.contains_key(name) && scope.contains(name.namespace().as_str());
+        steps.retain(|step| match step {
+            ExportChange::Publish { export, .. } => !name_of(export).is_some_and(|name| is_held(&name)),
+            ExportChange::Withdraw(name) => !is_held(name),
+        });
+    }
 }
 
 /// Endpoints, grouped by what remote sidecars choose between. A group without a healthy endpoint is listed with 0, so

@@ -34,6 +34,7 @@ pub(crate) struct Metrics {
     lease_renewals: Counter,
     published: Counter,
     refused_exports: Gauge<u64, AtomicU64>,
+    lost_objects: Gauge<u64, AtomicU64>,
     source_age: Gauge<u64, AtomicU64>,
     source_failures: Counter,
 }
@@ -50,6 +51,8 @@ impl Metrics {
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
             refused_exports: registry
                 .make("isthmus_agent_refused_exports", "Exports of this cluster whose newest content is refused"),
+            lost_objects: registry
+                .make("isthmus_agent_lost_objects", "Objects that were in force and cannot be read any more"),
             source_age: registry.make(
                 "isthmus_agent_source_age_seconds",
                 "Seconds since the agent lost sight of a part of the Kubernetes API; 0 while it sees everything",
@@ -91,6 +94,10 @@ impl Metrics {
 
     pub(crate) fn refused_exports(&self, count: usize) {
         self.refused_exports.set(count as u64);
+    }
+
+    pub(crate) fn lost_objects(&self, count: usize) {
+        self.lost_objects.set(count as u64);
     }
 
     /// `None`: the agent sees the whole cluster.

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use config::Finding;
+use config::{Finding, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
 use mesh::model::MeshInfo;
@@ -139,6 +139,7 @@ impl Publisher {
         tracing::debug!(?recompiled, "the configuration is compiled");
         if recompiled == Recompiled::Everything {
             self.report(compiler.findings().to_vec());
+            self.report_lost(&content.inventory.lost);
         }
         let current = self.snapshots.borrow().clone();
         let revision = current.as_ref().map_or(0, |current| current.revision);
@@ -162,6 +163,17 @@ impl Publisher {
 }
 
 impl Publisher {
+    fn report_lost(&self, lost: &[LostObject]) {
+        let known = self.compiled.borrow().clone().unwrap_or_default();
+        for LostObject { error, .. } in lost.iter().filter(|lost| !known.inventory.lost.contains(lost)) {
+            tracing::error!(
+                error,
+                "an object that was in force cannot be read; proxies keep what they have until it is mended or deleted"
+            );
+        }
+        self.metrics.lost_objects(lost.len());
+    }
+
     /// Logs new findings, publishes all.
     fn report(&self, findings: Vec<Finding>) {
         let known = Arc::clone(&self.findings.borrow());

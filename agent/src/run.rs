@@ -32,7 +32,7 @@ use crate::own_svid;
 use crate::publish::{Publisher, read_registrations};
 use crate::revisions::RevisionAllocator;
 use crate::source::{self, Content, ContentSenders, Files};
-use crate::state::{self, StateError};
+use crate::state::StateError;
 use config::{Finding, LocalCluster};
 
 /// ALPN of gRPC.
@@ -285,7 +285,7 @@ struct RestoredState {
 impl RestoredState {
     fn load(config: &Config, ca: &ClusterCa) -> Result<Self, RunError> {
         let path = manifests_path(config);
-        let restored = Files::restore(state::read(&path)?.unwrap_or_default());
+        let restored = source::restore(&path)?;
         let files = match &config.source {
             Source::Directory(directory) => source::poll(directory, &path, &restored).unwrap_or(restored),
             Source::Kubernetes => restored,

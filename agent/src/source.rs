@@ -3,6 +3,8 @@
 //! Writers replace files by a rename; a file that is read half written does not parse, or parses to less, until the
 //! next poll.
 
+mod files;
+
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -10,43 +12,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use config::{Inventory, LocalCluster};
-use federation_crds::{FILE_MAX, Manifest, Purpose, decode, read_manifests, too_large};
+use federation_crds::FILE_MAX;
 use mesh::model::{ServiceName, TrustDomain};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
-use crate::state;
+use crate::state::{self, StateError};
+use files::TOO_LARGE;
+pub use files::{FileStatus, Files};
 
 /// How often the directory is read.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
-/// Stands for the content of a file that is too large to be read.
-const TOO_LARGE: &[u8] = b"!file-too-large";
-
-/// One file of the directory.
-#[derive(Debug, Clone, PartialEq)]
-struct SourceFile {
-    /// The content last read, good or bad.
-    last_read: Vec<u8>,
-    /// The last content that parsed; what is in force.
-    last_good: Option<ParsedFile>,
-    /// Why `last_read` is not in force.
-    error: Option<String>,
-}
-
-#[derive(Debug, Clone, PartialEq)]
-struct ParsedFile {
-    text: String,
-    manifests: Vec<Manifest>,
-}
-
-/// The files of the directory, as far as they parse.
-#[derive(Debug, Clone, Default, PartialEq)]
-pub struct Files {
-    files: BTreeMap<String, SourceFile>,
-    /// Set while the directory itself cannot be read.
-    directory_error: Option<String>,
-}
 
 /// What a source holds, read and compiled together, so that both are published at once.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -78,14 +55,15 @@ impl Content {
 
     /// Reads the files.
     pub fn of(files: &Files, trust_domain: &TrustDomain) -> Self {
-        let inventory = Arc::new(Inventory::from_manifests(files.manifests()));
+        let inventory = Arc::new(files.inventory());
         Self { digests: files.digests(), ..Self::new(inventory, trust_domain) }
     }
 
     /// Reads the files again; `None` if what is in force there is what this was read from.
     pub(crate) fn updated(&self, files: &Files, trust_domain: &TrustDomain) -> Option<Self> {
-        let digests = Some(files.digests()).filter(|digests| *digests != self.digests)?;
-        let inventory = Arc::new(Inventory::from_manifests(files.manifests()));
+        let digests =
+            Some(files.digests()).filter(|digests| *digests != self.digests || files.lost() != self.inventory.lost)?;
+        let inventory = Arc::new(files.inventory());
         Some(Self { digests, gateways: self.gateways.clone(), ..self.followed_by(inventory, trust_domain) })
     }
 }
@@ -137,139 +115,6 @@ impl ContentSenders {
     }
 }
 
-/// The state of one file, for `/debug/source`.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-pub struct FileStatus {
-    /// File name.
-    pub file: String,
-    /// Objects in force.
-    pub objects: usize,
-    /// Why the newest content is not in force; the previous one is.
-    pub error: Option<String>,
-}
-
-impl Files {
-    /// Starts from the last good texts of an earlier run: a file that is bad now keeps its earlier content.
-    pub fn restore(texts: BTreeMap<String, String>) -> Self {
-        let mut files = Self::default();
-        for (name, text) in texts {
-            let Ok(manifests) = read_manifests(&text, &name, Purpose::Run).into_manifests() else { continue };
-            let good = Some(ParsedFile { text, manifests });
-            files.files.insert(name, SourceFile { last_read: Vec::new(), last_good: good, error: None });
-        }
-        files
-    }
-
-    /// Whether a scan found what the one before it found.
-    fn is_current(&self, scan: &Result<BTreeMap<String, Vec<u8>>, String>) -> bool {
-        match scan {
-            Ok(scan) => {
-                let read = self.files.iter().map(|(name, file)| (name, &file.last_read));
-                self.directory_error.is_none() && read.eq(scan)
-            }
-            Err(error) => self.directory_error.as_ref() == Some(error),
-        }
-    }
-
-    /// Applies the content of the whole directory; returns whether anything changed. A file that does not parse keeps
-    /// its previous content, a directory that cannot be read keeps everything.
-    pub fn handle_scan(&mut self, scan: Result<BTreeMap<String, Vec<u8>>, String>) -> bool {
-        let before = self.clone();
-        let scan = match scan {
-            Ok(scan) => scan,
-            Err(error) => {
-                self.directory_error = Some(error);
-                return *self != before;
-            }
-        };
-        self.directory_error = None;
-        self.files.retain(|name, _| scan.contains_key(name));
-        for (name, content) in scan {
-            if self.files.get(&name).is_some_and(|file| file.last_read == content) {
-                continue;
-            }
-            let parsed = parse(&name, &content);
-            let previous = self.files.remove(&name).and_then(|file| file.last_good);
-            let file = match parsed {
-                Ok(good) => SourceFile { last_read: content, last_good: Some(good), error: None },
-                Err(error) => {
-                    tracing::error!(file = name, %error, "a manifest file is refused; its previous content stays");
-                    SourceFile { last_read: content, last_good: previous, error: Some(error) }
-                }
-            };
-            self.files.insert(name, file);
-        }
-        *self != before
-    }
-
-    /// Everything in force. If two files contain an object, the first file's (by name) counts.
-    pub fn manifests(&self) -> Vec<Manifest> {
-        let mut seen = std::collections::BTreeSet::new();
-        let all = self.files.values().filter_map(|file| file.last_good.as_ref()).flat_map(|good| &good.manifests);
-        all.filter(|manifest| seen.insert(manifest.key())).cloned().collect()
-    }
-
-    /// Objects that are in more than one file, and in which file they are ignored.
-    pub fn duplicates(&self) -> Vec<String> {
-        let mut first = BTreeMap::new();
-        let mut duplicates = Vec::new();
-        for (name, file) in &self.files {
-            for manifest in file.last_good.iter().flat_map(|good| &good.manifests) {
-                match first.get(&manifest.key()) {
-                    Some(other) => duplicates.push(format!("{} in {name} is ignored: {other} has it", manifest.key())),
-                    None => drop(first.insert(manifest.key(), name)),
-                }
-            }
-        }
-        duplicates
-    }
-
-    /// The last good texts, for [`Files::restore`].
-    pub fn texts(&self) -> BTreeMap<String, String> {
-        let good = |(name, file): (&String, &SourceFile)| Some((name.clone(), file.last_good.as_ref()?.text.clone()));
-        self.files.iter().filter_map(good).collect()
-    }
-
-    /// The files with the hashes of their last good texts: whoever wrote a file can tell whether it is in force.
-    fn digests(&self) -> BTreeMap<String, String> {
-        let digest = |(name, text): (String, String)| (name, identity::root_hash(text.as_bytes()));
-        self.texts().into_iter().map(digest).collect()
-    }
-
-    /// The state of each file.
-    pub fn status(&self) -> Vec<FileStatus> {
-        let status = |(name, file): (&String, &SourceFile)| FileStatus {
-            file: name.clone(),
-            objects: file.last_good.as_ref().map_or(0, |good| good.manifests.len()),
-            error: file.error.clone(),
-        };
-        let directory = self.directory_error.iter().map(|error| FileStatus {
-            file: ".".to_owned(),
-            objects: 0,
-            error: Some(error.clone()),
-        });
-        directory.chain(self.files.iter().map(status)).collect()
-    }
-}
-
-fn parse(name: &str, content: &[u8]) -> Result<ParsedFile, String> {
-    let text = if content == TOO_LARGE { Err(too_large(name)) } else { decode(content, name) };
-    let text = text.map_err(|errors| errors.to_string())?;
-    let read = read_manifests(&text, name, Purpose::Run);
-    for warning in &read.warnings {
-        tracing::warn!(%warning, "an object breaks an admission rule, which does not keep it out of force");
-    }
-    if !read.others.is_empty() {
-        tracing::info!(
-            file = name,
-            objects = read.others.len(),
-            "objects that do not configure the mesh are passed over"
-        );
-    }
-    let manifests = read.into_manifests().map_err(|errors| errors.to_string())?;
-    Ok(ParsedFile { text, manifests })
-}
-
 /// Reads the files `*.yaml` and `*.yml` of a directory.
 pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
     let failed = |error: std::io::Error| format!("{} cannot be read: {error}", directory.display());
@@ -299,6 +144,17 @@ pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
         }
     }
     Ok(files)
+}
+
+/// The files as they were last in force. Blocking.
+pub(crate) fn restore(state_path: &Path) -> Result<Files, StateError> {
+    match state::read(state_path) {
+        Err(StateError::Damaged { path, why }) => {
+            tracing::error!(path = %path.display(), why, "the last good manifests are damaged; only the directory counts");
+            Ok(Files::with_damaged_record())
+        }
+        texts => Ok(Files::restore(texts?.unwrap_or_default())),
+    }
 }
 
 /// Follows the directory until shutdown; publishes what changed and keeps the last good texts on disk.
@@ -335,7 +191,9 @@ pub(crate) fn poll(directory: &Path, state_path: &Path, current: &Files) -> Opti
     if !files.handle_scan(scan) {
         return None;
     }
-    if files.texts() != current.texts()
+    // A damaged record stays, so that the next run knows as little as this one.
+    if !files.is_record_damaged
+        && (current.is_record_damaged || files.texts() != current.texts())
         && let Err(error) = state::write(state_path, &files.texts())
     {
         tracing::warn!(error = &error as &dyn std::error::Error, "the last good manifests were not saved");
@@ -344,86 +202,4 @@ pub(crate) fn poll(directory: &Path, state_path: &Path, current: &Files) -> Opti
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    const SERVICE: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n";
-
-    fn scan_of(files: &[(&str, &str)]) -> Result<BTreeMap<String, Vec<u8>>, String> {
-        Ok(files.iter().map(|(name, text)| ((*name).to_owned(), text.as_bytes().to_vec())).collect())
-    }
-
-    #[test]
-    fn a_bad_file_keeps_its_previous_content_and_names_the_field() {
-        let mut files = Files::default();
-        assert!(files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
-        assert!(!files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
-        let bad = SERVICE.replace("port: 80", "port: eighty");
-        assert!(files.handle_scan(scan_of(&[("a.yaml", &bad), ("b.yaml", &SERVICE.replace("web", "db"))])));
-        assert_eq!(files.manifests().len(), 2);
-        let status = files.status();
-        let error = status[0].error.as_ref().expect("an error");
-        assert!(error.contains("a.yaml") && error.contains("port"), "{error}");
-        assert!(files.handle_scan(scan_of(&[("b.yaml", SERVICE)])));
-        assert_eq!(files.manifests().len(), 1, "a removed file takes its objects away");
-    }
-
-    #[test]
-    fn an_unreadable_directory_takes_nothing_away() {
-        let mut files = Files::default();
-        files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
-        assert!(files.handle_scan(Err("gone".into())));
-        assert_eq!(files.manifests().len(), 1);
-        assert_eq!(files.status()[0].error.as_deref(), Some("gone"));
-    }
-
-    #[test]
-    fn what_was_good_before_a_restart_stays_in_force() {
-        let mut files = Files::default();
-        files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
-        let mut restarted = Files::restore(files.texts());
-        restarted.handle_scan(scan_of(&[("a.yaml", "kind: Nonsense")]));
-        assert_eq!(restarted.manifests(), files.manifests());
-    }
-
-    #[test]
-    fn an_upgrade_takes_away_nothing_that_a_release_accepted() {
-        let text = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}\n\
-                    spec: {action: DENY, rules: [{to: [{operation: {paths: [/admin, '/{id}']}}]}]}\n---\n";
-        let text = format!("{text}{SERVICE}");
-        assert!(federation_crds::parse_manifests(&text, "a.yaml").is_err());
-        let mut found = Files::default();
-        found.handle_scan(scan_of(&[("a.yaml", &text)]));
-        assert_eq!(found.manifests().len(), 2);
-        assert_eq!(Files::restore(found.texts()).manifests(), found.manifests());
-    }
-
-    #[test]
-    fn a_chart_in_utf16_is_read_and_stays_when_the_file_grows_too_large() {
-        let text = format!("\u{feff}apiVersion: apps/v1\nkind: Deployment\n---\n{SERVICE}");
-        let mut files = Files::default();
-        for content in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), TOO_LARGE.to_vec()] {
-            files.handle_scan(Ok([("a.yaml".to_owned(), content)].into()));
-            assert_eq!(files.manifests().len(), 1);
-        }
-        assert!(files.status()[0].error.as_ref().is_some_and(|error| error.contains("16 MiB")));
-    }
-
-    #[test]
-    fn of_an_object_in_two_files_the_first_counts() {
-        let mut files = Files::default();
-        files.handle_scan(scan_of(&[("a.yaml", SERVICE), ("b.yaml", SERVICE)]));
-        assert_eq!(files.manifests().len(), 1);
-        assert_eq!(files.duplicates(), ["Service default/web in b.yaml is ignored: a.yaml has it"]);
-    }
-
-    #[test]
-    fn only_manifests_are_read() {
-        let directory = tempfile::tempdir().expect("directory");
-        for (name, text) in [("a.yaml", SERVICE), ("b.txt", "x"), (".c.yaml", "x")] {
-            std::fs::write(directory.path().join(name), text).expect("written");
-        }
-        let found = scan(directory.path()).expect("readable");
-        assert_eq!(found.keys().map(String::as_str).collect::<Vec<_>>(), ["a.yaml"]);
-    }
-}
+mod tests;

@@ -40,6 +40,7 @@ pub(super) fn put(
     mut configs: BTreeMap<String, WorkloadConfig>,
     keys: &BTreeSet<String>,
 ) {
+    super::lost::close(&mut configs, keys.iter(), &sources.content.inventory);
     for key in keys {
         let config = Arc::new(configs.remove(key).unwrap_or_default());
         let mut workload = local.workloads.remove(key).map(|workload| Workload { config, ..workload });

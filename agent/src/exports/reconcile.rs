@@ -38,7 +38,6 @@ const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) struct Exporter {
     pub(crate) cluster: ClusterName,
     pub(crate) ca: Arc<ClusterCa>,
-    /// For the gateways.
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) group_labels: BTreeSet<String>,
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
@@ -110,7 +109,7 @@ impl Exporter {
 
     /// Signs what the manifests request and is not signed yet.
     async fn sign(&self, published: &mut BTreeMap<ServiceName, Instant>) -> Result<(), ReconcileError> {
-        let local = Arc::clone(&self.local.borrow());
+        let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
         let mut signed_exports = SignedExports::clone(&self.signed_exports.borrow());
         if let Some(mirror) = &mirror {
@@ -118,14 +117,15 @@ impl Exporter {
         }
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = Instant::now();
-        let mut steps = plan_exports(&self.cluster, &self.group_labels, &local, &signed_exports.exports(), unix);
+        let signed = signed_exports.exports();
+        let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &signed, unix);
+        super::keep_while_lost(&mut steps, &signed, &content.inventory);
         steps.retain(|step| !is_rate_limited(step, published, now));
         for name in steps.iter().filter_map(published_name) {
             published.insert(name, now);
         }
         published.retain(|_, at| now.saturating_duration_since(*at) < COUNT_UPDATE_INTERVAL);
         signed_exports.apply_changes(&self.ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
-        let content = Arc::clone(&self.content.borrow());
         signed_exports.set_gateways(&self.ca, &content.gateways, now_ms()).map_err(SignedExportsError::Sign)?;
         if signed_exports == **self.signed_exports.borrow() {
             return Ok(());

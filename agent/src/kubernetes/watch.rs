@@ -10,6 +10,7 @@
 mod definitions;
 mod follow;
 mod gateways;
+mod lost;
 mod objects;
 mod observed;
 mod pace;

@@ -1,12 +1,16 @@
 //! What a cluster consists of, as a source hands it over.
 
 mod annotations;
+mod lost;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use federation_crds::Manifest;
 use mesh::model::{Labels, MtlsMode};
+
+use crate::mesh_config::MeshConfig;
+pub use lost::{LostObject, Scope};
 
 /// The objects of one cluster. A directory of manifests and the Kubernetes API both come down to it.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -17,6 +21,8 @@ pub struct Inventory {
     pub pods: BTreeMap<String, Pod>,
     /// What the source could not use, with the reason.
     pub problems: Vec<String>,
+    /// What was in force and cannot be read any more.
+    pub lost: Vec<LostObject>,
 }
 
 /// What the mesh needs to know of a pod.
@@ -41,7 +47,20 @@ impl Inventory {
     pub fn is_configured_like(&self, other: &Self) -> bool {
         let is_configuration = |manifest: &&Manifest| !matches!(manifest, Manifest::EndpointSlice(_));
         std::ptr::eq(self, other)
-            || self.manifests.iter().filter(is_configuration).eq(other.manifests.iter().filter(is_configuration))
+            || (self.lost == other.lost
+                && self.manifests.iter().filter(is_configuration).eq(other.manifests.iter().filter(is_configuration)))
+    }
+
+    /// The lost objects that have a scope of one sort: [`LostObject::guarded`] or [`LostObject::routed`].
+    pub fn scopes_of_lost<'a>(
+        &'a self,
+        scope: impl Fn(&'a LostObject, &str) -> Option<Scope<'a>>,
+    ) -> Vec<(&'a LostObject, Scope<'a>)> {
+        if self.lost.is_empty() {
+            return Vec::new();
+        }
+        let root = MeshConfig::read(&self.manifests, &mut Vec::new()).root_namespace;
+        self.lost.iter().filter_map(|lost| Some((lost, scope(lost, &root)?))).collect()
     }
 }
 

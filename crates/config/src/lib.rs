@@ -36,5 +36,5 @@ pub use compile::compile;
 pub use compiled::{Compiled, SharedSecret};
 pub use finding::{Code, Finding, Severity};
 pub use input::{ImportedGroup, ImportedService, Input};
-pub use inventory::{Inventory, Pod};
+pub use inventory::{Inventory, LostObject, Pod, Scope};
 pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use config::Inventory;
+use config::{Inventory, LostObject};
+use mesh::model::ObjectRef;
 
 use super::gateways::gateways;
 use super::observed::{Content, Observed, Watched};
@@ -41,7 +42,20 @@ pub(super) fn inventory(observed: &Observed) -> Inventory {
     });
     let described = |pod: &PodRecord| pod.describe(|node| localities.get(node).map(|locality| (*locality).clone()));
     let pods = pods(observed).map(|(key, pod)| (key.to_owned(), described(pod)));
-    Inventory { manifests: manifests.collect(), pods: pods.collect(), ..Inventory::default() }
+    Inventory { manifests: manifests.collect(), pods: pods.collect(), lost: lost(observed), ..Inventory::default() }
+}
+
+fn lost(observed: &Observed) -> Vec<LostObject> {
+    let mut lost = Vec::new();
+    for (watch, watched) in observed.watches() {
+        let Watch::Manifests(kind) = watch else { continue };
+        lost.extend(watched.objects.iter().filter_map(|(key, object)| {
+            let (error, (namespace, name)) = (object.lost()?.to_owned(), key.split_once('/')?);
+            let object = ObjectRef { kind: kind.as_str().into(), namespace: namespace.into(), name: name.into() };
+            Some(LostObject { object: Some(object), error, is_of_tenant: true })
+        }));
+    }
+    lost
 }
 
 /// The pods, by `<namespace>/<name>`.

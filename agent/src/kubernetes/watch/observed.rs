@@ -5,6 +5,7 @@ use std::time::SystemTime;
 
 use federation_crds::{Kind, Manifest};
 
+use super::lost;
 use super::pods::PodRecord;
 use super::target::Watch;
 
@@ -69,6 +70,17 @@ pub(super) struct Object {
     pub(super) in_force: Option<Content>,
     /// Why the newest content is not in force.
     pub(super) refused: Option<String>,
+}
+
+impl Object {
+    /// Its refusal, if it was in force before this agent started and nothing of it is now.
+    pub(super) fn lost(&self) -> Option<&str> {
+        self.refused.as_deref().filter(|refusal| self.in_force.is_none() && lost::is_marked(refusal))
+    }
+
+    fn was_in_force(&self) -> bool {
+        self.in_force.is_some() || self.lost().is_some()
+    }
 }
 
 impl Observed {
@@ -154,18 +166,19 @@ impl Watched {
             Err(error) => (None, Some(error)),
         };
         let object = self.objects.entry(key).or_default();
+        let refused = if object.was_in_force() { refused.map(lost::marked) } else { refused };
         let status = object.refused != refused;
         object.refused = refused;
         let changed = content.is_some() && object.in_force != content;
         if changed {
             object.in_force = content;
         }
-        (changed, status)
+        (changed || (status && object.lost().is_some()), status)
     }
 
     fn forget(&mut self, key: &str) -> (bool, bool) {
         match self.objects.remove(key) {
-            Some(object) => (object.in_force.is_some(), true),
+            Some(object) => (object.was_in_force(), true),
             None => (false, false),
         }
     }

@@ -7,6 +7,7 @@ use kube::{Resource, ResourceExt as _};
 use serde_json::Value;
 
 use super::gateways::is_gateway_service;
+use super::lost;
 use super::observed::Content;
 use super::pods::locality;
 
@@ -53,11 +54,13 @@ pub(super) fn node(node: &impl Resource) -> Content {
 /// An object of a CRD.
 pub(super) fn custom(kind: Kind, object: DynamicObject) -> Read {
     let mut value = object.data;
+    let was_in_force = lost::was_in_force(&value["status"]);
     let metadata = serde_json::to_value(metadata(object.metadata)).map_err(|error| error.to_string())?;
     if let Value::Object(members) = &mut value {
         members.insert("metadata".to_owned(), metadata);
     }
-    let manifest = parse_served(kind, value, ORIGIN).map_err(|errors| errors.to_string())?;
+    let manifest = parse_served(kind, value, ORIGIN).map_err(|errors| errors.to_string());
+    let manifest = manifest.map_err(|refusal| if was_in_force { lost::marked(refusal) } else { refusal })?;
     Ok(Some(Content::Manifest(manifest)))
 }
 

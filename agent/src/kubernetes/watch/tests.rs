@@ -216,3 +216,28 @@ async fn a_burst_is_one_update() {
         "nothing else changed"
     );
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_refused_object_is_lost_if_an_earlier_agent_had_it_in_force() {
+    const POLICIES: &str = "/apis/security.istio.io/v1/authorizationpolicies";
+    let policy = |action: &str, programmed: &str, message: &str| {
+        let status = json!({"conditions": [{"type": "Programmed", "status": programmed, "message": message}]});
+        json!({"metadata": {"name": "a", "namespace": "shop"}, "spec": {"action": action, "rules": [{}]}, "status": status})
+    };
+    let start_with = |policy| {
+        let server = ApiServer::default();
+        server.set(DEFINITIONS, definition("authorizationpolicies", "security.istio.io", &["v1"]));
+        server.set(POLICIES, policy);
+        start_on(server)
+    };
+    let lost = |objects: &Objects| objects.inventory.as_ref().expect("complete").lost.len();
+    assert_eq!(lost(&*start_with(policy("BLOCK", "False", "no")).until_names(&[]).await), 0, "it never was in force");
+
+    let upgraded = start_with(policy("BLOCK", "True", "")).until_names(&[]).await;
+    assert_eq!(lost(&upgraded), 1);
+    let written = error(&upgraded, "authorizationpolicies/shop/a").expect("it is named");
+    let mut next = start_with(policy("BLOCK", "False", written));
+    assert_eq!(lost(&*next.until_names(&[]).await), 1, "the condition tells the next agent");
+    next.server.set(POLICIES, policy("DENY", "False", written));
+    assert_eq!(lost(&*next.until_names(&["AuthorizationPolicy shop/a"]).await), 0);
+}

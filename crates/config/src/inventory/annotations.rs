@@ -64,7 +64,7 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
         }
     }
     let pods = pods.into_iter().map(|(key, description)| (key, description.into())).collect();
-    Inventory { manifests, pods, problems }
+    Inventory { manifests, pods, problems, lost: Vec::new() }
 }
 
 fn key(slice: &EndpointSlice) -> (&str, Option<&str>) {

@@ -25,9 +25,16 @@ pub struct Snapshot {
     pub secret_readers: BTreeMap<String, BTreeSet<String>>,
     /// Of each entry the namespaces that see it; one that is missing here is seen by all.
     pub entry_readers: BTreeMap<String, BTreeSet<String>>,
+    /// Of each kind, how the names begin of which a client keeps the version that it has. One that has none gets this one.
+    pub held: BTreeMap<Kind, BTreeSet<String>>,
 }
 
 impl Snapshot {
+    /// Whether a resource is [held](Self::held).
+    pub fn is_held(&self, kind: Kind, name: &str) -> bool {
+        self.held.get(&kind).is_some_and(|prefixes| prefixes.iter().any(|prefix| name.starts_with(prefix)))
+    }
+
     /// The resources of one kind.
     pub fn of_kind(&self, kind: Kind) -> impl Iterator<Item = (&String, &Arc<EncodedResource>)> {
         self.resources.get(&kind).into_iter().flat_map(|resources| resources.iter())

@@ -102,7 +102,7 @@ impl Subscription {
             if !left_out.is_empty() && self.left_out.len() < NAMED_MAX {
                 self.left_out.push(format!("{kind} {name:?}: {}", left_out.join(", ")));
             }
-            if self.sent_versions.get(name) == Some(&entry.version) {
+            if self.sent_versions.get(name).is_some_and(|sent| *sent == entry.version || snapshot.is_held(kind, name)) {
                 continue;
             }
             let has_the_rest = !self.in_doubt.contains(name)
@@ -145,6 +145,7 @@ impl Subscription {
         let mut removed: BTreeSet<String> = self.sent_versions.keys().filter(|name| !exists(name)).cloned().collect();
         let unreported = self.names.iter().filter(|name| !self.reported_absent.contains(*name) && !exists(name));
         removed.extend(unreported.cloned());
+        removed.retain(|name| !(snapshot.is_held(kind, name) && self.sent_versions.contains_key(name)));
         for name in &removed {
             self.sent_versions.remove(name);
             if self.names.contains(name) {

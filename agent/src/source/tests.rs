@@ -1,0 +1,124 @@
+//! What is in force as files change and agents restart.
+
+use super::*;
+
+const SERVICE: &str = "apiVersion: v1\nkind: Service\nmetadata: {name: web}\nspec: {ports: [{port: 80}]}\n";
+
+fn scan_of(files: &[(&str, &str)]) -> Result<BTreeMap<String, Vec<u8>>, String> {
+    Ok(files.iter().map(|(name, text)| ((*name).to_owned(), text.as_bytes().to_vec())).collect())
+}
+
+#[test]
+fn a_bad_file_keeps_its_previous_content_and_names_the_field() {
+    let mut files = Files::default();
+    assert!(files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
+    assert!(!files.handle_scan(scan_of(&[("a.yaml", SERVICE)])));
+    let bad = SERVICE.replace("port: 80", "port: eighty");
+    assert!(files.handle_scan(scan_of(&[("a.yaml", &bad), ("b.yaml", &SERVICE.replace("web", "db"))])));
+    assert_eq!(files.manifests().len(), 2);
+    let status = files.status();
+    let error = status[0].error.as_ref().expect("an error");
+    assert!(error.contains("a.yaml") && error.contains("port"), "{error}");
+    assert!(files.handle_scan(scan_of(&[("b.yaml", SERVICE)])));
+    assert_eq!(files.manifests().len(), 1, "a removed file takes its objects away");
+}
+
+#[test]
+fn an_unreadable_directory_takes_nothing_away() {
+    let mut files = Files::default();
+    files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
+    assert!(files.handle_scan(Err("gone".into())));
+    assert_eq!(files.manifests().len(), 1);
+    assert_eq!(files.status()[0].error.as_deref(), Some("gone"));
+}
+
+#[test]
+fn what_was_good_before_a_restart_stays_in_force() {
+    let mut files = Files::default();
+    files.handle_scan(scan_of(&[("a.yaml", SERVICE)]));
+    let mut restarted = Files::restore(files.texts());
+    restarted.handle_scan(scan_of(&[("a.yaml", "kind: Nonsense")]));
+    assert_eq!(restarted.manifests(), files.manifests());
+}
+
+#[test]
+fn an_upgrade_takes_away_nothing_that_a_release_accepted() {
+    let text = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}\n\
+                spec: {action: DENY, rules: [{to: [{operation: {paths: [/admin, '/{id}']}}]}]}\n---\n";
+    let text = format!("{text}{SERVICE}");
+    assert!(federation_crds::parse_manifests(&text, "a.yaml").is_err());
+    let mut found = Files::default();
+    found.handle_scan(scan_of(&[("a.yaml", &text)]));
+    assert_eq!(found.manifests().len(), 2);
+    assert_eq!(Files::restore(found.texts()).manifests(), found.manifests());
+}
+
+#[test]
+fn a_chart_in_utf16_is_read_and_stays_when_the_file_grows_too_large() {
+    let text = format!("\u{feff}apiVersion: apps/v1\nkind: Deployment\n---\n{SERVICE}");
+    let mut files = Files::default();
+    for content in [text.encode_utf16().flat_map(u16::to_le_bytes).collect(), TOO_LARGE.to_vec()] {
+        files.handle_scan(Ok([("a.yaml".to_owned(), content)].into()));
+        assert_eq!(files.manifests().len(), 1);
+    }
+    assert!(files.status()[0].error.as_ref().is_some_and(|error| error.contains("16 MiB")));
+}
+
+#[test]
+fn of_an_object_in_two_files_the_first_counts() {
+    let mut files = Files::default();
+    files.handle_scan(scan_of(&[("a.yaml", SERVICE), ("b.yaml", SERVICE)]));
+    assert_eq!(files.manifests().len(), 1);
+    assert_eq!(files.duplicates(), ["Service default/web in b.yaml is ignored: a.yaml has it"]);
+}
+
+#[test]
+fn only_manifests_are_read() {
+    let directory = tempfile::tempdir().expect("directory");
+    for (name, text) in [("a.yaml", SERVICE), ("b.txt", "x"), (".c.yaml", "x")] {
+        std::fs::write(directory.path().join(name), text).expect("written");
+    }
+    let found = scan(directory.path()).expect("readable");
+    assert_eq!(found.keys().map(String::as_str).collect::<Vec<_>>(), ["a.yaml"]);
+}
+
+const UNREADABLE: &str = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: a}\n\
+                          spec: {action: DENY, rules: [{later: 1, other: 2}]}\n";
+
+#[test]
+fn of_a_stored_text_that_is_refused_now_the_rest_stays_until_the_file_is_mended() {
+    let text = format!("{UNREADABLE}---\n{SERVICE}");
+    for decision in [&[("a.yaml", SERVICE)][..], &[("a.yaml", "")], &[]] {
+        let mut files = Files::restore([("a.yaml".to_owned(), text.clone())].into());
+        for content in [text.as_str(), "kind: Nonsense"] {
+            files.handle_scan(scan_of(&[("a.yaml", content)]));
+            files = Files::restore(files.texts());
+            let inventory = files.inventory();
+            let lost: Vec<_> = inventory.lost.iter().flat_map(|lost| &lost.object).map(ToString::to_string).collect();
+            assert_eq!(lost, ["AuthorizationPolicy default/a"]);
+            assert_eq!(inventory.manifests.len(), 1);
+        }
+        files.handle_scan(scan_of(decision));
+        assert_eq!(files.inventory().lost, []);
+    }
+}
+
+#[test]
+fn a_damaged_record_stays_until_every_file_is_read() {
+    let directory = tempfile::tempdir().expect("directory");
+    let (manifests, record) = (directory.path().join("manifests"), directory.path().join("manifests.json"));
+    let lost_at_start =
+        || poll(&manifests, &record, &restore(&record).expect("it starts")).expect("news").inventory().lost.len();
+    std::fs::write(&record, r#"{"a.yaml": "apiV"#).expect("written");
+    assert_eq!(lost_at_start(), 1, "the directory is missing");
+    std::fs::create_dir(&manifests).expect("made");
+    std::fs::write(manifests.join("a.yaml"), UNREADABLE).expect("written");
+    std::fs::write(manifests.join("b.yaml"), SERVICE).expect("written");
+    assert_eq!([lost_at_start(), lost_at_start()], [1, 1]);
+    std::fs::remove_file(manifests.join("a.yaml")).expect("removed");
+    assert_eq!(lost_at_start(), 0);
+    std::fs::write(manifests.join("a.yaml"), UNREADABLE).expect("written");
+    assert_eq!(lost_at_start(), 0, "the new record shows that it never was in force");
+    std::fs::write(&record, r#"{"version": 2}"#).expect("written");
+    assert!(matches!(restore(&record), Err(StateError::Newer { .. })));
+}
