@@ -11,8 +11,9 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::clusters::{self, Audience, Change};
-use crate::store::{Client, Digest, LEASE_TTL, Mirror, TIMEOUT};
+use crate::store::{Client, Digest, Mirror, TIMEOUT};
 
+const LEASE_TTL: Duration = Duration::from_secs(10);
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(200), Duration::from_secs(5));
 
 /// The agents of all clusters, by cluster.

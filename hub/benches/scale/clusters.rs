@@ -1,6 +1,6 @@
 //! Clusters and the exports that they sign. Both stores get the same bytes.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use anyhow::Result;
 use api::trust;
@@ -43,6 +43,11 @@ pub(crate) fn name(cluster: usize) -> String {
     format!("c{cluster:04}")
 }
 
+/// For the clusters' own files: syncing thousands of them would take longer than all that is measured.
+pub(crate) fn directory_in_memory() -> Result<TempDir> {
+    Ok(tempfile::tempdir_in("/dev/shm")?)
+}
+
 impl Audience {
     pub(crate) fn group_of(cluster: usize) -> Self {
         Self::Group(cluster / GROUP_SIZE)
@@ -57,8 +62,8 @@ impl Export {
 }
 
 impl Clusters {
-    pub(crate) fn create(parent: &Path, count: usize) -> Result<Self> {
-        let mut clusters = Self { directory: tempfile::tempdir_in(parent)?, authorities: Vec::new() };
+    pub(crate) fn create(count: usize) -> Result<Self> {
+        let mut clusters = Self { directory: directory_in_memory()?, authorities: Vec::new() };
         for cluster in 0..count {
             let trust_domain = TrustDomain::new(format!("{}.{MESH}", name(cluster)))?;
             clusters.authorities.push(ClusterCa::create(&clusters.ca_dir(cluster), &trust_domain)?);

@@ -87,23 +87,3 @@ pub(crate) struct KeyValue {
     #[prost(bytes, tag = "5")]
     pub(crate) value: Vec<u8>,
 }
-
-#[derive(Clone, Message)]
-pub(crate) struct LeaseGrantRequest {
-    #[prost(uint64, tag = "1")]
-    pub(crate) ttl: u64,
-    #[prost(uint64, tag = "2")]
-    pub(crate) id: u64,
-}
-
-#[derive(Clone, Message)]
-pub(crate) struct LeaseKeepAliveRequest {
-    #[prost(uint64, tag = "1")]
-    pub(crate) id: u64,
-}
-
-#[derive(Clone, Message)]
-pub(crate) struct LeaseKeepAliveResponse {
-    #[prost(int64, tag = "3")]
-    pub(crate) ttl: i64,
-}

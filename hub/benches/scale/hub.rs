@@ -12,6 +12,7 @@ use api::hub::operation::Operation;
 use hub_client::{HubClient, JoinConfig, OperatorCredential};
 use mesh::model::ClusterName;
 use serde_json::json;
+use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 use crate::clusters::{self, Change, Clusters, MESH};
@@ -22,7 +23,7 @@ const JOINS_AT_ONCE: usize = 32;
 
 pub(crate) struct Hub {
     processes: Processes,
-    directory: PathBuf,
+    agent_files: TempDir,
     addresses: Vec<String>,
     operator: HubClient,
 }
@@ -32,7 +33,8 @@ impl Hub {
     pub(crate) async fn start(program: &Path, directory: &Path, clusters: &Clusters) -> Result<Self> {
         let processes = Processes::spawn(configure(program, directory)?, directory)?;
         let operator = OperatorCredential::load(&directory.join("operator.json"))?.client()?;
-        let mut hub = Self { processes, directory: directory.to_owned(), addresses: operator.addresses(), operator };
+        let agent_files = clusters::directory_in_memory()?;
+        let mut hub = Self { processes, agent_files, addresses: operator.addresses(), operator };
         hub.leader().await?;
         hub.processes.mark_empty()?;
         let started = Instant::now();
@@ -46,7 +48,7 @@ impl Hub {
     }
 
     fn data_dir(&self, cluster: usize) -> PathBuf {
-        self.directory.join(clusters::name(cluster))
+        self.agent_files.path().join(clusters::name(cluster))
     }
 }
 

@@ -42,12 +42,12 @@ fn main() -> Result<()> {
 async fn run(options: &Options, table: &mut Table) -> Result<()> {
     if options.parts.contains(&Part::Writes) {
         for &clients in &options.clients {
-            let clusters = Clusters::create(&options.dir, clients.get())?;
+            let clusters = Clusters::create(clients.get())?;
             compare(options, &clusters, &writes::Writes::sign(options, &clusters)?, table).await?;
         }
     }
     if options.parts.iter().any(|part| *part != Part::Writes) {
-        let clusters = Clusters::create(&options.dir, options.clusters.get())?;
+        let clusters = Clusters::create(options.clusters.get())?;
         for &public in &options.public {
             compare(options, &clusters, &watches::Watches::sign(options, &clusters, public)?, table).await?;
         }

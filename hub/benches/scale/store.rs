@@ -13,7 +13,6 @@ use crate::table::Column;
 
 /// A step that takes longer has failed.
 pub(crate) const TIMEOUT: Duration = Duration::from_secs(120);
-pub(crate) const LEASE_TTL: Duration = Duration::from_secs(10);
 
 /// A load, with everything signed that it will write.
 pub(crate) trait Scenario {
