@@ -1,0 +1,24 @@
+//! Random faults against real hub processes, while clients record what they see. `docs/hub-testing.md` describes the
+//! faults, the checks and the environment variables. Start reading at `mixes`.
+
+#![expect(clippy::unwrap_used, clippy::panic, reason = "a test ends where it fails, helpers too")]
+
+mod checks;
+mod client;
+mod disk;
+mod faults;
+mod history;
+mod hub;
+mod ledger;
+mod linearizability;
+mod member;
+mod mixes;
+mod network;
+mod node;
+mod recovery;
+mod sandbox;
+mod sensitivity;
+mod summary;
+mod traffic;
+mod watch_checks;
+mod watcher;
