@@ -15,6 +15,7 @@
 
 mod address_sweeps;
 mod api;
+mod backup;
 mod config;
 mod consensus;
 mod disk;
@@ -27,6 +28,7 @@ mod peer;
 mod peer_service;
 mod raft_runtime;
 mod raft_types;
+mod restore;
 mod serve;
 mod signed_facts;
 mod storage;

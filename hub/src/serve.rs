@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use api::hub::hub_backup_server::HubBackupServer;
 use api::hub::hub_peer_server::HubPeerServer;
 use api::hub::hub_server::HubServer;
 use api::hub::join_server::JoinServer;
@@ -24,6 +25,7 @@ use tonic::transport::Server;
 use tonic::{Request, Status};
 
 use crate::api::HubService;
+use crate::backup::BackupService;
 use crate::config::Config;
 use crate::consensus::Consensus;
 use crate::disk::Disk;
@@ -33,7 +35,7 @@ use crate::metrics::Metrics;
 use crate::node::{Inner, Node};
 use crate::peer::{self, PeerChannels};
 use crate::peer_service::PeerService;
-use crate::storage::{self, DataDir};
+use crate::restore;
 use crate::trust::{self, NodeFiles};
 
 /// How long open calls may take after the drain began.
@@ -82,8 +84,8 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let own = files.bundle()?;
     let svid = watch::Sender::new(Some(Arc::new(files.svid()?)));
     let disk = Disk::new(config.node_id, &config.data_dir, metrics.clone());
-    let (data_dir, id) = (DataDir(config.data_dir.clone()), config.node_id);
-    let opened = tokio::task::spawn_blocking(move || storage::open(&data_dir, id)).await??;
+    let for_storage = config.clone();
+    let opened = tokio::task::spawn_blocking(move || restore::open_storage(&for_storage)).await??;
     metrics.rebuilds.inc_by(u64::from(opened.rebuild_reason.is_some()));
 
     let bundles = watch::Sender::new(Arc::new(trust::bundles(&own, &opened.state_machine.replica())));
@@ -141,6 +143,10 @@ async fn serve_listeners(
                 .max_decoding_message_size(CLIENT_MESSAGE_MAX)
                 .max_encoding_message_size(CLIENT_RESPONSE_MAX),
             require_role(node, |role| matches!(role, Role::Operator | Role::Agent(_))),
+        ))
+        .add_service(InterceptedService::new(
+            HubBackupServer::new(BackupService { node: node.clone() }),
+            require_role(node, |role| *role == Role::Operator),
         ))
         .add_service(InterceptedService::new(
             HubPeerServer::new(PeerService { node: node.clone() })

@@ -1,5 +1,6 @@
 //! The client of the hub's API: it uses any node that answers.
 
+mod operations;
 mod quotas;
 
 use std::future::Future;

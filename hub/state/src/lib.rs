@@ -20,6 +20,7 @@
 mod address;
 mod audit;
 mod authorize;
+pub mod backup;
 mod command;
 mod drain;
 mod feature_level;

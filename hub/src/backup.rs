@@ -1,0 +1,80 @@
+//! Serves backups to operators.
+
+use std::collections::BTreeMap;
+use std::pin::Pin;
+
+use api::hub::hub_backup_server::HubBackup;
+use api::hub::{BackupChunk, BackupRequest};
+use hub_client::Advertised;
+use hub_state::backup::{self, Addresses, Backup, Metadata, Source};
+use hub_state::{Role, State};
+use tokio_stream::Stream;
+use tonic::{Request, Response, Status};
+
+use crate::environment::now_ms;
+use crate::hub_node::HubNode;
+use crate::node::Node;
+
+const CHUNK_BYTES: usize = 256 * 1024;
+
+/// `HubBackup` of one node.
+pub(crate) struct BackupService {
+    pub(crate) node: Node,
+}
+
+#[tonic::async_trait]
+impl HubBackup for BackupService {
+    type BackupStream = Pin<Box<dyn Stream<Item = Result<BackupChunk, Status>> + Send>>;
+
+    async fn backup(&self, request: Request<BackupRequest>) -> Result<Response<Self::BackupStream>, Status> {
+        let caller = self.node.caller(&request)?;
+        if caller.role != Role::Operator {
+            return Err(Status::permission_denied("only operators may do this"));
+        }
+        let source = match request.into_inner().stale {
+            true => Source::Stale,
+            false => self.node.barrier().await.map(|()| Source::Linearizable)?,
+        };
+        let backup = Backup { metadata: self.metadata(source), state: self.node.replica().read(State::clone) };
+        tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "a backup is taken");
+        let file = tokio::task::spawn_blocking(move || backup.encode(identity::sha256)).await;
+        let file = file.map_err(|_| Status::internal("the backup could not be encoded"))?;
+        Ok(Response::new(Box::pin(tokio_stream::iter(chunks(file).map(Ok)))))
+    }
+}
+
+impl BackupService {
+    fn metadata(&self, source: Source) -> Metadata {
+        Metadata { mesh_id: self.node.inner.mesh.clone(), created_at_ms: now_ms(), source, nodes: self.nodes() }
+    }
+
+    fn nodes(&self) -> BTreeMap<u64, backup::Node> {
+        let stored = self.node.consensus().members();
+        let node = |(id, node): (&u64, &HubNode)| {
+            let HubNode { api, join, advertised } = node.clone();
+            let advertised = advertised.map(|Advertised { api, join }| Addresses { api, join });
+            let voter = stored.voter_ids().any(|voter| voter == *id);
+            (*id, backup::Node { voter, addresses: Addresses { api, join }, advertised })
+        };
+        stored.nodes().map(node).collect()
+    }
+}
+
+fn chunks(file: Vec<u8>) -> impl Iterator<Item = BackupChunk> {
+    let starts = (0..file.len()).step_by(CHUNK_BYTES);
+    starts.map(move |start| BackupChunk { data: file[start..file.len().min(start + CHUNK_BYTES)].to_vec() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_chunks_are_bounded_and_make_up_the_file() {
+        for length in [1, CHUNK_BYTES, 2 * CHUNK_BYTES + 1] {
+            let file: Vec<u8> = (0..251).cycle().take(length).collect();
+            let parts: Vec<_> = chunks(file.clone()).map(|chunk| chunk.data).collect();
+            assert!(parts.len() == length.div_ceil(CHUNK_BYTES) && parts.concat() == file, "{length}");
+        }
+    }
+}
