@@ -30,6 +30,7 @@ pub mod forward;
 pub mod handle;
 pub mod hint;
 pub mod http;
+pub mod hub_nodes;
 pub mod kind;
 pub mod kube_proxy;
 pub mod layout;

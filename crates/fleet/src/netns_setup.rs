@@ -74,7 +74,8 @@ fn rank(namespace: &Namespace) -> u8 {
     }
 }
 
-fn write(fleet: &Fleet, namespace: &Namespace) -> Result<()> {
+/// Writes the files from which a namespace is set up.
+pub(crate) fn write(fleet: &Fleet, namespace: &Namespace) -> Result<()> {
     let (plan, directory) = (fleet.plan(), fleet.layout.namespace(&namespace.name));
     if let NamespaceRole::Member(address) = namespace.role {
         write_atomic(&directory.join("resolv.conf"), network::resolv_conf(plan, address).as_bytes())?;

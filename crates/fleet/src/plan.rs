@@ -59,7 +59,7 @@ pub struct Plan {
     pub ground: NetworkMode,
     /// The second octet of all addresses.
     pub block: u8,
-    /// The hub's voters.
+    /// The hub's nodes.
     pub hub: Vec<HubNode>,
     /// The clusters.
     pub clusters: Vec<ClusterPlan>,
@@ -223,6 +223,11 @@ impl Plan {
         let exact = cluster.pods.iter().find(|pod| pod.name == name);
         let pod = exact.or_else(|| cluster.pods.iter().find(|pod| pod.workload == name))?;
         Some((cluster, pod))
+    }
+
+    /// The addresses that hub nodes have or may get.
+    pub fn hub_addresses(&self) -> impl Iterator<Item = Ipv4Addr> {
+        (1..=9).map(|last| address(self.ground, self.block, 0, last))
     }
 
     /// API addresses of all hub nodes.

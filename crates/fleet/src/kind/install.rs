@@ -21,8 +21,8 @@ use crate::process::{make_parent, write_atomic};
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 /// Environment variable with the base of the programs' image.
 const ENV_BASE_IMAGE: &str = "ISTHMUS_BASE_IMAGE";
-/// Volumes on each node: one for each voter that a hub can have.
-const VOLUMES: usize = 3;
+/// Volumes on each node: for the nodes of a hub, and for those that replace them. None is used twice.
+const VOLUMES: usize = 12;
 
 /// Makes the clusters and waits until `hubctl check` finds every export usable.
 pub(crate) async fn up(fleet: &Fleet, options: &KindOptions, progress: &(dyn Fn(&str) + Sync)) -> Result<()> {

@@ -38,7 +38,7 @@ fn allowed_flows(plan: &Plan, from: u8, to: u8) -> Vec<String> {
             vec![format!("{pair} udp dport {}", port::QUIC), format!("{pair} tcp dport {}", port::QUIC)]
         }
         (Some(from), None) => {
-            let hub = set(plan.hub.iter().map(|node| node.ip));
+            let hub = range(plan.hub_addresses());
             let hidden = nat_addresses(plan, number_of(plan, from.name.as_str()), 0);
             let sources = set(std::iter::once(from.agent).chain(hidden));
             let (api, join) = (port::HUB_API, port::HUB_JOIN);
@@ -50,6 +50,10 @@ fn allowed_flows(plan: &Plan, from: u8, to: u8) -> Vec<String> {
 
 fn gateways(cluster: &ClusterPlan) -> String {
     set(cluster.gateways.iter().map(|gateway| gateway.ip))
+}
+
+fn range(mut addresses: impl Iterator<Item = Ipv4Addr>) -> String {
+    addresses.next().zip(addresses.last()).map(|(first, last)| format!("{first}-{last}")).unwrap_or_default()
 }
 
 fn set(addresses: impl Iterator<Item = Ipv4Addr>) -> String {
