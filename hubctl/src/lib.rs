@@ -14,6 +14,7 @@ mod context;
 mod demo;
 mod failure;
 mod findings;
+mod hub_nodes;
 mod installation;
 mod kubernetes;
 mod manifests;

@@ -22,9 +22,9 @@ pub(crate) struct InstallHub {
     /// Id of the mesh
     #[arg(long, default_value = "mesh")]
     pub(crate) mesh_id: String,
-    /// Nodes of the hub: with 3, one may be lost
-    #[arg(long, default_value = "1", value_parser = ["1", "3"])]
-    pub(crate) voters: String,
+    /// Nodes of the hub: with 3, one may be lost, with 5 two [default: 1, or as many as are installed]
+    #[arg(long, value_parser = ["1", "3", "5"])]
+    pub(crate) voters: Option<String>,
     /// Where other clusters and operators reach the hub, once or once for each voter [default: a load balancer of the cloud, or
     /// ports 30443 and up of the nodes]
     #[arg(long = "address", value_name = "HOST[:PORT]", value_delimiter = ',')]

@@ -1,61 +1,53 @@
 //! `hubctl hub`.
 
+mod backup;
+mod compare;
+mod feature_level;
+mod members;
+mod restore;
+mod status;
+
 use anyhow::Result;
 use hub_client::{InitRequest, Member};
 use mesh::model::MeshId;
 
-use crate::cli::HubCommand;
+use crate::cli::{HubCommand, Verify};
 use crate::context::Context;
-use crate::failure::describe_hub_error;
-use crate::output::{self, Table, note};
+use crate::hub_nodes::machines::Machines;
+use crate::hub_nodes::membership::{even_voters, voters};
+use crate::output::note;
 
 pub(super) async fn run(context: &Context, command: HubCommand) -> Result<u8> {
     match command {
         HubCommand::Init { mesh_id, dir, members } => {
             let members = members.iter().map(|member| member.parse::<Member>()).collect::<Result<_, _>>()?;
-            hub_client::init(&InitRequest { mesh_id: MeshId::new(mesh_id)?, dir: dir.clone(), members })?;
-            note(&format!("wrote the hub's root, its nodes' certificates and {}/operator.json", dir.display()));
-            note("keep ca/ and operator.json private; copy each hub-<id>/ to its node");
-            Ok(0)
+            init(InitRequest { mesh_id: MeshId::new(mesh_id)?, dir, members })
         }
-        HubCommand::Status => status(context).await,
+        HubCommand::Status => status::run(context).await,
+        HubCommand::Issue(options) => Box::pin(members::issue(context, options)).await,
+        HubCommand::Add(options) => Box::pin(members::add(context, options)).await,
+        HubCommand::Promote(options) => members::promote(context, options).await,
+        HubCommand::Remove(options) => Box::pin(members::remove(context, options)).await,
+        HubCommand::Replace(options) => Box::pin(members::replace(context, options)).await,
+        HubCommand::Backup(options) => backup::take(context, options).await,
+        HubCommand::Restore(options) => Box::pin(restore::run(context, options)).await,
+        HubCommand::Verify(Verify { file: Some(file), .. }) => backup::verify(context, &file),
+        HubCommand::Verify(Verify { file: None, timeout }) => compare::run(context, timeout).await,
+        HubCommand::FeatureLevel { raise: true } => feature_level::raise(context).await,
+        HubCommand::FeatureLevel { raise: false } => feature_level::show(context).await,
     }
 }
 
-/// Queries every node. Exit code 1 if one does not respond.
-async fn status(context: &Context) -> Result<u8> {
-    let operator = context.operator()?;
-    let hub = operator.client()?;
-    let mut table = Table::new(&["NODE", "ADDRESS", "ROLE", "TERM", "APPLIED", "REVISION", "STATE"]);
-    let mut rows = Vec::new();
-    let mut failed = false;
-    for address in &operator.api_addresses {
-        match hub.status_of(address).await {
-            Ok(status) => {
-                let role = if status.leader_id == status.node_id { "leader" } else { "follower" };
-                let digest: String = status.state_digest.iter().take(6).map(|byte| format!("{byte:02x}")).collect();
-                table.row([
-                    status.node_id.to_string(),
-                    address.clone(),
-                    role.to_owned(),
-                    status.term.to_string(),
-                    status.applied_index.to_string(),
-                    status.revision.to_string(),
-                    digest.clone(),
-                ]);
-                rows.push(serde_json::json!({
-                    "node": status.node_id, "address": address, "role": role, "term": status.term,
-                    "appliedIndex": status.applied_index, "revision": status.revision, "stateDigest": digest,
-                }));
-            }
-            Err(error) => {
-                failed = true;
-                let why = describe_hub_error(&error);
-                rows.push(serde_json::json!({"address": address, "error": why}));
-                table.row(["", address, &why, "", "", "", ""].map(str::to_owned));
-            }
-        }
+fn init(request: InitRequest) -> Result<u8> {
+    hub_client::init(&request)?;
+    let (machines, nodes) = (Machines::at(&request.dir, request.mesh_id), voters(request.members));
+    for id in nodes.keys().filter(|id| !machines.has_config(**id)) {
+        machines.write_config(*id, &nodes)?;
     }
-    output::print(context.output, &table, &rows)?;
-    Ok(u8::from(failed))
+    note(&format!("wrote the hub's root, its nodes' directories and {}/operator.json", request.dir.display()));
+    note("keep ca/ and operator.json private; copy each hub-<id>/ to its node, and check data_dir in its hub.yaml");
+    if let Some(warning) = even_voters(&nodes) {
+        note(&warning);
+    }
+    Ok(0)
 }

@@ -10,9 +10,8 @@ use fleet::Hint;
 use hub_client::{InitRequest, Member, OperatorCredential};
 use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{Namespace, Node, Service};
-use kube::api::{Api, ListParams};
-use kube::{Client, ResourceExt as _};
+use kube::Client;
+use kube::api::Api;
 use mesh::model::MeshId;
 use tokio::time::Instant;
 
@@ -20,9 +19,9 @@ use crate::cli::InstallHub;
 use crate::context::Context;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{Address, Home, HubInstallation};
-use crate::kubernetes::manifests::{self, HUB_NAMESPACE, Hub, ServiceType, Voter, voter_services};
-use crate::kubernetes::object::{Object, to_yaml};
-use crate::kubernetes::{apply, hub_address, wait};
+use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType};
+use crate::kubernetes::object::to_yaml;
+use crate::kubernetes::{apply, hub_address, hub_plan, wait};
 use crate::output::{self, note};
 
 /// Between two looks at something that takes its time.
@@ -31,13 +30,13 @@ const INTERVAL: Duration = Duration::from_secs(1);
 pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     let client = connect(&options.context).await?;
     let home = Home::of_context(&options.context)?;
-    let cluster_uid = cluster_uid(&client).await?;
+    let cluster_uid = hub_plan::cluster_uid(&client).await?;
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
-    let installation = match earlier(&home, &cluster_uid, &options)? {
+    let installation = match earlier(&client, &home, &cluster_uid, &options).await? {
         Some(installation) => installation,
         None => create(&client, &home, cluster_uid, &options, deadline).await?,
     };
-    let objects = plan(&home, &installation)?.objects()?;
+    let objects = hub_plan::plan(&home, &installation)?.objects()?;
     if options.install.dry_run {
         output::text(&to_yaml(&objects)?)?;
         note(&format!("nothing was applied; the operator's credential for this hub is {}", home.operator().display()));
@@ -61,15 +60,14 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     Ok(0)
 }
 
-/// A cluster is told apart by its first namespace: contexts are names that are used again.
-async fn cluster_uid(client: &Client) -> Result<String> {
-    let namespaces: Api<Namespace> = Api::all(client.clone());
-    namespaces.get("kube-system").await.map_err(explain)?.uid().context("the namespace kube-system has no UID")
-}
-
 /// What was installed from here before, if the options do not contradict it. The files of a cluster that is gone are set
 /// aside.
-fn earlier(home: &Home, cluster_uid: &str, options: &InstallHub) -> Result<Option<HubInstallation>> {
+async fn earlier(
+    client: &Client,
+    home: &Home,
+    cluster_uid: &str,
+    options: &InstallHub,
+) -> Result<Option<HubInstallation>> {
     let Some(mut earlier) = home.installation()? else { return Ok(None) };
     if earlier.cluster_uid != cluster_uid {
         let retired = home.retire(&earlier.cluster_uid)?;
@@ -80,6 +78,7 @@ fn earlier(home: &Home, cluster_uid: &str, options: &InstallHub) -> Result<Optio
         ));
         return Ok(None);
     }
+    hub_plan::adopt_running(client, &mut earlier).await?;
     contradiction(&earlier, options)?;
     earlier.image.clone_from(&options.install.image);
     home.save(&earlier)?;
@@ -93,8 +92,9 @@ fn contradiction(earlier: &HubInstallation, options: &InstallHub) -> Result<()> 
     if earlier.mesh_id.as_str() != options.mesh_id {
         return differs(format!("the hub of mesh {} runs there, not that of {}", earlier.mesh_id, options.mesh_id));
     }
-    if voters != voter_count(options)? {
-        return differs(format!("the hub has {voters} voters, not {}", options.voters));
+    if let Some(wanted) = voter_count(options)?.filter(|wanted| *wanted != voters) {
+        let hint = "leave --voters out; `hubctl hub add` and `hubctl hub remove` change the number";
+        return Err(Hint::error(format!("the hub has {voters} voters, not {wanted}"), hint));
     }
     if !options.addresses.is_empty() && hub_address::given(&options.addresses, voters)? != earlier.voters {
         return differs("the hub was installed with other addresses".to_owned());
@@ -108,8 +108,8 @@ fn contradiction(earlier: &HubInstallation, options: &InstallHub) -> Result<()> 
     Ok(())
 }
 
-fn voter_count(options: &InstallHub) -> Result<u64> {
-    options.voters.parse().context("--voters")
+fn voter_count(options: &InstallHub) -> Result<Option<u64>> {
+    options.voters.as_deref().map(str::parse).transpose().context("--voters")
 }
 
 /// Finds out where the hub will be reached, and makes its files.
@@ -129,9 +129,8 @@ async fn create(
         return Err(Hint::error("the cluster runs a hub already, which was not installed from here", hint));
     }
     let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
-    let nodes: Api<Node> = Api::all(client.clone());
-    let nodes = nodes.list(&ListParams::default()).await.map_err(explain)?.items;
-    let count = voter_count(options)?;
+    let nodes = hub_plan::machines(client).await?;
+    let count = voter_count(options)?.unwrap_or(1);
     let (service_type, voters) = match (options.addresses.as_slice(), options.service_type) {
         ([], wanted) => match wanted.unwrap_or_else(|| hub_address::service_type(&nodes)) {
             ServiceType::NodePort => (ServiceType::NodePort, hub_address::at_nodes(&nodes, count)?),
@@ -149,12 +148,12 @@ async fn create(
         service_type,
         storage_class: options.storage_class.clone(),
         voters,
+        node_ids: [].into(),
     };
     make_files(home, &installation)?;
     Ok(installation)
 }
 
-/// Load balancers get their addresses once their Services exist, so these are applied first.
 async fn load_balancers(client: &Client, options: &InstallHub, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
     if options.install.dry_run {
         return Err(Hint::error(
@@ -162,29 +161,7 @@ async fn load_balancers(client: &Client, options: &InstallHub, voters: u64, dead
             "name them with --address, or use --service-type node-port",
         ));
     }
-    let services = voter_services(ServiceType::LoadBalancer, voters);
-    let mut objects = vec![Object::new(&manifests::namespace(HUB_NAMESPACE))?];
-    for service in &services {
-        objects.push(Object::new(service)?);
-    }
-    apply::apply(client, &objects).await?;
-    note("waits for the addresses of the load balancers");
-    let api: Api<Service> = Api::namespaced(client.clone(), HUB_NAMESPACE);
-    let mut interval = tokio::time::interval(INTERVAL);
-    loop {
-        interval.tick().await;
-        let mut found = Vec::new();
-        for service in &services {
-            found.push(api.get(&service.name_any()).await.map_err(explain)?);
-        }
-        if let Some(addresses) = hub_address::at_load_balancers(&found) {
-            return Ok(addresses);
-        }
-        if Instant::now() >= deadline {
-            let hint = "use --service-type node-port if the cluster has no load balancers";
-            return Err(Hint::error("the load balancers of the hub got no address", hint));
-        }
-    }
+    hub_plan::load_balancers(client, voters, deadline).await
 }
 
 /// All files or none: a root without its record would be taken for no installation.
@@ -213,22 +190,6 @@ fn fill(directory: &std::path::Path, installation: &HubInstallation) -> Result<(
     files::create_private_dir(directory)?;
     hub_client::init(&InitRequest { mesh_id: installation.mesh_id.clone(), dir: directory.to_owned(), members })?;
     Home::at(directory.to_owned()).save(installation)
-}
-
-/// The manifests' inputs: the record and the files beside it.
-fn plan(home: &Home, installation: &HubInstallation) -> Result<Hub> {
-    let voter = |(id, address): (u64, &Address)| {
-        let tls = home.path().join(format!("hub-{id}/tls"));
-        let [cert, key, roots] = Voter::tls_files().map(|file| files::read_text(&tls.join(file)));
-        Ok(Voter { id, advertised: address.into(), tls: [cert?, key?, roots?] })
-    };
-    Ok(Hub {
-        mesh_id: installation.mesh_id.clone(),
-        image: installation.image.clone(),
-        storage_class: installation.storage_class.clone(),
-        service_type: installation.service_type,
-        voters: (1..).zip(&installation.voters).map(voter).collect::<Result<_>>()?,
-    })
 }
 
 /// Pods that are ready are not enough: operators and other clusters must reach them.

@@ -1,6 +1,7 @@
 //! What `hubctl install hub` keeps on the operator's machine: `<configuration>/isthmus/<context>/` with the operator's
 //! credential, the hub's root and a record of the installation, all private.
 
+use std::collections::BTreeMap;
 use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -31,8 +32,24 @@ pub(crate) struct HubInstallation {
     /// The StorageClass of the voters' volumes, which cannot change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) storage_class: Option<String>,
-    /// Where each voter is reached, in the order of their ids.
+    /// Where each voter is reached, in the order of their pods.
     pub(crate) voters: Vec<Address>,
+    /// Node ids by the number of their pod. A pod that is not listed has its number as id.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) node_ids: BTreeMap<u64, u64>,
+}
+
+impl HubInstallation {
+    /// The node that the pod `hub-<pod>` is.
+    pub(crate) fn node_id(&self, pod: u64) -> u64 {
+        self.node_ids.get(&pod).copied().unwrap_or(pod)
+    }
+
+    /// Keeps only so many pods.
+    pub(crate) fn truncate(&mut self, pods: u64) {
+        self.voters.truncate(usize::try_from(pods).unwrap_or(usize::MAX));
+        self.node_ids.retain(|pod, _| *pod <= pods);
+    }
 }
 
 /// The addresses of one voter.
@@ -61,6 +78,12 @@ impl Home {
     /// The same files in another place, while they are made.
     pub(crate) fn at(path: PathBuf) -> Self {
         Self(path)
+    }
+
+    /// Where the root is too: a fleet on kind has only copies of credential and record at its top.
+    pub(crate) fn original(self) -> Result<Self> {
+        let below = self.installation()?.map(|it| self.0.join("isthmus").join(file_name(&it.context)));
+        Ok(below.filter(|path| path.exists()).map_or(self, Self))
     }
 
     pub(crate) fn path(&self) -> &Path {

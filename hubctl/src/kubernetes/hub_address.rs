@@ -53,6 +53,12 @@ pub(crate) fn given(addresses: &[String], voters: u64) -> Result<Vec<Address>> {
     }
 }
 
+/// The address of a further pod, if those before it are at the ports of the nodes, or at ports of one host.
+pub(crate) fn continued(before: &[Address], nodes: &[Node], pod: u64) -> Option<Address> {
+    let patterns = [at_nodes(nodes, pod), given(std::slice::from_ref(&before.first()?.api), pod)];
+    patterns.into_iter().flatten().find(|addresses| addresses.starts_with(before))?.pop()
+}
+
 /// The addresses that the cloud gave to the Services of the voters; `None` while one is missing.
 pub(crate) fn at_load_balancers(services: &[Service]) -> Option<Vec<Address>> {
     let address = |service: &Service| {

@@ -4,6 +4,7 @@ mod agent;
 mod dns;
 mod gateway;
 mod hub;
+mod hub_restore;
 mod parts;
 mod pod;
 mod roles;
@@ -17,6 +18,10 @@ use super::object::Object;
 pub(crate) use agent::JoinSecret;
 pub(crate) use gateway::Gateways;
 pub(crate) use hub::{API_PORT, Hub, JOIN_PORT, ServiceType, Voter, node_port, voter_services};
+pub(crate) use hub::{
+    PODS_MAX as HUB_PODS_MAX, claim_name as hub_claim_name, pod_host as hub_pod_host, pod_name as hub_pod_name,
+    secret_name as hub_secret_name,
+};
 pub(crate) use parts::{HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, PART_OF, namespace, namespace_of};
 
 /// What a member cluster gets.

@@ -292,7 +292,7 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: 8e7207646eb6221f
+        isthmus.dev/config-hash: ebc5a0d63e8f44e8
       labels:
         app.kubernetes.io/name: isthmus-hub
         app.kubernetes.io/part-of: isthmus
@@ -359,10 +359,18 @@ spec:
         - mountPath: /etc/isthmus
           name: config
           readOnly: true
-        - mountPath: /var/lib/isthmus/tls
+        - mountPath: /var/lib/isthmus/tls/node.crt
           name: tls
           readOnly: true
-          subPathExpr: $(POD_NAME)
+          subPathExpr: $(POD_NAME)/node.crt
+        - mountPath: /var/lib/isthmus/tls/node.key
+          name: tls
+          readOnly: true
+          subPathExpr: $(POD_NAME)/node.key
+        - mountPath: /var/lib/isthmus/tls/hub-ca.crt
+          name: tls
+          readOnly: true
+          subPathExpr: $(POD_NAME)/hub-ca.crt
       enableServiceLinks: false
       securityContext:
         fsGroup: 1337
@@ -397,6 +405,7 @@ spec:
               - key: hub-ca.crt
                 path: hub-1/hub-ca.crt
               name: hub-1-tls
+              optional: true
           - secret:
               items:
               - key: node.crt
@@ -406,6 +415,7 @@ spec:
               - key: hub-ca.crt
                 path: hub-2/hub-ca.crt
               name: hub-2-tls
+              optional: true
           - secret:
               items:
               - key: node.crt
@@ -415,6 +425,47 @@ spec:
               - key: hub-ca.crt
                 path: hub-3/hub-ca.crt
               name: hub-3-tls
+              optional: true
+          - secret:
+              items:
+              - key: node.crt
+                path: hub-4/node.crt
+              - key: node.key
+                path: hub-4/node.key
+              - key: hub-ca.crt
+                path: hub-4/hub-ca.crt
+              name: hub-4-tls
+              optional: true
+          - secret:
+              items:
+              - key: node.crt
+                path: hub-5/node.crt
+              - key: node.key
+                path: hub-5/node.key
+              - key: hub-ca.crt
+                path: hub-5/hub-ca.crt
+              name: hub-5-tls
+              optional: true
+          - secret:
+              items:
+              - key: node.crt
+                path: hub-6/node.crt
+              - key: node.key
+                path: hub-6/node.key
+              - key: hub-ca.crt
+                path: hub-6/hub-ca.crt
+              name: hub-6-tls
+              optional: true
+          - secret:
+              items:
+              - key: node.crt
+                path: hub-7/node.crt
+              - key: node.key
+                path: hub-7/node.key
+              - key: hub-ca.crt
+                path: hub-7/hub-ca.crt
+              name: hub-7-tls
+              optional: true
   volumeClaimTemplates:
   - apiVersion: v1
     kind: PersistentVolumeClaim

@@ -1,4 +1,7 @@
 //! The hub on Kubernetes: a voter is a pod of the StatefulSet `hub` with a volume of its own.
+//!
+//! **Invariant:** the template of the pods does not depend on the members. A rolling restart while one node is lost would
+//! cost the quorum.
 
 use anyhow::Result;
 use hub_client::Advertised;
@@ -18,7 +21,9 @@ use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, Mounted, ProgramPod, mounted,
 use super::rollout::disruption_budget;
 use crate::kubernetes::object::Object;
 
-const NAME: &str = "hub";
+pub(super) const NAME: &str = "hub";
+/// Five voters and two learners.
+pub(crate) const PODS_MAX: u64 = 7;
 /// Operators, agents and the other voters.
 pub(crate) const API_PORT: u16 = 7443;
 /// Clusters that join.
@@ -36,9 +41,12 @@ pub(crate) struct Hub {
     pub(crate) voters: Vec<Voter>,
 }
 
-/// One voter. Its pod is `hub-<id>`.
+/// One voter.
 #[derive(Clone)]
 pub(crate) struct Voter {
+    /// Its pod is `hub-<pod>`.
+    pub(crate) pod: u64,
+    /// A pod gets a new id with every new volume.
     pub(crate) id: u64,
     /// Where agents and operators reach it.
     pub(crate) advertised: Advertised,
@@ -84,7 +92,7 @@ impl Hub {
     /// All objects, in the order in which they are applied.
     pub(crate) fn objects(&self) -> Result<Vec<Object>> {
         let voters = self.voters.len() as u64;
-        let mut objects = vec![Object::new(&namespace(HUB_NAMESPACE))?, Object::new(&service_account(NAME))?];
+        let mut objects = Self::prerequisites()?;
         for voter in &self.voters {
             objects.push(Object::new(&tls_secret(voter))?);
         }
@@ -100,14 +108,25 @@ impl Hub {
         Ok(objects)
     }
 
+    /// What any pod of the hub needs.
+    pub(crate) fn prerequisites() -> Result<Vec<Object>> {
+        Ok(vec![Object::new(&namespace(HUB_NAMESPACE))?, Object::new(&service_account(NAME))?])
+    }
+
+    /// The objects that make a pod another node.
+    pub(crate) fn files_of(&self, pod: u64) -> Result<Vec<Object>> {
+        let secret = self.voters.iter().filter(|voter| voter.pod == pod).map(|voter| Object::new(&tls_secret(voter)));
+        secret.chain([Object::new(&self.config_map())]).collect()
+    }
+
     /// One file for each voter: they differ by `node_id`.
     fn config_map(&self) -> ConfigMap {
-        let file = |voter: &Voter| (format!("{}.yaml", pod_name(voter.id)), self.config(voter.id));
+        let file = |voter: &Voter| (format!("{}.yaml", pod_name(voter.pod)), self.config(voter.id, &self.voters));
         let data = Some(self.voters.iter().map(file).collect());
         ConfigMap { metadata: metadata(NAME, NAME), data, ..ConfigMap::default() }
     }
 
-    fn config(&self, id: u64) -> String {
+    fn config(&self, id: u64, members: &[Voter]) -> String {
         let mut text = format!(
             "node_id: {id}
 mesh_id: {}
@@ -120,8 +139,8 @@ members:
 ",
             self.mesh_id
         );
-        for Voter { id, advertised, .. } in &self.voters {
-            let host = format!("{}.{NAME}.{HUB_NAMESPACE}.svc", pod_name(*id));
+        for Voter { pod, id, advertised, .. } in members {
+            let host = pod_host(*pod);
             text.push_str(&format!(
                 "- id: {id}
   api: {host}:{API_PORT}
@@ -137,25 +156,28 @@ members:
     }
 
     fn stateful_set(&self) -> StatefulSet {
-        let config: String = self.voters.iter().map(|voter| self.config(voter.id)).collect();
+        let config = self.config(0, &[]);
         let pod = ProgramPod {
             component: NAME,
             image: &self.image,
             config: &config,
             arguments: vec!["--config".to_owned(), format!("{CONFIG_DIR}/$(POD_NAME).yaml")],
             ports: vec![port("api", API_PORT, "TCP"), port("join", JOIN_PORT, "TCP")],
-            mounted: vec![config_files(), self.tls_files()],
+            mounted: vec![config_files()],
             cpu: "20m",
             memory: "64Mi",
             grace_seconds: 30,
             calls_api_server: false,
         };
         let mut template = super::rollout::spread(NAME, pod.template());
-        if let Some(container) = template.spec.as_mut().and_then(|spec| spec.containers.first_mut()) {
+        let pod = template.spec.get_or_insert_default();
+        pod.volumes.get_or_insert_default().push(Self::tls_volume());
+        for container in &mut pod.containers {
             let mounts = container.volume_mounts.get_or_insert_default();
-            // Before the mount of the files inside of it.
+            // Before the mounts of the files inside of it.
             mounts
                 .insert(0, VolumeMount { name: "data".into(), mount_path: DATA_DIR.into(), ..VolumeMount::default() });
+            mounts.extend(TLS_FILES.map(tls_mount));
         }
         let spec = StatefulSetSpec {
             replicas: Some(i32::try_from(self.voters.len()).unwrap_or(i32::MAX)),
@@ -173,7 +195,7 @@ members:
     }
 
     /// A replaced pod finds the log of its voter again.
-    fn volume_claim(&self) -> PersistentVolumeClaim {
+    pub(super) fn volume_claim(&self) -> PersistentVolumeClaim {
         let storage = [("storage".to_owned(), Quantity("2Gi".to_owned()))];
         let spec = PersistentVolumeClaimSpec {
             access_modes: Some(vec!["ReadWriteOnce".to_owned()]),
@@ -185,44 +207,67 @@ members:
         PersistentVolumeClaim { metadata, spec: Some(spec), ..PersistentVolumeClaim::default() }
     }
 
-    /// The Secrets of all voters in one volume, of which a container sees the directory of its own.
-    fn tls_files(&self) -> Mounted {
-        let secret = |voter: &Voter| {
+    /// The Secrets of all possible pods in one volume, of which a container sees its own files.
+    fn tls_volume() -> Volume {
+        let secret = |pod: u64| {
             let item = |file: &str| KeyToPath {
                 key: file.to_owned(),
-                path: format!("{}/{file}", pod_name(voter.id)),
+                path: format!("{}/{file}", pod_name(pod)),
                 ..KeyToPath::default()
             };
             let items = Some(TLS_FILES.map(item).into());
             VolumeProjection {
-                secret: Some(SecretProjection { name: secret_name(voter.id), items, ..SecretProjection::default() }),
+                secret: Some(SecretProjection {
+                    name: secret_name(pod),
+                    items,
+                    optional: Some(true),
+                    ..SecretProjection::default()
+                }),
                 ..VolumeProjection::default()
             }
         };
         let projected = ProjectedVolumeSource {
             default_mode: Some(0o440),
-            sources: Some(self.voters.iter().map(secret).collect()),
+            sources: Some((1..=PODS_MAX).map(secret).collect()),
             ..ProjectedVolumeSource::default()
         };
-        let volume = Volume { name: "tls".to_owned(), projected: Some(projected), ..Volume::default() };
-        let mut tls = mounted(volume, &format!("{DATA_DIR}/tls"), true);
-        tls.mount.sub_path_expr = Some("$(POD_NAME)".to_owned());
-        tls
+        Volume { name: "tls".to_owned(), projected: Some(projected), ..Volume::default() }
     }
 }
 
-fn pod_name(voter: u64) -> String {
-    format!("{NAME}-{voter}")
+/// File by file: when any of the Secrets changes, the kubelet would empty a mounted directory.
+fn tls_mount(file: &str) -> VolumeMount {
+    VolumeMount {
+        name: "tls".to_owned(),
+        mount_path: format!("{DATA_DIR}/tls/{file}"),
+        sub_path_expr: Some(format!("$(POD_NAME)/{file}")),
+        read_only: Some(true),
+        ..VolumeMount::default()
+    }
 }
 
-fn secret_name(voter: u64) -> String {
-    format!("{}-tls", pod_name(voter))
+pub(crate) fn pod_name(pod: u64) -> String {
+    format!("{NAME}-{pod}")
+}
+
+/// The name at which the other pods reach one.
+pub(crate) fn pod_host(pod: u64) -> String {
+    format!("{}.{NAME}.{HUB_NAMESPACE}.svc", pod_name(pod))
+}
+
+/// As the StatefulSet names the volume claim of a pod.
+pub(crate) fn claim_name(pod: u64) -> String {
+    format!("data-{}", pod_name(pod))
+}
+
+pub(crate) fn secret_name(pod: u64) -> String {
+    format!("{}-tls", pod_name(pod))
 }
 
 fn tls_secret(voter: &Voter) -> Secret {
     let file = |(name, text): (&str, &String)| (name.to_owned(), ByteString(text.as_bytes().to_vec()));
     let data = Some(TLS_FILES.into_iter().zip(&voter.tls).map(file).collect());
-    Secret { metadata: metadata(NAME, &secret_name(voter.id)), data, ..Secret::default() }
+    Secret { metadata: metadata(NAME, &secret_name(voter.pod)), data, ..Secret::default() }
 }
 
 fn config_files() -> Mounted {

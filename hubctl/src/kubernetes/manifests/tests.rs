@@ -19,6 +19,7 @@ fn golden(name: &str, objects: &[Object]) {
 
 fn hub(voters: u64) -> Hub {
     let voter = |id: u64| Voter {
+        pod: id,
         id,
         advertised: (&Address {
             api: format!("172.18.0.2:{}", node_port(id)),

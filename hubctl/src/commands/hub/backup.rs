@@ -1,0 +1,108 @@
+//! `hubctl hub backup`, and `hubctl hub verify` with a file.
+
+use std::path::Path;
+use std::time::{Duration, UNIX_EPOCH};
+
+use anyhow::{Context as _, Result};
+use api::hub::BackupRequest;
+use fleet::Hint;
+use hub_state::backup::Backup;
+use hub_state::{Key, Kind, State};
+use identity::files;
+use serde_json::json;
+
+use super::members;
+use crate::cli::TakeBackup;
+use crate::context::Context;
+use crate::failure::describe_hub_error;
+use crate::hub_nodes::admin::Admin;
+use crate::hub_nodes::membership::{for_clients, role};
+use crate::output::{self, note};
+
+/// The end of the year 9999, after which RFC 3339 has no dates.
+const LAST_DATE_MS: u64 = 253_402_300_799_000;
+
+/// A file that is there is replaced only by a backup that loads.
+pub(super) async fn take(context: &Context, options: TakeBackup) -> Result<u8> {
+    if std::fs::metadata(&options.file).is_ok_and(|metadata| !metadata.is_file()) {
+        return Err(Hint::error(format!("{} is not a regular file", options.file.display()), "name a file"));
+    }
+    let file = download(&Admin::new(context)?, BackupRequest { stale: options.stale }).await?;
+    let backup = Backup::decode(&file, identity::sha256).context("what the hub sent cannot be used")?;
+    files::write_private(&options.file, &file)?;
+    print(context, &backup)?;
+    note(&format!("wrote {}, {} bytes", options.file.display(), file.len()));
+    note("it has no key: a restore also needs a copy of the directory with operator.json and ca/");
+    Ok(0)
+}
+
+pub(super) fn verify(context: &Context, path: &Path) -> Result<u8> {
+    print(context, &read(path)?)?;
+    note(&format!("{} is complete, and its state is valid", path.display()));
+    Ok(0)
+}
+
+/// Reads and checks a file.
+pub(super) fn read(path: &Path) -> Result<Backup> {
+    let file = std::fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
+    Backup::decode(&file, identity::sha256).with_context(|| format!("{} cannot be used", path.display()))
+}
+
+/// The names of the member clusters.
+pub(super) fn clusters(state: &State) -> Vec<String> {
+    keys(state, Kind::Cluster).filter_map(Key::cluster).map(ToString::to_string).collect()
+}
+
+/// From the most advanced node that gives one.
+async fn download(admin: &Admin, request: BackupRequest) -> Result<Vec<u8>> {
+    let survey = admin.survey().await;
+    let mut failure = Hint::error("no member of the hub answers", "`hubctl hub status` says why");
+    // A node that knows no members is empty.
+    for answer in survey.answers().iter().filter(|answer| !answer.status.members.is_empty()) {
+        let error = match admin.hub.backup_from(answer.address, request).await {
+            Ok(file) => return Ok(file),
+            Err(error) => error,
+        };
+        let hint = match error.code() {
+            Some(tonic::Code::Unimplemented) => "its release has no backups: upgrade one node",
+            None if !request.stale => "if the quorum is lost, --stale saves what the remaining nodes have",
+            _ => "the node's log says more",
+        };
+        let message = format!("node {} gives no backup: {}", answer.status.node_id, describe_hub_error(&error));
+        failure = Hint::error(message, hint);
+    }
+    Err(failure)
+}
+
+fn keys(state: &State, kind: Kind) -> impl Iterator<Item = &Key> {
+    state.resources().keys().filter(move |key| key.kind() == kind)
+}
+
+fn print(context: &Context, Backup { metadata, state }: &Backup) -> Result<()> {
+    let created = UNIX_EPOCH + Duration::from_millis(metadata.created_at_ms.min(LAST_DATE_MS));
+    let created = humantime::format_rfc3339_seconds(created).to_string();
+    let history = state.history_id().map(|id| id.to_string());
+    let exports = keys(state, Kind::Export).count();
+    let source = json!(metadata.source);
+    if context.output.is_document() {
+        let document = json!({
+            "meshId": metadata.mesh_id, "createdAt": created, "source": source, "revision": state.revision(),
+            "featureLevel": state.feature_level(), "historyId": history, "clusters": clusters(state),
+            "exports": exports, "tokens": state.tokens().len(), "nodes": members::document(&metadata.nodes),
+        });
+        return output::document(context.output, &document);
+    }
+    let nodes = metadata.nodes.iter().map(|(id, node)| format!("{id} ({}, {})", role(node), for_clients(node).api));
+    let lines = [
+        ("mesh", metadata.mesh_id.to_string()),
+        ("created", format!("{created}, {}", source.as_str().unwrap_or_default())),
+        ("revision", state.revision().to_string()),
+        ("feature level", state.feature_level().to_string()),
+        ("history", history.unwrap_or_else(|| "-".to_owned())),
+        ("clusters", clusters(state).join(", ")),
+        ("exports", exports.to_string()),
+        ("tokens", state.tokens().len().to_string()),
+        ("nodes", nodes.collect::<Vec<_>>().join(", ")),
+    ];
+    output::text(&lines.map(|(name, value)| format!("{name:15}{value}\n")).concat())
+}

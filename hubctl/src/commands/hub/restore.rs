@@ -1,0 +1,102 @@
+//! `hubctl hub restore`. The new history is made here, once, so that all nodes begin from the same bytes.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use hub_client::{Member, OPERATOR_ACCOUNT};
+use hub_state::HistoryId;
+use hub_state::backup::{Backup, Metadata, Source};
+use mesh::model::{SpiffeId, TrustDomain};
+
+use super::{backup, members};
+use crate::cli::{NodeAddress, Restore};
+use crate::context::Context;
+use crate::hub_nodes::admin::{Admin, api_addresses, save_addresses};
+use crate::hub_nodes::membership::{Membership, Nodes, voters};
+use crate::hub_nodes::platform::{Platform, only_for_machines};
+use crate::output::note;
+
+pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
+    let backup = backup::read(&options.file)?;
+    let operator = context.operator()?;
+    if backup.metadata.mesh_id != operator.mesh_id {
+        let message = format!("the backup is of the mesh {}, not of {}", backup.metadata.mesh_id, operator.mesh_id);
+        return Err(Hint::error(message, "name the credential of its hub with --operator"));
+    }
+    let timeout = options.timeout.duration();
+    let mut platform = Platform::find(context, options.directories, timeout).await?;
+    platform.files().check_root()?;
+    check_stopped(context, &platform).await?;
+    let nodes = match options.members.is_empty() {
+        true => former_nodes(&platform, &backup, options.voters).await?,
+        false => named_nodes(&platform, options.members)?,
+    };
+    let restored = new_history(backup, nodes.clone())?;
+    platform.restore(&nodes, &restored.encode(identity::sha256)).await?;
+    save_addresses(&context.operator_file()?, &nodes)?;
+    if !matches!(platform, Platform::Machines(_)) {
+        let hub = context.hub()?.with_deadline(timeout);
+        hub.linearizable_status().await.context("the nodes are restored, but do not serve")?;
+    }
+    if !api_addresses(&nodes).iter().any(|address| operator.api_addresses.contains(address)) {
+        note("warning: no node has an address of the old hub; agents find the new one only through an old address");
+    }
+    note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
+    note("repeat what was done since the backup: joins, leaves, drains, quotas and revoked tokens");
+    members::print(context, &nodes)
+}
+
+/// Two hubs with one root would each have a part of the agents.
+async fn check_stopped(context: &Context, platform: &Platform) -> Result<()> {
+    match platform {
+        Platform::Fleet(local) => local.check_stopped(),
+        Platform::Kubernetes(kubernetes) => kubernetes.check_stopped().await,
+        Platform::Machines(_) => match Admin::new(context)?.survey().await.answers().first() {
+            None => Ok(()),
+            Some(answer) => Err(Hint::error(
+                format!("node {} still runs at {}", answer.status.node_id, answer.address),
+                "stop every node of the old hub; before that, `hubctl hub backup --stale` saves what it has",
+            )),
+        },
+    }
+}
+
+/// Voters where the hub was, which is where the agents look for it.
+async fn former_nodes(platform: &Platform, backup: &Backup, count: Option<u8>) -> Result<Nodes> {
+    let former: Vec<_> = match platform {
+        Platform::Machines(_) => backup.metadata.nodes.clone().into_iter().filter(|(_, node)| node.voter).collect(),
+        Platform::Fleet(local) => local.planned().into_iter().collect(),
+        Platform::Kubernetes(kubernetes) => kubernetes.planned(),
+    };
+    let count = count.map_or(former.len().max(1), usize::from);
+    if count > former.len() && matches!(platform, Platform::Machines(_)) {
+        let message = format!("--voters: the backup has the addresses of only {}", former.len());
+        return Err(Hint::error(message, "name each node with --member"));
+    }
+    let highest_id = former.iter().map(|(id, _)| *id).max().unwrap_or_default();
+    let mut membership = Membership { nodes: former.into_iter().take(count).collect(), highest_id };
+    while membership.nodes.len() < count {
+        let node = platform.place(&membership, NodeAddress::default()).await?;
+        membership.highest_id = platform.next_id(&membership, &node);
+        membership.nodes.insert(membership.highest_id, node);
+    }
+    Ok(membership.nodes)
+}
+
+fn named_nodes(platform: &Platform, members: Vec<Member>) -> Result<Nodes> {
+    if !matches!(platform, Platform::Machines(_)) {
+        return Err(only_for_machines("--member"));
+    }
+    hub_client::check_members(&members)?;
+    Ok(voters(members))
+}
+
+fn new_history(Backup { metadata, state }: Backup, nodes: Nodes) -> Result<Backup> {
+    let now_ms = u64::try_from(SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis())?;
+    let actor = SpiffeId::system(TrustDomain::of_hub(&metadata.mesh_id), OPERATOR_ACCOUNT)?;
+    Ok(Backup {
+        state: state.restored(HistoryId(identity::random()?), now_ms, actor.to_string()),
+        metadata: Metadata { created_at_ms: now_ms, source: Source::Restored, nodes, ..metadata },
+    })
+}

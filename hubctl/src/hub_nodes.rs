@@ -1,0 +1,12 @@
+//! The nodes of a hub as an operator changes them: who they are, and where their files and processes are.
+//!
+//! Start reading at [`membership`], which is pure, then [`platform`].
+
+pub(crate) mod admin;
+pub(crate) mod kubernetes;
+pub(crate) mod local_fleet;
+pub(crate) mod machines;
+pub(crate) mod membership;
+pub(crate) mod node_config;
+pub(crate) mod platform;
+pub(crate) mod replacement;

@@ -1,0 +1,182 @@
+//! An operator's calls about the hub's nodes. The addresses in the credential follow what the calls show.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use api::hub::{AddMemberRequest, StatusResponse};
+use fleet::Hint;
+use futures_util::future::join_all;
+use hub_client::{HubClient, HubError, OperatorCredential, distinct};
+
+use super::membership::{Membership, Node, Nodes, for_clients};
+use crate::context::Context;
+use crate::output::note;
+
+/// A change of members may need an election or two.
+const CHANGE_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// A client of the hub, and the file of its credential.
+pub(crate) struct Admin {
+    pub(crate) hub: HubClient,
+    credential: PathBuf,
+}
+
+/// What was answered at each address.
+pub(crate) struct Survey(pub(crate) BTreeMap<String, Result<StatusResponse, HubError>>);
+
+/// The status of the node at an address.
+#[derive(Clone, Copy)]
+pub(crate) struct Answer<'a> {
+    pub(crate) address: &'a str,
+    pub(crate) status: &'a StatusResponse,
+}
+
+impl Survey {
+    /// The nodes that answered, the most advanced first. A restored hub has higher revisions than what it came from.
+    pub(crate) fn answers(&self) -> Vec<Answer<'_>> {
+        let answers = self.0.iter().filter_map(|(address, it)| Some(Answer { address, status: it.as_ref().ok()? }));
+        let mut answers: Vec<_> = answers.collect();
+        answers.sort_by_key(|Answer { status, .. }| {
+            std::cmp::Reverse((status.revision, status.applied_index, status.leader_id == status.node_id))
+        });
+        answers
+    }
+
+    /// The answer of one node.
+    pub(crate) fn of(&self, id: u64) -> Option<Answer<'_>> {
+        self.answers().into_iter().find(|answer| answer.status.node_id == id)
+    }
+
+    /// The members, as the most advanced node knows them.
+    pub(crate) fn membership(&self) -> Membership {
+        self.answers().first().map(|answer| answer.status.into()).unwrap_or_default()
+    }
+}
+
+impl Admin {
+    pub(crate) fn new(context: &Context) -> Result<Self> {
+        Ok(Self { hub: context.hub()?, credential: context.operator_file()? })
+    }
+
+    /// Asks the nodes of the credential, then the members that these name. It needs no quorum.
+    pub(crate) async fn survey(&self) -> Survey {
+        let mut survey = self.ask(self.hub.addresses()).await;
+        let mut others = api_addresses(&survey.membership().nodes);
+        others.retain(|address| !survey.0.contains_key(address));
+        survey.0.extend(self.ask(others).await.0);
+        // A node without a leader may have been removed long ago.
+        if survey.answers().first().is_some_and(|answer| survey.of(answer.status.leader_id).is_some()) {
+            self.follow(&survey.membership().nodes);
+        }
+        survey
+    }
+
+    /// The members, confirmed by a quorum.
+    pub(crate) async fn membership(&self) -> Result<Membership> {
+        let status = self.patient().linearizable_status().await?;
+        if status.feature_level == 0 {
+            let message = format!("node {} runs a release that cannot change members safely", status.node_id);
+            return Err(Hint::error(message, "upgrade all nodes of the hub first"));
+        }
+        let membership = Membership::from(&status);
+        self.follow(&membership.nodes);
+        Ok(membership)
+    }
+
+    /// The id of a node that was started at these addresses and waits to be added.
+    pub(crate) async fn waiting_at(&self, node: &Node) -> Option<u64> {
+        let status = self.hub.status_of(&for_clients(node).api).await.ok()?;
+        status.members.is_empty().then_some(status.node_id)
+    }
+
+    /// Adds a node that need not run yet.
+    pub(crate) async fn add_learner(&self, id: u64, node: &Node) -> Result<()> {
+        self.patient().add_member(AddMemberRequest { learner: true, ..request(id, node) }).await?;
+        note(&format!("node {id} is a learner"));
+        self.membership().await.map(drop)
+    }
+
+    /// Gives a learner its vote as soon as it has caught up.
+    pub(crate) async fn promote(&self, id: u64, node: &Node, within: Duration) -> Result<()> {
+        note(&format!("waiting until node {id} has caught up"));
+        match self.hub.clone().with_deadline(within).add_member(request(id, node)).await {
+            Err(HubError::Unreachable { .. }) => {
+                let hint = format!(
+                    "check that it runs and that the others reach it at {}; `hubctl hub promote {id}` goes on waiting, \
+                     `hubctl hub remove {id}` gives up",
+                    node.addresses.api
+                );
+                Err(Hint::error(format!("node {id} has not become a voter within {} s", within.as_secs()), hint))
+            }
+            outcome => Ok(outcome.map(|_| note(&format!("node {id} is a voter")))?),
+        }
+    }
+
+    /// Takes a member out.
+    pub(crate) async fn remove(&self, id: u64, membership: &Membership) -> Result<()> {
+        // The node that goes may never learn the outcome, so the others are asked.
+        let mut others = membership.nodes.clone();
+        others.remove(&id);
+        if self.reaches_directly(&others) {
+            self.hub.set_addresses(api_addresses(&others))?;
+        }
+        self.patient().remove_member(id).await.with_context(|| format!("node {id} cannot be removed"))?;
+        note(&format!("node {id} is removed"));
+        self.follow(&others);
+        Ok(())
+    }
+
+    async fn ask(&self, addresses: Vec<String>) -> Survey {
+        let answers = join_all(addresses.iter().map(|address| self.hub.status_of(address))).await;
+        Survey(addresses.into_iter().zip(answers).collect())
+    }
+
+    fn patient(&self) -> HubClient {
+        self.hub.clone().with_deadline(CHANGE_TIMEOUT)
+    }
+
+    /// Otherwise somebody wrote addresses of a tunnel or a proxy into the credential, which must stay.
+    fn reaches_directly(&self, nodes: &Nodes) -> bool {
+        api_addresses(nodes).iter().any(|address| self.hub.addresses().contains(address))
+    }
+
+    /// A credential that cannot be written, such as a mounted Secret, fails no command.
+    fn follow(&self, nodes: &Nodes) {
+        if !self.reaches_directly(nodes) {
+            return;
+        }
+        let known = self.hub.set_addresses(api_addresses(nodes)).map_err(anyhow::Error::from);
+        if let Err(error) = known.and_then(|()| save_addresses(&self.credential, nodes)) {
+            note(&format!("warning: {} keeps its old addresses: {}", self.credential.display(), error.root_cause()));
+        }
+    }
+}
+
+/// Writes the addresses of these nodes into an operator's credential.
+pub(crate) fn save_addresses(path: &Path, nodes: &Nodes) -> Result<()> {
+    let mut credential = OperatorCredential::load(path)?;
+    let (api, join) = (api_addresses(nodes), distinct(nodes.values().map(|node| &for_clients(node).join)));
+    if credential.api_addresses != api || credential.join_addresses != join {
+        (credential.api_addresses, credential.join_addresses) = (api, join);
+        crate::credential::replace(path, &credential)?;
+    }
+    Ok(())
+}
+
+/// Where agents and operators reach these nodes.
+pub(crate) fn api_addresses(nodes: &Nodes) -> Vec<String> {
+    distinct(nodes.values().map(|node| &for_clients(node).api))
+}
+
+fn request(id: u64, node: &Node) -> AddMemberRequest {
+    AddMemberRequest {
+        id,
+        api_address: node.addresses.api.clone(),
+        join_address: node.addresses.join.clone(),
+        advertised_api_address: node.advertised.as_ref().map(|to| to.api.clone()).unwrap_or_default(),
+        advertised_join_address: node.advertised.as_ref().map(|to| to.join.clone()).unwrap_or_default(),
+        learner: false,
+    }
+}

@@ -1,0 +1,122 @@
+//! Nodes that the operator starts: `hubctl` writes a directory for each, to be copied to its machine.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use hub_state::backup::RESTORE_FILE;
+use identity::files;
+use mesh::model::MeshId;
+
+use super::membership::{Membership, Node, Nodes};
+use super::node_config;
+use crate::output::note;
+
+/// The directories of a hub's nodes.
+pub(crate) struct Machines {
+    pub(crate) mesh_id: MeshId,
+    /// What `hub init` made, with the hub's root.
+    pub(crate) home: PathBuf,
+    /// Where `hub-<id>` are written.
+    pub(crate) parent: PathBuf,
+    /// Where a node has its directory on its machine, if not at the same path.
+    pub(crate) data_dir: Option<PathBuf>,
+}
+
+impl Machines {
+    /// With the nodes' directories beside the root.
+    pub(crate) fn at(home: &Path, mesh_id: MeshId) -> Self {
+        Self { mesh_id, home: home.to_owned(), parent: home.to_owned(), data_dir: None }
+    }
+
+    pub(crate) fn directory(&self, id: u64) -> PathBuf {
+        self.parent.join(format!("hub-{id}"))
+    }
+
+    /// The id for a new node: the next one that was not issued for another.
+    pub(crate) fn next_id(&self, membership: &Membership, node: &Node) -> u64 {
+        let is_same = |issued: Node| issued.addresses == node.addresses && issued.advertised == node.advertised;
+        let mut id = membership.highest_id + 1;
+        while self.directory(id).exists() && (self.has_data(id) || !self.issued(id).is_ok_and(is_same)) {
+            id += 1;
+        }
+        id
+    }
+
+    /// The node that a directory was written for.
+    pub(crate) fn issued(&self, id: u64) -> Result<Node> {
+        let path = self.directory(id).join(node_config::FILE);
+        let message = format!("node {id} is not a member, and was not issued here");
+        let hint = "`hubctl hub add --address HOST` issues a node and adds it".to_owned();
+        let text = files::read_text(&path).context(Hint { message, hint })?;
+        let mut nodes = node_config::members(&text).with_context(|| format!("{} is malformed", path.display()))?;
+        nodes.remove(&id).with_context(|| format!("{}: members: node {id} is not listed", path.display()))
+    }
+
+    /// Writes the directory of one of these nodes, unless it is there: the operator may have edited or copied it.
+    pub(crate) fn issue(&self, id: u64, nodes: &Nodes) -> Result<()> {
+        if self.has_config(id) {
+            return Ok(());
+        }
+        self.write_tls(id)?;
+        self.write_config(id, nodes)
+    }
+
+    /// Fails unless certificates can be issued, so that a command stops before its first change.
+    pub(crate) fn check_root(&self) -> Result<()> {
+        let message = format!("{} does not have the hub's root", self.home.display());
+        let hint = "name with --operator the operator.json that lies beside the directory ca/ of this hub".to_owned();
+        identity::ClusterCa::load(&self.home.join("ca")).map(drop).context(Hint { message, hint })
+    }
+
+    pub(crate) fn write_tls(&self, id: u64) -> Result<()> {
+        Ok(hub_client::issue_node_tls(&self.home, &self.mesh_id, &self.directory(id))?)
+    }
+
+    pub(crate) fn write_config(&self, id: u64, nodes: &Nodes) -> Result<()> {
+        let text = node_config::render(&self.mesh_id, id, nodes, &self.data_dir(id)?)?;
+        Ok(files::write_private(&self.directory(id).join(node_config::FILE), text.as_bytes())?)
+    }
+
+    /// Tells the operator how to start a node.
+    pub(crate) fn explain_start(&self, id: u64) -> Result<()> {
+        let (from, to) = (self.directory(id), self.data_dir(id)?);
+        let place = if from == to { "the same path".to_owned() } else { to.display().to_string() };
+        note(&format!("move {} to {place} on the machine of node {id}, and run there:", from.display()));
+        note(&format!("  isthmus-hub --config {}", to.join(node_config::FILE).display()));
+        Ok(())
+    }
+
+    /// Writes the directories of a restored hub.
+    pub(crate) fn restore(&self, nodes: &Nodes, file: &[u8]) -> Result<()> {
+        if let Some(id) = nodes.keys().find(|id| self.has_data(**id)) {
+            let message = format!("{} has data, which a restore never overwrites", self.directory(*id).display());
+            return Err(Hint::error(message, "name a new directory with --dir, or move this one away"));
+        }
+        for id in nodes.keys().copied() {
+            self.write_restore_file(id, file)?;
+            self.write_config(id, nodes)?;
+        }
+        nodes.keys().try_for_each(|id| self.explain_start(*id))
+    }
+
+    /// With a new certificate: the old one may have expired.
+    pub(crate) fn write_restore_file(&self, id: u64, file: &[u8]) -> Result<()> {
+        self.write_tls(id)?;
+        Ok(files::write_private(&self.directory(id).join(RESTORE_FILE), file)?)
+    }
+
+    pub(crate) fn has_config(&self, id: u64) -> bool {
+        self.directory(id).join(node_config::FILE).exists()
+    }
+
+    /// Whether a directory has more than `issue` writes.
+    pub(crate) fn has_data(&self, id: u64) -> bool {
+        let mut entries = std::fs::read_dir(self.directory(id)).into_iter().flatten().flatten();
+        entries.any(|entry| entry.file_name() != "tls" && entry.file_name() != node_config::FILE)
+    }
+
+    fn data_dir(&self, id: u64) -> Result<PathBuf> {
+        Ok(std::path::absolute(self.data_dir.clone().unwrap_or_else(|| self.directory(id)))?)
+    }
+}

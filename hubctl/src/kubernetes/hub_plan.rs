@@ -1,0 +1,146 @@
+//! The inputs of the hub's manifests: the record of the installation, the files beside it, and what the cluster says.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use identity::files;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Node, Service};
+use kube::api::{Api, ListParams};
+use kube::{Client, ResourceExt as _};
+use serde::Deserialize;
+use tokio::time::Instant;
+
+use super::client::explain;
+use super::home::{Address, Home, HubInstallation};
+use super::manifests::{self, HUB_NAMESPACE, Hub, ServiceType, Voter, hub_pod_name, voter_services};
+use super::object::Object;
+use super::{apply, hub_address, hub_pods};
+use crate::output::note;
+
+const INTERVAL: Duration = Duration::from_secs(1);
+
+/// A pod that was added from another copy of the files gets its certificate here.
+pub(crate) fn plan(home: &Home, installation: &HubInstallation) -> Result<Hub> {
+    let voter = |(pod, address): (u64, &Address)| {
+        let directory = home.path().join(hub_pod_name(pod));
+        if !directory.exists() {
+            hub_client::issue_node_tls(home.path(), &installation.mesh_id, &directory)?;
+        }
+        let [cert, key, roots] = Voter::tls_files().map(|file| files::read_text(&directory.join("tls").join(file)));
+        Ok(Voter { pod, id: installation.node_id(pod), advertised: address.into(), tls: [cert?, key?, roots?] })
+    };
+    Ok(Hub {
+        mesh_id: installation.mesh_id.clone(),
+        image: installation.image.clone(),
+        storage_class: installation.storage_class.clone(),
+        service_type: installation.service_type,
+        voters: (1..).zip(&installation.voters).map(voter).collect::<Result<_>>()?,
+    })
+}
+
+/// Takes image and nodes from the cluster, if it has the hub: they may have been changed from another copy of the record.
+pub(crate) async fn adopt_running(client: &Client, installation: &mut HubInstallation) -> Result<()> {
+    let set = hub_pods::api::<StatefulSet>(client).get_opt("hub").await.map_err(explain)?;
+    if let Some(image) = set.and_then(|set| set.spec.template.spec?.containers.into_iter().next()?.image) {
+        installation.image = image;
+    }
+    let config_map = hub_pods::api::<ConfigMap>(client).get_opt("hub").await.map_err(explain)?;
+    match config_map.and_then(|config_map| config_map.data?.into_values().next()) {
+        Some(config) => adopt(&config, installation).context("the ConfigMap hub is not as hubctl wrote it"),
+        None => Ok(()),
+    }
+}
+
+fn adopt(config: &str, installation: &mut HubInstallation) -> Result<()> {
+    #[derive(Deserialize)]
+    struct Config {
+        /// In the order of their pods.
+        members: Vec<Member>,
+    }
+    #[derive(Deserialize)]
+    struct Member {
+        id: u64,
+        advertised: Address,
+    }
+    let Config { members } = serde_saphyr::from_str(config)?;
+    installation.node_ids = (1..).zip(members.iter().map(|member| member.id)).filter(|(pod, id)| pod != id).collect();
+    installation.voters = members.into_iter().map(|member| member.advertised).collect();
+    Ok(())
+}
+
+/// A cluster is told apart by its first namespace: contexts are names that are used again.
+pub(crate) async fn cluster_uid(client: &Client) -> Result<String> {
+    let namespaces: Api<Namespace> = Api::all(client.clone());
+    namespaces.get("kube-system").await.map_err(explain)?.uid().context("the namespace kube-system has no UID")
+}
+
+/// The nodes of the cluster.
+pub(crate) async fn machines(client: &Client) -> Result<Vec<Node>> {
+    Ok(Api::all(client.clone()).list(&ListParams::default()).await.map_err(explain)?.items)
+}
+
+/// Load balancers get their addresses once their Services exist, so these are applied first.
+pub(crate) async fn load_balancers(client: &Client, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
+    let services = voter_services(ServiceType::LoadBalancer, voters);
+    let mut objects = vec![Object::new(&manifests::namespace(HUB_NAMESPACE))?];
+    for service in &services {
+        objects.push(Object::new(service)?);
+    }
+    apply::apply(client, &objects).await?;
+    note("waits for the addresses of the load balancers");
+    let api: Api<Service> = Api::namespaced(client.clone(), HUB_NAMESPACE);
+    let mut interval = tokio::time::interval(INTERVAL);
+    loop {
+        interval.tick().await;
+        let mut found = Vec::new();
+        for service in &services {
+            found.push(api.get(&service.name_any()).await.map_err(explain)?);
+        }
+        if let Some(addresses) = hub_address::at_load_balancers(&found) {
+            return Ok(addresses);
+        }
+        if Instant::now() >= deadline {
+            let hint = "use --service-type node-port if the cluster has no load balancers";
+            return Err(Hint::error("the load balancers of the hub got no address", hint));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_outdated_record_gives_the_nodes_that_run() {
+        let directory = tempfile::tempdir().unwrap();
+        let home = Home::at(directory.path().to_owned());
+        let mut outdated = HubInstallation {
+            context: "east".to_owned(),
+            cluster_uid: "1".to_owned(),
+            mesh_id: "mesh".parse().unwrap(),
+            image: "isthmus:1".to_owned(),
+            service_type: ServiceType::NodePort,
+            storage_class: None,
+            voters: hub_address::given(&["hub.example".to_owned()], 1).unwrap(),
+            node_ids: [].into(),
+        };
+        let (mesh_id, members) = (outdated.mesh_id.clone(), vec!["1=a:1,a:2".parse().unwrap()]);
+        hub_client::init(&hub_client::InitRequest { mesh_id, dir: home.path().to_owned(), members }).unwrap();
+        let mut running = HubInstallation { node_ids: [(2, 4)].into(), ..outdated.clone() };
+        running.voters.extend([2, 3].map(|pod| hub_address::continued(&outdated.voters, &[], pod).unwrap()));
+        assert_eq!(running.voters[2].api, "hub.example:30447");
+
+        let content = |installation: &HubInstallation, title: &str| {
+            let objects = plan(&home, installation).unwrap().objects().unwrap();
+            objects.into_iter().find(|object| object.title() == title).unwrap().content
+        };
+        let template = |installation| content(installation, "StatefulSet hub")["spec"]["template"].take();
+        assert_eq!(template(&running), template(&outdated), "a change of members restarts no pod");
+        let config = content(&running, "ConfigMap hub")["data"]["hub-2.yaml"].as_str().unwrap().to_owned();
+        assert!(config.starts_with("node_id: 4\n") && config.contains("- id: 4\n  api: hub-2."), "{config}");
+        adopt(&config, &mut outdated).unwrap();
+        assert_eq!(outdated, running);
+    }
+}
