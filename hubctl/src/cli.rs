@@ -1,5 +1,6 @@
 //! The command line.
 
+mod audit;
 mod duration;
 mod examples;
 mod fleets;
@@ -8,6 +9,7 @@ mod hub;
 mod hub_nodes;
 mod inject;
 mod kubernetes;
+mod quota;
 mod trust;
 
 use std::path::PathBuf;
@@ -16,12 +18,14 @@ use clap::{Args, CommandFactory as _, Parser, Subcommand};
 
 use crate::context::Context;
 
+pub(crate) use audit::Audit;
 use duration::parse_duration;
 pub(crate) use fleets::*;
 pub(crate) use hub::*;
 pub(crate) use hub_nodes::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
+pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use trust::*;
 
 /// Operates an Isthmus mesh, and plays with one on this machine.
@@ -60,6 +64,11 @@ pub(crate) enum Command {
     /// The hub itself
     #[command(subcommand)]
     Hub(HubCommand),
+    /// Who changed what at the hub, newest first
+    Audit(Audit),
+    /// How much each cluster may store at the hub
+    #[command(subcommand)]
+    Quota(QuotaCommand),
     /// Join tokens
     #[command(subcommand)]
     Token(TokenCommand),
@@ -118,7 +127,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Leave the mesh: exports first, so that nobody uses them any more, then everything else; the name is free afterwards
+    /// Leave the mesh: exports first, so that nobody uses them any more, then everything else; the name stays reserved for its CA
     Leave(Leave),
 }
 
@@ -211,6 +220,9 @@ pub(crate) enum TokenCommand {
         /// How long it can be used, such as 15m
         #[arg(long, default_value = "15m", value_parser = parse_duration)]
         ttl: u64,
+        /// Let a new CA take the name or trust domain of a cluster that left, and with it all that is exported to it
+        #[arg(long)]
+        reuse_name: bool,
     },
     /// All tokens, without their secrets
     List,

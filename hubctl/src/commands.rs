@@ -1,6 +1,7 @@
 //! One module per group of commands. Each returns the exit code.
 
 mod analyze;
+mod audit;
 mod bug_report;
 mod check;
 mod cluster;
@@ -14,6 +15,7 @@ mod join;
 mod mesh;
 mod proxy;
 mod proxy_status;
+mod quota;
 mod token;
 mod trust;
 mod uninstall;
@@ -37,6 +39,8 @@ pub(crate) async fn run(cli: Cli) -> Result<u8> {
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
         Command::BugReport(options) => bug_report::run(options).await,
         Command::Hub(command) => hub::run(context, command).await,
+        Command::Audit(options) => audit::run(context, &options).await,
+        Command::Quota(command) => quota::run(context, command).await,
         Command::Token(command) => token::run(context, command).await,
         Command::JoinCluster(options) => join::run(context, options).await,
         Command::Clusters => mesh::clusters(context).await,

@@ -187,7 +187,9 @@ async fn rebuild_west(scenario: &Scenario, lost: &[&str]) {
     let data = scenario.fleet.layout.agent("west");
     std::fs::remove_file(data.join("hub.json")).unwrap();
     lost.iter().for_each(|directory| std::fs::remove_dir_all(data.join(directory)).unwrap());
-    let line = scenario.ok(&["token", "create", "--cluster", "west"]).await;
+    let mut create = vec!["token", "create", "--cluster", "west"];
+    create.extend(lost.contains(&"ca").then_some("--reuse-name"));
+    let line = scenario.ok(&create).await;
     let line = line.replace("./agent", &data.display().to_string());
     scenario.ok(&line.split_whitespace().skip(1).collect::<Vec<_>>()).await;
     for file in files_below(&scenario.fleet.layout.cluster("west")) {

@@ -9,7 +9,7 @@ const GROUPS: [(&str, &[&str]); 5] = [
     ("Try it on this machine", &["demo", "fleet"]),
     ("Install", &["install", "token", "join-cluster", "inject", "verify-install", "uninstall"]),
     ("Look at the mesh", &["clusters", "services", "exports", "gateways"]),
-    ("Operate", &["hub", "cluster", "trust", "drain", "undrain"]),
+    ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "audit"]),
     ("Find a fault", &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "bug-report"]),
 ];
 

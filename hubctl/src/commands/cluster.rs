@@ -55,7 +55,9 @@ pub(super) async fn leave(context: &Context, options: Leave) -> Result<u8> {
         Err(error) if error.code() == Some(Code::FailedPrecondition) => 0,
         Err(error) => return Err(error.into()),
     };
-    note(&format!("{cluster} has left; connections with it end within 5 s, and its name is free"));
+    note(&format!(
+        "{cluster} has left; connections with it end within 5 s. Another CA can take its name with `hubctl token create --reuse-name`"
+    ));
     print_result(context, &cluster, "left", revision)
 }
 

@@ -12,10 +12,10 @@ use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> {
     match command {
-        TokenCommand::Create { cluster, trust_domain, ttl } => {
+        TokenCommand::Create { cluster, trust_domain, ttl, reuse_name } => {
             let cluster = ClusterName::new(cluster)?;
             let trust_domain = trust_domain.map(TrustDomain::new).transpose()?;
-            create(context, cluster, trust_domain, ttl).await
+            create(context, cluster, trust_domain, ttl, reuse_name).await
         }
         TokenCommand::List => list(context).await,
         TokenCommand::Revoke { id } => {
@@ -26,12 +26,18 @@ pub(super) async fn run(context: &Context, command: TokenCommand) -> Result<u8> 
     }
 }
 
-async fn create(context: &Context, cluster: ClusterName, trust_domain: Option<TrustDomain>, ttl: u64) -> Result<u8> {
+async fn create(
+    context: &Context,
+    cluster: ClusterName,
+    trust_domain: Option<TrustDomain>,
+    ttl: u64,
+    reuse_name: bool,
+) -> Result<u8> {
     let request = CreateTokenRequest {
         cluster: cluster.to_string(),
         trust_domain: trust_domain.as_ref().map(ToString::to_string).unwrap_or_default(),
         ttl_seconds: ttl,
-        reuse_name: false,
+        reuse_name,
     };
     let token = context.hub()?.create_token(request).await?;
     let mut line = format!(
