@@ -101,7 +101,8 @@ impl HubConnector {
         mirror: &mut HubMirror,
         backoff: &mut Backoff,
     ) -> Result<(), HubError> {
-        let mut watch = client.watch(mirror.revision).await?;
+        let position = hub_client::WatchPosition { revision: mirror.revision, history_id: mirror.history_id.clone() };
+        let mut watch = client.resume(position).await?;
         loop {
             let message = watch.next().await?;
             backoff.reset();
