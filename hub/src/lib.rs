@@ -31,6 +31,8 @@ mod raft_types;
 mod restore;
 mod serve;
 mod signed_facts;
+#[cfg(test)]
+mod simulation;
 mod storage;
 mod timing;
 mod trust;

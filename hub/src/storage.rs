@@ -42,4 +42,6 @@ pub(crate) use {
 };
 
 #[cfg(test)]
+mod golden;
+#[cfg(test)]
 mod tests;

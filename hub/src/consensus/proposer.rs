@@ -60,10 +60,10 @@ pub(super) struct BatchWriter {
 }
 
 impl BatchWriter {
-    /// Ends when Raft has stopped.
+    /// Ends when Raft has stopped, or the node is dropped.
     pub(super) async fn run(mut self) {
         let raft = self.raft.clone();
-        while raft.server_metrics().has_changed().is_ok() {
+        while raft.server_metrics().has_changed().is_ok() && !self.queue.is_closed() {
             if leadership(&raft).is_none() {
                 tokio::select! {
                     () = leadership_changed(&raft, None) => {}

@@ -223,3 +223,18 @@ async fn a_node_without_its_log_does_not_start() {
     let error = hub.start_error(3).await;
     assert!(error.contains("raft.redb is missing") && error.contains("hint:"), "{error}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn an_emptied_node_does_not_start_under_its_old_id() {
+    let mut hub = Hub::start(Setup::default()).await;
+    hub.join("east").await;
+    hub.converged().await;
+    hub.stop(1).await;
+    std::fs::remove_file(hub.data_dir(1).join("raft.redb")).unwrap();
+    delete(&hub.data_dir(1).join("sled"));
+    // The second start finds the files that the first one made.
+    for _ in 0..2 {
+        let error = hub.start_error(1).await;
+        assert!(error.contains("node 1 has no data") && error.contains("hubctl hub replace 1"), "{error}");
+    }
+}

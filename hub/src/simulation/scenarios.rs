@@ -1,0 +1,269 @@
+//! Sequences that lost writes, blocked or misled. Time is simulated, so a sleep is part of the story and takes none.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use hub_state::{FeatureLevel, Key, Value};
+use tokio::time::{Instant, sleep, timeout};
+use tonic::Code;
+
+use super::clients::Agent;
+use super::operator::Operator;
+use super::world::{LEASE_TTL, Setup, World, addresses_of, simulate};
+use crate::consensus::MemberChange;
+use crate::raft_types::NodeId;
+
+const THREE: Setup = Setup { voters: 3, snapshot_every: 10, level: FeatureLevel::LATEST, rtt_ms: 2 };
+/// More writes than the log of [`THREE`] keeps.
+const BEYOND_THE_LOG: usize = 25;
+
+/// Runs a story on a hub that node 1 leads and that one cluster has joined. It ends with a write that all nodes apply.
+fn scenario(setup: Setup, story: impl AsyncFnOnce(&Arc<World>, &mut Agent)) {
+    simulate(1, setup, async |world| {
+        let mut east = world.patiently("a join", Agent::join(world, "east")).await;
+        world.until("a hub", || world.has_converged()).await;
+        assert_eq!(world.leader(), Some(1));
+        story(world, &mut east).await;
+        world.heal();
+        east.write(1).await;
+        world.until("all nodes to have everything", || world.has_converged()).await;
+    });
+}
+
+fn seconds(seconds: u64) -> Duration {
+    Duration::from_secs(seconds)
+}
+
+fn term(world: &World, id: NodeId) -> u64 {
+    world.node(id).unwrap().raft.metrics().borrow().current_term
+}
+
+#[test]
+fn a_leader_whose_pending_write_a_snapshot_overtook_writes_again() {
+    scenario(THREE, async |world, east| {
+        world.partition(&[1]);
+        east.write_at(1).await.unwrap_err();
+        east.write(BEYOND_THE_LOG).await;
+        world.heal();
+        world.until("the snapshot", || world.has_converged() && world.network.links().snapshots_installed > 0).await;
+        let mut operator = Operator::new(world);
+        world.patiently("a removal", operator.remove(2)).await;
+        world.patiently("a removal", operator.remove(3)).await;
+        east.write_at(1).await.unwrap();
+    });
+}
+
+#[test]
+fn an_emptied_node_does_not_help_to_undo_what_it_acknowledged() {
+    scenario(THREE, async |world, east| {
+        world.partition(&[3]);
+        east.write(3).await;
+        world.process(1).kill();
+        world.wipe(2);
+        world.network.links().cut.clear();
+        sleep(seconds(20)).await;
+        assert_eq!(world.leader(), None, "only node 1 has the writes");
+        world.start(1);
+        world.until("the refusal", || world.exit(2).is_some_and(|why| why.contains("hubctl hub replace 2"))).await;
+        let mut operator = Operator::new(world);
+        world.patiently("a removal", operator.remove(2)).await;
+        world.patiently("a new node", operator.add_voter()).await;
+        let again = operator.try_change(1, 2, MemberChange::AddVoter(addresses_of(2))).await.unwrap_err();
+        assert!(again.message().contains("ids are not used again"), "{again}");
+    });
+}
+
+#[test]
+fn a_node_survives_a_power_cut_at_every_write_of_installing_a_snapshot() {
+    scenario(THREE, async |world, east| {
+        for writes in 0.. {
+            world.partition(&[3]);
+            east.write(BEYOND_THE_LOG).await;
+            // The append that was under way ends, and with it its hold on the log.
+            sleep(seconds(6)).await;
+            let process = world.process(3);
+            process.host().snapshot_latency_ms = 100;
+            process.host().writes_until_power_cut = Some(writes);
+            let installed = world.network.links().snapshots_installed;
+            let has_installed = || world.network.links().snapshots_installed > installed;
+            world.network.links().cut.clear();
+            world.until("the snapshot or the cut", || has_installed() || process.ended.is_cancelled()).await;
+            if has_installed() {
+                return assert!(writes > 4, "a snapshot takes a write, a rename and two syncs");
+            }
+            world.heal();
+            world.until("the recovery", || world.has_converged()).await;
+        }
+    });
+}
+
+#[test]
+fn a_snapshot_is_installed_while_another_is_built() {
+    scenario(THREE, async |world, east| {
+        world.process(3).host().snapshot_latency_ms = 8000;
+        east.write(12).await;
+        world.partition(&[3]);
+        east.write(BEYOND_THE_LOG).await;
+        sleep(seconds(6)).await;
+        world.heal();
+        world.until("the snapshot", || world.has_converged() && world.network.links().snapshots_installed > 0).await;
+        world.process(3).cut_power();
+    });
+}
+
+#[test]
+fn a_leader_whose_snapshots_are_damaged_makes_a_new_one() {
+    scenario(THREE, async |world, east| {
+        world.process(3).kill();
+        east.write(BEYOND_THE_LOG).await;
+        sleep(seconds(6)).await;
+        world.process(1).host().snapshots.files.values_mut().for_each(|file| file.content[20] ^= 1);
+        world.heal();
+        world.until("the snapshot", || world.has_converged()).await;
+    });
+}
+
+#[test]
+fn distant_nodes_write_keep_their_leader_and_replace_a_dead_one() {
+    for rtt_ms in [2, 150, 300, 600] {
+        scenario(Setup { rtt_ms, ..THREE }, async |world, east| {
+            let (before, began) = (term(world, 1), Instant::now());
+            for _ in 0..20 {
+                east.write_at(1).await.unwrap();
+            }
+            let write = began.elapsed() / 20;
+            east.write_at(2).await.unwrap();
+            east.read_at(3).await.unwrap();
+            assert_eq!(term(world, 1), before);
+            world.process(1).kill();
+            let killed = Instant::now();
+            east.write(1).await;
+            println!("RTT {rtt_ms} ms: a write takes {write:?}, the first after a kill {:?}", killed.elapsed());
+            assert!(killed.elapsed() < Duration::from_millis(2500 + 20 * rtt_ms));
+        });
+    }
+}
+
+#[test]
+fn an_entry_that_travels_longer_than_an_election_timeout_causes_no_election() {
+    scenario(THREE, async |world, east| {
+        let before = term(world, 1);
+        (world.network.links().bytes_per_ms, east.fact_bytes) = (Some(15), 60_000);
+        east.write_at(1).await.unwrap();
+        assert_eq!(term(world, 1), before);
+    });
+}
+
+#[test]
+fn disks_that_take_up_to_a_second_still_elect_and_write() {
+    scenario(THREE, async |world, east| {
+        world.ids().into_iter().for_each(|id| world.process(id).host().latency_ms = 1000);
+        world.process(1).kill();
+        east.write(5).await;
+    });
+}
+
+#[test]
+fn a_leader_without_a_quorum_confirms_no_lease_and_expires_none_for_it() {
+    scenario(Setup { voters: 5, ..THREE }, async |world, east| {
+        east.renew_at(1).await.unwrap();
+        [3, 4, 5].into_iter().for_each(|id| world.process(id).kill());
+        timeout(seconds(5), world.node(1).unwrap().quorum_lost()).await.expect("the leader notices");
+        timeout(seconds(3), world.node(2).unwrap().quorum_lost()).await.expect("and its follower");
+        for node in [1, 2] {
+            assert_eq!(east.renew_at(node).await.unwrap_err().code(), Code::Unavailable);
+        }
+        world.heal();
+        east.write(1).await;
+        let replica = world.node(1).unwrap().replica.clone();
+        let lease = || replica.read(|state| state.resources()[&Key::Lease(east.cluster.clone())].value.clone());
+        sleep(LEASE_TTL / 2).await;
+        assert!(matches!(lease(), Value::Lease(lease) if lease.epoch == 1));
+        sleep(LEASE_TTL).await;
+        assert!(matches!(lease(), Value::Lease(lease) if !lease.live));
+    });
+}
+
+#[test]
+fn a_leader_that_is_heard_but_hears_nothing_is_replaced() {
+    scenario(THREE, async |world, east| {
+        world.network.links().cut = [(2, 1), (3, 1)].into();
+        east.write(1).await;
+        assert_ne!(world.leader(), Some(1));
+    });
+}
+
+#[test]
+fn a_node_that_returns_causes_no_election() {
+    scenario(THREE, async |world, _| {
+        let before = term(world, 1);
+        world.partition(&[3]);
+        sleep(seconds(20)).await;
+        world.heal();
+        sleep(seconds(10)).await;
+        assert_eq!([1, 2, 3].map(|id| term(world, id)), [before; 3]);
+    });
+}
+
+#[test]
+fn a_leader_that_restarts_answers_no_read_from_before_its_last_write() {
+    scenario(THREE, async |world, east| {
+        for _ in 0..10 {
+            east.write(1).await;
+            let leader = world.leader().unwrap();
+            world.process(leader).cut_power();
+            world.start(leader);
+            while east.read_at(leader).await.is_err() {
+                sleep(Duration::from_millis(1)).await;
+            }
+        }
+    });
+}
+
+#[test]
+fn a_write_is_on_the_leaders_disk_too_before_it_is_acknowledged() {
+    scenario(Setup { voters: 1, ..THREE }, async |world, east| {
+        world.process(1).host().latency_ms = 200;
+        for _ in 0..5 {
+            east.write(1).await;
+            world.process(1).cut_power();
+            world.start(1);
+        }
+    });
+}
+
+#[test]
+fn a_full_leader_yields_and_a_full_hub_says_so_and_reads() {
+    scenario(THREE, async |world, east| {
+        world.process(1).host().full = true;
+        east.write_at(2).await.unwrap();
+        assert_ne!(world.leader(), Some(1));
+        world.ids().into_iter().for_each(|id| world.process(id).host().full = true);
+        assert_eq!(east.write_at(2).await.unwrap_err().code(), Code::ResourceExhausted);
+        east.read_at(2).await.unwrap();
+    });
+}
+
+#[test]
+fn no_change_of_members_costs_the_quorum() {
+    scenario(THREE, async |world, east| {
+        let operator = Operator::new(world);
+        world.process(3).kill();
+        let absent = operator.try_change(1, 4, MemberChange::AddVoter(addresses_of(4))).await.unwrap_err();
+        assert!(absent.message().contains("has not caught up"), "{absent}");
+        let needed = operator.try_change(1, 2, MemberChange::Remove).await.unwrap_err();
+        assert!(needed.message().contains("would have no quorum"), "{needed}");
+        east.write_at(1).await.unwrap();
+    });
+}
+
+#[test]
+fn a_second_join_with_another_trust_domain_is_refused_at_every_level() {
+    for level in [FeatureLevel::INITIAL, FeatureLevel::LATEST] {
+        scenario(Setup { level, ..THREE }, async |world, east| {
+            assert_ne!(east.join_as("east.other").await.unwrap_err().code(), Code::Unavailable);
+            east.join_as("east.demo").await.unwrap();
+            world.ids().into_iter().for_each(|id| world.process(id).kill());
+        });
+    }
+}
