@@ -22,6 +22,7 @@ mod leadership;
 mod leases;
 mod members;
 mod proposer;
+mod read_index;
 mod requests;
 mod start;
 

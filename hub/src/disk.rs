@@ -44,11 +44,8 @@ impl Disk {
 
     /// Why nothing may be written now; `None` if there is space. Calls `statvfs`, which takes microseconds.
     pub(crate) fn full_reason(&self) -> Option<String> {
-        let free = match statvfs(&self.directory) {
-            Ok(stat) => stat.f_bavail.saturating_mul(stat.f_frsize),
-            // An unknown size is no reason to stop.
-            Err(_) => return None,
-        };
+        // An unknown size is no reason to stop.
+        let free = free_bytes(&self.directory)?;
         let mut full = self.full.lock().unwrap_or_else(PoisonError::into_inner);
         let now = is_full(*full, free);
         if now != *full {
@@ -94,6 +91,15 @@ impl Disk {
     fn reserve_path(&self) -> PathBuf {
         self.directory.join("reserve")
     }
+}
+
+/// Whether a file of this size can be written without making the disk full.
+pub(crate) fn has_room(directory: &Path, bytes: u64) -> bool {
+    free_bytes(directory).is_none_or(|free| !is_full(false, free.saturating_sub(bytes)))
+}
+
+fn free_bytes(directory: &Path) -> Option<u64> {
+    statvfs(directory).ok().map(|stat| stat.f_bavail.saturating_mul(stat.f_frsize))
 }
 
 /// Recovery needs more free space, so that the state does not flap.

@@ -10,7 +10,6 @@
 //! the disk through [`Volume`], which the simulation implements too.
 
 mod data_dir;
-mod file_lock;
 mod fingerprint;
 mod log;
 mod log_records;

@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::peer::{NodeStatus, Probe};
-use crate::raft_types::{NO_LEADER, NodeId};
+use crate::peer::Probe;
+use crate::raft_types::{LogId, NO_LEADER, NodeId};
 
 /// How long empty nodes that are a majority wait for the rest, which might have data, before they form a new hub.
 const FORMATION_DELAY: Duration = Duration::from_secs(3);
@@ -31,6 +31,8 @@ pub(super) enum Admission {
     Refused {
         witness: NodeId,
     },
+    /// Only nodes of the first release answer, which keep no record, and this one is configured as one of them.
+    WaitForUpgrade,
     /// One of these may be the only node that has.
     WaitFor(BTreeSet<NodeId>),
 }
@@ -38,31 +40,33 @@ pub(super) enum Admission {
 pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
     let Inquiry { id, configured, answers, waited } = inquiry;
     let statuses = || answers.values().filter_map(Probe::status);
-    let formed = || statuses().filter(|status| had_leader(status));
+    let formed = || statuses().filter(|status| had_leader(status.last_log_id));
     let is_outside = statuses().any(|status| status.leads && !status.voters.contains(id));
-    let has_witnessed = |answer: &Probe| match answer {
-        Probe::Status(status) => status.witnessed.contains(id),
-        // It keeps no record; a node that is configured as a member probably was one.
-        Probe::FirstRelease { initialised } => *initialised && configured.contains(id) && formed().next().is_none(),
-    };
+    let has_witnessed = |answer: &Probe| answer.status().is_some_and(|status| status.witnessed.contains(id));
     if let Some((witness, _)) = answers.iter().find(|(_, answer)| has_witnessed(answer)) {
         return Admission::Refused { witness: *witness };
     }
     let newest = formed().max_by_key(|status| status.last_log_id);
     let mut silent = newest.map_or_else(|| configured.clone(), |status| status.voters.clone());
     silent.retain(|node| node != id && !answers.contains_key(node));
+    let is_old_hub = newest.is_none() && answers.values().any(|it| *it == Probe::FirstRelease { initialised: true });
+    if is_old_hub && configured.contains(id) {
+        return Admission::WaitForUpgrade;
+    }
     let is_new_hub = newest.is_none() && silent.len() * 2 < configured.len() && *waited >= FORMATION_DELAY;
     // Nothing has counted on a node that is no voter, and it becomes one only when it has caught up.
     if silent.is_empty() || is_outside || is_new_hub { Admission::Admitted } else { Admission::WaitFor(silent) }
 }
 
-fn had_leader(status: &NodeStatus) -> bool {
-    status.last_log_id.is_some_and(|last| last.leader_id.node_id != NO_LEADER)
+/// Whether a log that ends so has more than a hub begins with.
+pub(super) fn had_leader(last_log_id: Option<LogId>) -> bool {
+    last_log_id.is_some_and(|last| last.leader_id.node_id != NO_LEADER)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::peer::NodeStatus;
 
     fn member(witnessed: &[NodeId], leads: bool) -> Probe {
         Probe::Status(NodeStatus {
@@ -104,7 +108,7 @@ mod tests {
     #[test]
     fn among_nodes_of_the_first_release_the_configuration_decides() {
         let old = || [1, 2].map(|id| (id, Probe::FirstRelease { initialised: true }));
-        assert_eq!(ask(3, 0, old()), Admission::Refused { witness: 1 });
+        assert_eq!(ask(3, 0, old()), Admission::WaitForUpgrade);
         assert_eq!(ask(4, 3, old()), Admission::Admitted);
     }
 }

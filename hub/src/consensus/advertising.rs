@@ -4,6 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use hub_client::Advertised;
+use tonic::Status;
+
 use super::handle::Consensus;
 use crate::peer::NodeRequest;
 use crate::raft_types::HubNode;
@@ -19,16 +22,9 @@ pub(super) async fn advertise(node: Arc<Consensus>) {
     if node.replica.position().wait_for(|_| own().is_some()).await.is_err() {
         return;
     }
-    while let Some(known) = own()
-        && known.advertised.as_ref() != Some(&advertised)
-    {
-        let (id, changed) = (node.id(), HubNode { advertised: Some(advertised.clone()), ..known });
-        let request = match node.is_voter(id) {
-            true => NodeRequest::AddMember { id, node: changed },
-            false => NodeRequest::AddLearner { id, node: changed },
-        };
-        match node.execute(request).await {
-            Ok(_) => {
+    while own().is_some_and(|known| known.advertised.as_ref() != Some(&advertised)) {
+        match announce(&node, &advertised).await {
+            Ok(()) => {
                 tracing::info!(api = advertised.api, join = advertised.join, "changed the advertised addresses");
                 return;
             }
@@ -39,4 +35,17 @@ pub(super) async fn advertise(node: Arc<Consensus>) {
         }
         tokio::time::sleep(RETRY_INTERVAL).await;
     }
+}
+
+async fn announce(node: &Consensus, advertised: &Advertised) -> Result<(), Status> {
+    // A node that was removed while it was down does not know, and would add itself again. It passes no barrier.
+    node.barrier().await?;
+    let id = node.id();
+    let known = node.replica.nodes().remove(&id).ok_or_else(|| Status::not_found("this node was removed"))?;
+    let changed = HubNode { advertised: Some(advertised.clone()), ..known };
+    let request = match node.is_voter(id) {
+        true => NodeRequest::AddMember { id, node: changed },
+        false => NodeRequest::AddLearner { id, node: changed },
+    };
+    node.execute(request).await.map(drop)
 }

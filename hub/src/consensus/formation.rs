@@ -1,6 +1,6 @@
 //! The first start of a node: it is admitted, and if the hub is new, exactly one node writes the first membership.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use hub_state::State;
@@ -18,7 +18,7 @@ impl Consensus {
     pub(super) async fn seek_admission(&self) -> anyhow::Result<()> {
         let (id, began) = (self.id(), Instant::now());
         let mut addresses = self.other_configured_members();
-        let mut awaited = BTreeSet::new();
+        let mut reported = None;
         while !self.peers.participation().admitted {
             let mut answers = self.survey(addresses.clone()).await;
             // What the hub before a restore has seen does not count.
@@ -26,7 +26,8 @@ impl Consensus {
                 answers.retain(|_, answer| answer.status().and_then(|status| status.history_id) == Some(restored));
             }
             let configured = self.settings.members.keys().copied().collect();
-            match decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() }) {
+            let admission = decide(&Inquiry { id, configured, answers: &answers, waited: began.elapsed() });
+            match &admission {
                 Admission::Admitted => {
                     let among_new_nodes = answers.values().all(|answer| answer.status().is_some());
                     let admit = self.peers.change_participation(|participation| {
@@ -38,12 +39,15 @@ impl Consensus {
                 Admission::Refused { witness } => anyhow::bail!(
                     "node {id} has no data, but node {witness} knows that it took part in the hub: under this id it could undo acknowledged writes; hint: `hubctl hub replace {id}` puts a node with a new id in its place"
                 ),
-                Admission::WaitFor(nodes) if nodes != awaited => {
+                waiting if Some(waiting) == reported.as_ref() => {}
+                Admission::WaitFor(nodes) => {
                     tracing::info!(?nodes, "this node is empty, and waits for these to confirm that its id is new");
-                    awaited = nodes;
                 }
-                Admission::WaitFor(_) => {}
+                Admission::WaitForUpgrade => tracing::warn!(
+                    "this node is empty, and the others are too old to tell whether its id is new; hint: upgrade them, or, if it is new, leave it out of its own `members`"
+                ),
             }
+            reported = Some(admission);
             addresses.extend(answers.values().filter_map(Probe::status).flat_map(|status| status.members.clone()));
             addresses.remove(&id);
             tokio::time::sleep(RETRY_INTERVAL).await;

@@ -11,6 +11,7 @@ use tokio::time::Instant;
 use super::leadership::leadership;
 use super::leases::Leases;
 use super::proposer::Proposer;
+use super::read_index::ReadIndex;
 use crate::environment::Environment;
 use crate::metrics::Metrics;
 use crate::peer::{NodeStatus, Peers, Probe};
@@ -39,6 +40,7 @@ pub(crate) struct Consensus {
     pub(super) environment: Arc<dyn Environment>,
     pub(super) metrics: Metrics,
     pub(super) proposer: Proposer,
+    pub(super) read_index: ReadIndex,
     pub(super) leases: Leases,
     pub(super) closer: Closer,
     pub(super) timers: Mutex<Timers>,

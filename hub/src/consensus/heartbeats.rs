@@ -8,6 +8,7 @@ use tokio::time::Instant;
 
 use super::handle::Consensus;
 use super::leadership::leadership;
+use crate::peer::Probe;
 use crate::raft_types::is_quorum;
 use crate::timing::Timing;
 
@@ -67,12 +68,11 @@ impl Consensus {
             for (id, address) in self.addresses().into_iter().filter(|(id, _)| *id != self.id()) {
                 let peers = Arc::clone(&self.peers);
                 pending.spawn(async move {
-                    match peers.probe(id, &address).await?.status() {
-                        Some(status) if status.admitted && status.history_id == peers.envelope(id).history_id => {
-                            peers.witness(id).await
-                        }
-                        _ => Ok(()),
-                    }
+                    let takes_part = match peers.probe(id, &address).await? {
+                        Probe::Status(status) => status.admitted && status.history_id == peers.envelope(id).history_id,
+                        Probe::FirstRelease { initialised } => initialised,
+                    };
+                    if takes_part { peers.witness(id).await } else { Ok(()) }
                 });
             }
             tokio::time::sleep(self.timing().election_timeout / 2).await;

@@ -40,8 +40,7 @@ impl Consensus {
     }
 
     async fn handle_read_index(&self) -> Option<NodeResponse> {
-        let read = while_leading(&self.raft, self.raft.ensure_linearizable()).await?.ok()?;
-        Some(NodeResponse::ReadIndex(read.map_or(0, |id| id.index)))
+        while_leading(&self.raft, self.read_index.get(&self.raft)).await?.map(NodeResponse::ReadIndex)
     }
 
     async fn handle_renew_lease(&self, cluster: ClusterName) -> Option<NodeResponse> {

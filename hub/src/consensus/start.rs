@@ -9,10 +9,12 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
+use super::admission::had_leader;
 use super::advertising::advertise;
 use super::handle::{Consensus, Settings, Timers};
 use super::leases::Leases;
 use super::proposer::{BatchWriter, Proposer};
+use super::read_index::ReadIndex;
 use crate::environment::Environment;
 use crate::metrics::Metrics;
 use crate::peer::{Peers, Transport};
@@ -38,7 +40,8 @@ impl Consensus {
         let raft = Box::pin(raft).await.context("raft cannot start from what is stored")?;
         // Raft's metrics tell what is stored once it has answered.
         let members = raft.with_raft_state(|state| Arc::clone(state.membership_state.effective())).await?;
-        if participation.is_none() {
+        let last_log_id = raft.data_metrics().borrow().last_log;
+        if participation.is_none_or(|recorded| !recorded.admitted && had_leader(last_log_id)) {
             // An earlier build ran here, and may have counted on any member.
             let adopt = peers.change_participation(|participation| {
                 participation.admitted = true;
@@ -69,6 +72,7 @@ impl Consensus {
             closer,
             timers: Mutex::new(Timers { in_quorum_at: Instant::now(), yielded_at: None }),
             has_quorum: watch::Sender::new(true),
+            read_index: ReadIndex::default(),
             changing_members: tokio::sync::Mutex::default(),
         }))
     }
@@ -97,6 +101,7 @@ impl Consensus {
 
     /// When this returns, all files are released.
     pub(crate) async fn stop(&self) {
+        self.closer.interrupt();
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(%error, "raft did not stop cleanly");
         }

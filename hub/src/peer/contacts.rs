@@ -20,6 +20,8 @@ struct Contact {
     followed: Option<(Vote, Instant)>,
     rtts: VecDeque<Duration>,
     disk_full: bool,
+    /// When a heartbeat was last sent beside a long call.
+    extra_heartbeat: Option<Instant>,
 }
 
 impl Contacts {
@@ -39,6 +41,16 @@ impl Contacts {
         contact.disk_full = disk_full;
         contact.rtts.push_front(rtt);
         contact.rtts.truncate(RTT_SAMPLES);
+    }
+
+    /// True once in the interval, however many calls to the node are waiting.
+    pub(super) fn claim_heartbeat(&mut self, node: NodeId, interval: Duration) -> bool {
+        let last = &mut self.0.entry(node).or_default().extra_heartbeat;
+        let is_due = last.is_none_or(|at| at.elapsed() >= interval);
+        if is_due {
+            *last = Some(Instant::now());
+        }
+        is_due
     }
 
     pub(crate) fn answered_within(&self, node: NodeId, time: Duration) -> bool {

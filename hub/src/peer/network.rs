@@ -70,10 +70,27 @@ impl Target {
     async fn send_heartbeats(&self, vote: Vote) -> Infallible {
         let mut pending = JoinSet::new();
         loop {
-            tokio::time::sleep(self.peers.timing().election_timeout / 3).await;
+            let interval = self.peers.timing().election_timeout / 3;
+            tokio::time::sleep(interval).await;
+            while pending.try_join_next().is_some() {}
+            if !self.peers.contacts().claim_heartbeat(self.node, interval / 2) {
+                continue;
+            }
             let target = self.clone();
             let heartbeat = AppendEntriesRequest { vote, prev_log_id: None, entries: Vec::new(), leader_commit: None };
             pending.spawn(async move { target.append(heartbeat).await });
+        }
+    }
+
+    /// openraft reads the whole snapshot again for each attempt, and applies nothing meanwhile.
+    async fn wait_until_able(&self) {
+        loop {
+            let pause = self.peers.timing().election_timeout;
+            tokio::time::sleep(pause).await;
+            let contacts = self.peers.contacts();
+            if contacts.answered_within(self.node, pause) && !contacts.is_disk_full(self.node) {
+                return;
+            }
         }
     }
 
@@ -116,8 +133,7 @@ impl RaftNetwork<TypeConfig> for Target {
         let send = async {
             let sent = self.send_snapshot(vote, snapshot).await;
             if sent.is_err() {
-                // openraft reads the whole file again for each attempt.
-                tokio::time::sleep(self.peers.timing().election_timeout).await;
+                self.wait_until_able().await;
             }
             sent
         };

@@ -27,6 +27,8 @@ pub(super) struct Host {
     /// Added for jobs on snapshots.
     pub(super) snapshot_latency_ms: u64,
     pub(super) full: bool,
+    /// There is space for entries, but not for a snapshot.
+    pub(super) nearly_full: bool,
     pub(super) clock_offset_ms: u64,
 }
 
@@ -181,6 +183,9 @@ impl Directory for Process {
     }
 
     fn write(&mut self, name: &str, content: &[u8]) -> io::Result<()> {
+        if self.host().nearly_full {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         self.writing()?.snapshots.files.insert(name.to_owned(), WholeFile { content: content.to_vec(), synced: false });
         Ok(())
     }

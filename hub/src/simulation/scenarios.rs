@@ -124,6 +124,20 @@ fn a_leader_whose_snapshots_are_damaged_makes_a_new_one() {
 }
 
 #[test]
+fn without_space_for_a_snapshot_nodes_wait_for_it() {
+    scenario(THREE, async |world, east| {
+        [2, 3].into_iter().for_each(|id| world.process(id).host().nearly_full = true);
+        world.partition(&[3]);
+        east.write(BEYOND_THE_LOG).await;
+        sleep(seconds(6)).await;
+        world.network.links().cut.clear();
+        sleep(seconds(20)).await;
+        east.write_at(1).await.unwrap();
+        assert!(!world.has_converged(), "node 3 cannot store the leader's snapshot");
+    });
+}
+
+#[test]
 fn distant_nodes_write_keep_their_leader_and_replace_a_dead_one() {
     for rtt_ms in [2, 150, 300, 600] {
         scenario(Setup { rtt_ms, ..THREE }, async |world, east| {

@@ -194,6 +194,7 @@ impl World {
             let process = self.process(id);
             let mut host = process.host();
             (host.latency_ms, host.snapshot_latency_ms, host.full, host.writes_until_power_cut) = (0, 0, false, None);
+            host.nearly_full = false;
             self.start(id);
         }
         let mut links = self.network.links();

@@ -3,8 +3,8 @@
 use std::fs::{self, File};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
-use super::file_lock::wait_for_unlock;
 use super::redb_store::RedbStore;
 use super::sled_store::SledStore;
 use super::store::{Store, StoreError};
@@ -24,10 +24,6 @@ impl Volume for DataDir {
 
     fn open_log(&self) -> Result<Box<dyn Store>, StoreError> {
         let path = self.0.join(LOG);
-        // After this wait, a lock error of redb means that another process was faster.
-        if !wait_for_unlock(&path, telemetry::BIND_RETRY_TIMEOUT)? {
-            return Err(StoreError::Locked);
-        }
         if !path.exists() {
             // redb refuses a file whose creation was interrupted.
             let incomplete = path.with_extension("tmp");
@@ -35,7 +31,7 @@ impl Volume for DataDir {
             drop(RedbStore::open(&incomplete)?);
             fs::rename(&incomplete, &path)?;
         }
-        let log = RedbStore::open(&path)?;
+        let log = open_when_unlocked(&path, telemetry::BIND_RETRY_TIMEOUT)?;
         // redb syncs its file, but not the name of it.
         sync(&self.0)?;
         Ok(Box::new(log))
@@ -71,6 +67,21 @@ impl Volume for DataDir {
     }
 }
 
+/// After `kill -9` the lock of the previous process lasts until its last thread has ended.
+#[expect(clippy::disallowed_methods, reason = "the kernel does not notify when a lock is released")]
+fn open_when_unlocked(path: &Path, timeout: Duration) -> Result<RedbStore, StoreError> {
+    let deadline = Instant::now() + timeout;
+    let mut opened = RedbStore::open(path);
+    if matches!(opened, Err(StoreError::Locked)) {
+        tracing::warn!(path = %path.display(), "another process still holds it; waiting for its end");
+    }
+    while matches!(opened, Err(StoreError::Locked)) && Instant::now() < deadline {
+        std::thread::sleep(Duration::from_millis(20));
+        opened = RedbStore::open(path);
+    }
+    opened
+}
+
 struct Subdirectory(PathBuf);
 
 impl Directory for Subdirectory {
@@ -83,6 +94,10 @@ impl Directory for Subdirectory {
     }
 
     fn write(&mut self, name: &str, content: &[u8]) -> io::Result<()> {
+        // Filling the disk even for a moment could end the log's engine.
+        if !crate::disk::has_room(&self.0, content.len() as u64) {
+            return Err(io::ErrorKind::StorageFull.into());
+        }
         fs::write(self.0.join(name), content)
     }
 
@@ -105,4 +120,23 @@ impl Directory for Subdirectory {
 
 fn sync(path: &Path) -> io::Result<()> {
     File::open(path)?.sync_all()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lock_of_redb_is_waited_for_but_not_for_ever() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join(LOG);
+        let holder = RedbStore::open(&path).unwrap();
+        let waiting = std::thread::spawn({
+            let path = path.clone();
+            move || open_when_unlocked(&path, Duration::from_secs(60)).is_ok()
+        });
+        assert!(matches!(open_when_unlocked(&path, Duration::from_millis(100)), Err(StoreError::Locked)));
+        drop(holder);
+        assert!(waiting.join().unwrap());
+    }
 }

@@ -28,7 +28,10 @@ impl RedbStore {
         let mut builder = Database::builder();
         // Our own checksums cover values only: a damaged key would make a vote or an entry disappear.
         builder.set_cache_size(CACHE_BYTES).set_check_integrity_on_open(true);
-        let database = create(&builder).map_err(|error| failed("open", error))?;
+        let database = create(&builder).map_err(|error| match error {
+            redb::DatabaseError::DatabaseAlreadyOpen => StoreError::Locked,
+            error => failed("open", error),
+        })?;
         let mut store = Self { database };
         // Creates the table, so that readers need not care whether it exists.
         store.commit(WriteBatch::default(), Durability::Immediate)?;

@@ -2,6 +2,8 @@
 //! building, installing and sending never meet in the directory.
 
 use std::io;
+use std::sync::Arc;
+use std::time::Duration;
 
 use hub_state::{FeatureLevel, State};
 use tokio::sync::watch;
@@ -14,6 +16,8 @@ use crate::raft_types::{LogId, Snapshot, StoredMembership};
 
 /// Older ones are removed; the second is a fallback if the first is lost or damaged.
 const SNAPSHOTS_KEPT: usize = 2;
+/// Between attempts to write a snapshot for which there is no space.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 const COMPLETE: &str = ".snapshot";
 const INCOMPLETE: &str = ".tmp";
 
@@ -25,13 +29,14 @@ impl SnapshotFiles {
     pub(super) fn write(&mut self, level: FeatureLevel, snapshot: &Snapshot) -> Result<(), StoreError> {
         let LogId { index, leader_id } = snapshot.meta.last_log_id.unwrap_or_default();
         let [temporary, name] = [INCOMPLETE, COMPLETE].map(|end| format!("{index:020}-{:010}{end}", leader_id.term));
+        self.newest_first(INCOMPLETE)?.iter().try_for_each(|left_over| self.0.remove(left_over))?;
         self.0.write(&temporary, &encode(level, snapshot)?)?;
         self.0.sync_file(&temporary)?;
         self.0.rename(&temporary, &name)?;
         self.0.sync_names()?;
         // Only older ones: those with later names may be damaged.
-        let older = self.newest_first(COMPLETE)?.into_iter().filter(|other| *other <= name).skip(SNAPSHOTS_KEPT);
-        older.chain(self.newest_first(INCOMPLETE)?).try_for_each(|name| Ok(self.0.remove(&name)?))
+        let mut older = self.newest_first(COMPLETE)?.into_iter().filter(|other| *other <= name).skip(SNAPSHOTS_KEPT);
+        older.try_for_each(|name| Ok(self.0.remove(&name)?))
     }
 
     /// The newest snapshot whose checksum holds.
@@ -82,10 +87,10 @@ impl Snapshots {
         membership: StoredMembership,
     ) -> Result<Snapshot, StoreError> {
         let build = move |files: &mut SnapshotFiles| {
-            let snapshot = snapshot_of(&state, applied, membership);
+            let snapshot = snapshot_of(&state, applied, membership.clone());
             files.write(state.feature_level(), &snapshot).map(|()| snapshot)
         };
-        self.worker.run(build).await.inspect(|_| self.stored(applied))
+        self.store(applied, build).await
     }
 
     /// Checks and stores a snapshot of the leader, and returns the state in it.
@@ -95,7 +100,7 @@ impl Snapshots {
             let state = state_of(&snapshot.snapshot)?;
             files.write(state.feature_level(), &snapshot).map(|()| state)
         };
-        self.worker.run(install).await.inspect(|_| self.stored(last))
+        self.store(last, install).await
     }
 
     /// The newest snapshot; [`StoreError::Damaged`] if it was lost since it was stored.
@@ -127,7 +132,26 @@ impl Snapshots {
         self.worker.close().await;
     }
 
-    fn stored(&self, last: Option<LogId>) {
-        self.durable.send_modify(|durable| durable.up_to = durable.up_to.max(last));
+    /// Waits for space if there is none: Raft would stop at the error.
+    async fn store<T: Send + 'static>(
+        &self,
+        last: Option<LogId>,
+        write: impl Fn(&mut SnapshotFiles) -> Result<T, StoreError> + Send + Sync + 'static,
+    ) -> Result<T, StoreError> {
+        let write = Arc::new(write);
+        loop {
+            let write = Arc::clone(&write);
+            match self.worker.run(move |files| write(files)).await {
+                Ok(result) => {
+                    self.durable.send_modify(|durable| durable.up_to = durable.up_to.max(last));
+                    return Ok(result);
+                }
+                Err(StoreError::Io(error)) if error.kind() == io::ErrorKind::StorageFull => {
+                    tracing::error!("there is no space for a snapshot; hint: free some; the node goes on by itself");
+                    tokio::time::sleep(RETRY_INTERVAL).await;
+                }
+                Err(error) => return Err(error),
+            }
+        }
     }
 }

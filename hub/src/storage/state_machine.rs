@@ -36,6 +36,11 @@ pub(crate) struct Closer {
 }
 
 impl Closer {
+    /// Lets Raft stop although it waits for a snapshot to be stored.
+    pub(crate) fn interrupt(&self) {
+        self.snapshots.end();
+    }
+
     /// Returns when the files may be opened again.
     pub(crate) async fn close(&self) {
         self.rows.close().await;
