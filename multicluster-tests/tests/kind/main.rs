@@ -5,6 +5,7 @@
 mod everyday;
 mod faults;
 mod figures;
+mod hub;
 mod manual;
 mod rejoin;
 mod support;

@@ -1,0 +1,9 @@
+//! The runbook of the hub, docs/hub-operations.md, with real processes.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+
+mod by_hand;
+mod machines;
+mod members;
+mod restore;
+mod support;
