@@ -17,8 +17,9 @@ use crate::{files, leaf};
 pub struct TrustBundle {
     trust_domain: TrustDomain,
     serial: u64,
-    ders: Vec<CertificateDer<'static>>,
-    roots: Vec<Root>,
+    // Shared, because all bundles are cloned when one changes.
+    ders: Arc<[CertificateDer<'static>]>,
+    roots: Arc<[Root]>,
 }
 
 /// A root as the path builder needs it.
@@ -78,7 +79,7 @@ impl TrustBundle {
         }
         let parsed = roots.iter().enumerate().map(|(index, der)| parse_root(&trust_domain, index, der));
         let parsed = parsed.collect::<Result<Vec<_>, _>>()?;
-        Ok(Self { trust_domain, serial, ders: roots, roots: parsed })
+        Ok(Self { trust_domain, serial, ders: roots.into(), roots: parsed.into() })
     }
 
     /// As [`TrustBundle::new`], from the certificates in a PEM text.
@@ -90,7 +91,7 @@ impl TrustBundle {
 
     /// The roots as PEM text.
     pub fn to_pem(&self) -> String {
-        files::certs_to_pem(&self.ders)
+        files::certs_to_pem(self.roots())
     }
 
     /// Whose roots these are.

@@ -1,5 +1,6 @@
 //! When an open connection must end.
 
+use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use tokio::sync::watch;
@@ -40,12 +41,16 @@ impl Credentials {
     pub async fn wait_for_expiry(&self, peer: &PeerIdentity) -> EndReason {
         let mut bundles = self.watch_bundles();
         loop {
-            let current = bundles.borrow_and_update().clone();
+            let mut current = bundles.borrow_and_update().clone();
             let until = match verify_peer(peer, &current, SystemTime::now()) {
                 Ok(until) => until,
                 Err(reason) => return reason,
             };
-            let is_same = |next: &TrustBundles| next.judges_like(&current, &peer.id);
+            // Only the newest bundles are held, or each connection would keep a version of its own alive.
+            let is_same = |next: &Arc<TrustBundles>| {
+                let before = std::mem::replace(&mut current, Arc::clone(next));
+                next.judges_like(&before, &peer.id)
+            };
             wait(until, &mut bundles, is_same).await;
         }
     }
@@ -86,8 +91,8 @@ fn verify_peer(peer: &PeerIdentity, bundles: &TrustBundles, now: SystemTime) -> 
 /// only then: an idle connection costs one check of the clock a second.
 async fn wait(
     until: SystemTime,
-    bundles: &mut watch::Receiver<std::sync::Arc<TrustBundles>>,
-    is_same: impl Fn(&TrustBundles) -> bool,
+    bundles: &mut watch::Receiver<Arc<TrustBundles>>,
+    mut is_same: impl FnMut(&Arc<TrustBundles>) -> bool,
 ) {
     let mut watching = true;
     loop {
