@@ -117,7 +117,7 @@ impl HubClient {
     pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
         let request =
             WatchRequest { revision: position.revision, history_id: position.history_id.clone(), paged: true };
-        let watching = |mut rpc: Rpc<Channel>, request| async move { rpc.watch(request).await };
+        let watching = |channel, request| async move { rpc(channel).watch(request).await };
         let (node, stream) = self.call_with_failover(request, watching).await?;
         Ok(Watch::new(self.clone(), node, stream, position))
     }
@@ -238,6 +238,15 @@ impl HubClient {
         Q: Clone,
         F: Future<Output = Result<Response<A>, Status>>,
     {
+        self.call_service(request, |channel, request| send(rpc(channel), request)).await
+    }
+
+    /// A call of any service on the API listener.
+    pub(crate) async fn call_service<Q, A, F>(&self, request: Q, send: impl Fn(Channel, Q) -> F) -> Result<A, HubError>
+    where
+        Q: Clone,
+        F: Future<Output = Result<Response<A>, Status>>,
+    {
         self.call_with_failover(request, send).await.map(|(_, answer)| answer)
     }
 
@@ -245,7 +254,7 @@ impl HubClient {
     async fn call_with_failover<Q, A, F>(
         &self,
         request: Q,
-        send: impl Fn(Rpc<Channel>, Q) -> F,
+        send: impl Fn(Channel, Q) -> F,
     ) -> Result<(Node, A), HubError>
     where
         Q: Clone,
@@ -259,7 +268,7 @@ impl HubClient {
             for node in round {
                 let left = end.saturating_duration_since(Instant::now()).min(ATTEMPT_TIMEOUT);
                 let started = Instant::now();
-                match with_timeout(left, send(rpc(node.channel.clone()), request.clone())).await {
+                match with_timeout(left, send(node.channel.clone(), request.clone())).await {
                     Ok(response) => {
                         self.with_nodes(|nodes| nodes.prefer(&node.address));
                         return Ok((node, response.into_inner()));

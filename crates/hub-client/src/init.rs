@@ -2,17 +2,15 @@
 
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use identity::{ClusterCa, files};
 use mesh::model::{MeshId, NameError, SpiffeId, TrustDomain};
 
+use crate::OPERATOR_ACCOUNT;
+use crate::lifetime::NODE_TTL;
 use crate::operator::{OperatorCredential, OperatorError};
-use crate::{HUB_ACCOUNT, OPERATOR_ACCOUNT};
-
-/// How long the certificates of nodes and operators last. They are renewed by hand (the root stays on the machine of
-/// whoever ran `init`), so the term is a year and not an hour.
-pub const NODE_TTL: Duration = Duration::from_secs(365 * 24 * 3600);
+use crate::root_directory::{RootDirectory, RootError};
 
 /// One hub node as given to `isthmus-hub init --member 1=api,join`, or with its advertised addresses after these two.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -111,6 +109,9 @@ pub enum InitError {
     /// The root did not sign.
     #[error("the hub's certificate authority issued no certificate")]
     Issue(#[from] identity::IssueError),
+    /// The files of a node could not be made.
+    #[error(transparent)]
+    Root(#[from] RootError),
     /// A file could not be written.
     #[error("the hub's files are not usable")]
     File(#[from] files::FileError),
@@ -119,7 +120,7 @@ pub enum InitError {
     Operator(#[from] OperatorError),
 }
 
-/// Makes the files of a new hub under `request.dir`: `ca/{ca.crt,ca.key}`, `hub-<id>/tls/{node.crt,node.key,hub-ca.crt}`
+/// Makes the files of a new hub under `request.dir`: `ca/{ca.crt,ca.key}`, `hub-<id>/tls/{node,hub-ca}.{crt,key}`
 /// for each member, and `operator.json`. Keys are 0600. Nothing is written if there is a root already.
 pub fn init(request: &InitRequest) -> Result<(), InitError> {
     check_members(&request.members)?;
@@ -131,7 +132,7 @@ pub fn init(request: &InitRequest) -> Result<(), InitError> {
     let trust_domain = TrustDomain::of_hub(&request.mesh_id);
     let ca = ClusterCa::create(&request.dir.join("ca"), &trust_domain)?;
     for member in &request.members {
-        write_node(&ca, &trust_domain, &request.dir.join(format!("hub-{}", member.id)))?;
+        issue_node_tls(&request.dir, &request.mesh_id, &request.dir.join(format!("hub-{}", member.id)))?;
     }
     let id = SpiffeId::system(trust_domain.clone(), OPERATOR_ACCOUNT)?;
     let svid = ca.issue_with_new_key(&id, NODE_TTL, SystemTime::now())?;
@@ -161,23 +162,7 @@ pub fn issue_node(dir: &Path, mesh_id: &MeshId, id: u64) -> Result<(), InitError
 
 /// Writes or replaces `node/tls/…` from the root in `dir`. The hub need not run.
 pub fn issue_node_tls(dir: &Path, mesh_id: &MeshId, node: &Path) -> Result<(), InitError> {
-    let trust_domain = TrustDomain::of_hub(mesh_id);
-    let ca = ClusterCa::load(&dir.join("ca"))?;
-    write_node(&ca, &trust_domain, node)
-}
-
-/// `node.crt` holds the leaf *and* the root: the join listener presents both, which lets a joining cluster compare the
-/// root's hash with the one in its token line.
-fn write_node(ca: &ClusterCa, trust_domain: &TrustDomain, node: &Path) -> Result<(), InitError> {
-    let tls = node.join("tls");
-    files::create_private_dir(&tls)?;
-    let id = SpiffeId::system(trust_domain.clone(), HUB_ACCOUNT)?;
-    let svid = ca.issue_with_new_key(&id, NODE_TTL, SystemTime::now())?;
-    let root = files::certs_to_pem([ca.root_der()]);
-    files::write_private(&tls.join("node.key"), svid.private_key_pem().as_bytes())?;
-    files::write_private(&tls.join("node.crt"), format!("{}{root}", svid.chain_pem()).as_bytes())?;
-    files::write_private(&tls.join("hub-ca.crt"), root.as_bytes())?;
-    Ok(())
+    Ok(RootDirectory::new(dir, mesh_id).issue_node(node)?)
 }
 
 /// Checks that ids and addresses are valid and that none is given twice.
@@ -253,7 +238,7 @@ mod tests {
         let request = InitRequest { mesh_id: mesh_id.clone(), dir: dir.path().to_owned(), members };
         init(&request).unwrap();
         issue_node(dir.path(), &mesh_id, 3).unwrap();
-        for name in ["ca/ca.key", "operator.json", "hub-1/tls/node.key", "hub-2/tls/node.key", "hub-3/tls/node.key"] {
+        for name in ["ca/ca.key", "operator.json", "hub-1/tls/node.key", "hub-2/tls/hub-ca.key", "hub-3/tls/node.key"] {
             let mode = std::fs::metadata(dir.path().join(name)).unwrap().permissions().mode();
             assert_eq!(mode & 0o777, 0o600, "{name}");
         }

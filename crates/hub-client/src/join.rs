@@ -101,7 +101,9 @@ pub enum JoinError {
     #[error(transparent)]
     Member(#[from] MemberFileError),
     /// The peer is not the hub that the token line names.
-    #[error("{address} is not the hub of this token: {why}\nhint: if the hub was set up anew, create a new token")]
+    #[error(
+        "{address} is not the hub of this token: {why}\nhint: if the hub was set up anew or its root was rotated, create a new token"
+    )]
     NotTheHub {
         /// The peer's address.
         address: String,
@@ -271,10 +273,11 @@ fn validate_response(
         cluster: config.cluster.clone(),
         trust_domain,
         hub_trust_domain: hub.trust_domain.clone(),
-        // Only the pinned root: others would be trusted because of this one response.
-        hub_roots_pem: files::certs_to_pem([&hub.root]),
+        // During a rotation there are two. A node that the pinned one vouches for has named them.
+        hub_roots_pem: files::certs_to_pem(&response.hub_roots),
         hub_addresses: response.hub_addresses,
     };
+    member.hub_bundle()?;
     Ok(JoinOutcome { member, revision: response.revision, version: response.version })
 }
 

@@ -10,21 +10,24 @@
 //!   operator provided.
 //! * Every call may meet several nodes: it is retried only when the hub cannot have refused it, and what changes
 //!   state has a request id that makes the retry apply once.
-//! * Private keys are written 0600, are never printed, and never leave the directory that they were made for.
+//! * Private keys are written 0600 and are never printed. Only that of the hub's root is ever sent, to its nodes.
 //!
 //! Start reading at [`init`](fn@init), then [`HubClient`], then [`join`](fn@join).
 
+mod certificates;
 mod client;
 mod connection;
 mod error;
 mod init;
 mod join;
+mod lifetime;
 mod member;
 mod member_file;
 mod nodes;
 mod operator;
 mod pages;
 mod pinned;
+mod root_directory;
 mod signed_bundle;
 mod watch;
 
@@ -33,14 +36,16 @@ pub mod ca_rotation;
 pub use client::HubClient;
 pub use error::HubError;
 pub use init::{
-    Advertised, InitError, InitRequest, Member, NODE_TTL, check_members, distinct, init, is_host_port, issue_node,
-    issue_node_tls,
+    Advertised, InitError, InitRequest, Member, check_members, distinct, init, is_host_port, issue_node, issue_node_tls,
 };
 pub use join::{FIRST_BUNDLE_SERIAL, JoinConfig, JoinError, JoinOutcome, PreparedJoin, join, join_proof_message};
+pub use lifetime::{Expiry, NODE_TTL, unix_ms};
 pub use member::{AGENT_ACCOUNT, MemberClientError, member_client};
 pub use member_file::{MemberFile, MemberFileError};
 pub use operator::{OperatorClientError, OperatorCredential, OperatorError};
+pub use root_directory::{Root, RootDirectory, RootError, Rotation};
 pub use signed_bundle::{SignedBundle, next_serial, sign_bundle};
+pub use tonic::Code;
 pub use watch::{Watch, WatchPosition};
 
 /// The system account of hub nodes in the hub's trust domain.

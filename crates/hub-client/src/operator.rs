@@ -2,8 +2,10 @@
 
 use std::fmt;
 use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
-use identity::{Credentials, Svid, TrustBundle, TrustBundles, files};
+use identity::versioned::{self, FormatError, VersionedError};
+use identity::{Credentials, KeyRequest, Svid, TrustBundle, TrustBundles, files};
 use mesh::model::{MeshId, TrustDomain};
 use serde::{Deserialize, Serialize};
 
@@ -12,7 +14,6 @@ use crate::error::HubError;
 
 /// `operator.json`, as [`init`](crate::init) writes it (0600).
 #[derive(Clone, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
 pub struct OperatorCredential {
     /// The hub's mesh.
     pub mesh_id: MeshId,
@@ -54,7 +55,7 @@ pub enum OperatorError {
         /// The file.
         path: PathBuf,
         /// The parse error.
-        source: serde_json::Error,
+        source: FormatError,
     },
     /// Its certificate or key is not usable.
     #[error("the operator's credential holds no usable certificate and key")]
@@ -64,18 +65,42 @@ pub enum OperatorError {
     Bundle(#[from] identity::BundleError),
 }
 
+impl From<VersionedError> for OperatorError {
+    fn from(error: VersionedError) -> Self {
+        match error {
+            VersionedError::File(error) => Self::File(error),
+            VersionedError::Format { path, source } => Self::Malformed { path, source },
+        }
+    }
+}
+
 impl OperatorCredential {
     /// Reads the credential from its file.
     pub fn load(path: &Path) -> Result<Self, OperatorError> {
-        let text = files::read_text(path)?;
-        serde_json::from_str(&text).map_err(|source| OperatorError::Malformed { path: path.to_owned(), source })
+        Ok(versioned::read(path)?)
     }
 
-    /// Writes the credential to its file, 0600.
+    /// Writes the credential to its file, 0600. Fields that a newer release put there stay.
     pub fn save(&self, path: &Path) -> Result<(), OperatorError> {
-        let text = serde_json::to_vec_pretty(self)
-            .map_err(|source| OperatorError::Malformed { path: path.to_owned(), source })?;
-        Ok(files::write_private(path, &text)?)
+        Ok(versioned::write(path, self)?)
+    }
+
+    /// When the certificate ends.
+    pub fn not_after(&self) -> Result<SystemTime, OperatorError> {
+        Ok(Svid::from_pem(&self.cert_pem, &self.key_pem)?.not_after())
+    }
+
+    /// This credential with a new key, certified by the hub. `hub` is its own [client](Self::client).
+    pub async fn renewed(&self, hub: &HubClient) -> Result<Self, OperatorClientError> {
+        let key = KeyRequest::generate().map_err(OperatorError::Svid)?;
+        let chain = hub.renew_operator(key.csr_der()).await?;
+        Ok(self.with_svid(&key.complete(chain).map_err(OperatorError::Svid)?))
+    }
+
+    /// This credential with another certificate and key.
+    #[must_use]
+    pub fn with_svid(&self, svid: &Svid) -> Self {
+        Self { cert_pem: svid.chain_pem(), key_pem: svid.private_key_pem(), ..self.clone() }
     }
 
     /// The operator's identity and the hub's bundle, for TLS.
@@ -101,4 +126,28 @@ pub enum OperatorClientError {
     /// Its addresses are not usable.
     #[error(transparent)]
     Hub(#[from] HubError),
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::{Value, json};
+
+    use super::*;
+
+    #[test]
+    fn the_file_keeps_fields_of_a_newer_release_and_gains_none() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = directory.path().join("operator.json");
+        let mut stored = json!({
+            "mesh_id": "demo", "hub_trust_domain": "hub.demo", "hub_roots_pem": "", "cert_pem": "", "key_pem": "",
+            "api_addresses": [], "join_addresses": [], "newer": [1],
+        });
+        std::fs::write(&path, stored.to_string()).unwrap();
+        OperatorCredential::load(&path).unwrap().save(&path).unwrap();
+        assert_eq!(versioned::read::<Value>(&path).unwrap(), stored);
+        stored["version"] = json!(2);
+        std::fs::write(&path, stored.to_string()).unwrap();
+        let refused = OperatorCredential::load(&path);
+        assert!(matches!(refused, Err(OperatorError::Malformed { source: FormatError::Newer(2), .. })));
+    }
 }

@@ -1,0 +1,45 @@
+//! The calls of the service `HubCertificates`. A node of the first release refuses them as unimplemented.
+
+use api::hub as pb;
+use api::hub::hub_certificates_client::HubCertificatesClient as Rpc;
+
+use crate::client::HubClient;
+use crate::error::HubError;
+
+impl HubClient {
+    /// Reports the roots that the calling cluster has stored, and returns those of a node; agents only.
+    pub async fn sync_roots(&self, request: pb::SyncRootsRequest) -> Result<pb::HubRoots, HubError> {
+        let send = |channel, request| async move { Rpc::new(channel).sync_roots(request).await };
+        Ok(self.call_service(request, send).await?.roots.unwrap_or_default())
+    }
+
+    /// Has the key of a signing request certified as an operator's. Returns the chain, DER.
+    pub async fn renew_operator(&self, csr: &[u8]) -> Result<Vec<Vec<u8>>, HubError> {
+        let send = |channel, request| async move { Rpc::new(channel).renew_operator(request).await };
+        Ok(self.call_service(pb::RenewOperatorRequest { csr: csr.to_vec() }, send).await?.chain)
+    }
+
+    /// The roots and certificates of all nodes and clusters.
+    pub async fn list_certificates(
+        &self,
+        request: pb::ListCertificatesRequest,
+    ) -> Result<pb::ListCertificatesResponse, HubError> {
+        let send = |channel, request| async move { Rpc::new(channel).list_certificates(request).await };
+        self.call_service(request, send).await
+    }
+
+    /// Replaces the roots of one node, which passes them on to the others.
+    pub async fn set_roots(&self, request: pb::SetRootsRequest) -> Result<(), HubError> {
+        let send = |channel, request| async move { Rpc::new(channel).set_roots(request).await };
+        self.call_service(request, send).await.map(|_| ())
+    }
+
+    /// What one node has; for the other nodes.
+    pub async fn report_certificates(
+        &self,
+        request: pb::ReportCertificatesRequest,
+    ) -> Result<pb::ReportCertificatesResponse, HubError> {
+        let send = |channel, request| async move { Rpc::new(channel).report_certificates(request).await };
+        self.call_service(request, send).await
+    }
+}
