@@ -6,6 +6,8 @@ mod quotas;
 mod reads;
 mod tokens;
 
+use std::sync::Arc;
+
 use api::hub as pb;
 use api::hub::hub_server::Hub;
 use hub_state::{Action, Key, Role, Viewer};
@@ -16,6 +18,7 @@ use tonic::{Request, Response, Status};
 use crate::node::{Caller, Node};
 use crate::peer::NodeRequest;
 use crate::signed_facts;
+use crate::trust::NodeTrust;
 use crate::watch::{self, Feed, WatchStream};
 use crate::wire;
 
@@ -25,8 +28,7 @@ const AUDIT_DEFAULT: usize = 100;
 pub(crate) struct HubService {
     pub(crate) node: Node,
     pub(crate) feed: Feed,
-    /// `sha256:<hex>` of the hub's root.
-    pub(crate) ca_hash: String,
+    pub(crate) trust: Arc<NodeTrust>,
     pub(crate) draining: CancellationToken,
 }
 

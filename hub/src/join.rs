@@ -4,6 +4,8 @@
 //! root's key. The token and the names are checked by the state, when the log is applied; unusable tokens are refused
 //! before that.
 
+use std::sync::Arc;
+
 use api::hub::join_server::Join;
 use api::hub::{JoinRequest, JoinResponse};
 use hub_state::{Action, Lineage, PresentedToken, Refusal, SignedFact};
@@ -16,6 +18,7 @@ use crate::api::negotiate;
 use crate::environment::now_ms;
 use crate::node::Node;
 use crate::signed_facts;
+use crate::trust::NodeTrust;
 use crate::wire::{invalid, refusal_status as refused_status};
 
 /// Signed together with the token id and the request id.
@@ -25,8 +28,7 @@ const TEXT_MAX: usize = 128;
 /// `Join` of one node.
 pub(crate) struct JoinService {
     pub(crate) node: Node,
-    /// The hub's roots, DER.
-    pub(crate) roots: Vec<Vec<u8>>,
+    pub(crate) trust: Arc<NodeTrust>,
 }
 
 #[tonic::async_trait]
@@ -47,7 +49,7 @@ impl Join for JoinService {
             revision: outcome.revision,
             mesh_id: self.node.inner.mesh.to_string(),
             hub_trust_domain: TrustDomain::of_hub(&self.node.inner.mesh).to_string(),
-            hub_roots: self.roots.clone(),
+            hub_roots: self.trust.roots().roots,
             hub_addresses: self.node.api_addresses(),
             version,
         }))

@@ -12,12 +12,10 @@ use api::hub::hub_peer_server::HubPeerServer;
 use api::hub::hub_server::HubServer;
 use api::hub::join_server::JoinServer;
 use hub_state::Role;
-use identity::{Credentials, TrustBundle};
 use mesh::model::TrustDomain;
 use mesh::request::HTTP2_BOUNDS;
 use telemetry::{Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
-use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tonic::service::Interceptor;
 use tonic::service::interceptor::InterceptedService;
@@ -36,7 +34,7 @@ use crate::node::{Inner, Node};
 use crate::peer::{self, PeerChannels};
 use crate::peer_service::PeerService;
 use crate::restore;
-use crate::trust::{self, NodeFiles};
+use crate::trust::{CertificateService, NodeTrust};
 
 /// How long open calls may take after the drain began.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(3);
@@ -80,24 +78,21 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let no_leader = readiness.block("no leader is known");
     let metrics = Metrics::register(&registry);
 
-    let files = NodeFiles::new(&config.data_dir, &config.mesh_id);
-    let own = files.bundle()?;
-    let svid = watch::Sender::new(Some(Arc::new(files.svid()?)));
+    NodeTrust::check_files(&config)?;
     let disk = Disk::new(config.node_id, &config.data_dir, metrics.clone());
     let for_storage = config.clone();
     let opened = tokio::task::spawn_blocking(move || restore::open_storage(&for_storage)).await??;
     metrics.rebuilds.inc_by(u64::from(opened.rebuild_reason.is_some()));
 
-    let bundles = watch::Sender::new(Arc::new(trust::bundles(&own, &opened.state_machine.replica())));
-    let credentials = Credentials::new(svid.subscribe(), bundles.subscribe());
+    let trust = NodeTrust::load(&config, opened.state_machine.replica(), &registry)?;
+    let credentials = trust.credentials();
     let transport = PeerChannels::new(credentials.clone(), TrustDomain::of_hub(&config.mesh_id))?;
     let consensus =
         Consensus::start(config.consensus(), opened, transport, Arc::new(Machine(disk)), metrics.clone()).await?;
     let node = Node { inner: Arc::new(Inner { mesh: config.mesh_id.clone(), consensus, credentials, metrics }) };
 
     let background = CancellationToken::new();
-    tokio::spawn(trust::sync_bundles(own.clone(), node.replica().clone(), bundles, background.clone()));
-    tokio::spawn(files.reload_certificate(svid, background.clone()));
+    tokio::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));
     tokio::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
     tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
     let ready = tokio::spawn({
@@ -110,7 +105,7 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     });
 
     // On the heap: the servers' futures are large, and this one is awaited by whoever runs a node.
-    let served = Box::pin(serve_listeners(&config, listeners, &node, &own, (registry, readiness), &shutdown)).await;
+    let served = Box::pin(serve_listeners(&config, listeners, &node, &trust, (registry, readiness), &shutdown)).await;
     ready.abort();
     background.cancel();
     node.consensus().stop().await;
@@ -122,18 +117,16 @@ async fn serve_listeners(
     config: &Config,
     listeners: Listeners,
     node: &Node,
-    own: &TrustBundle,
+    trust: &Arc<NodeTrust>,
     (registry, readiness): (Registry, Readiness),
     shutdown: &Shutdown,
 ) -> anyhow::Result<()> {
     let draining = shutdown.draining();
     let api = listeners::accept_api(node, listeners.api, &draining)?;
     let join = listeners::accept_join(node, listeners.join, &draining)?;
-    let root = own.roots().first().context("hub-ca.crt has no certificate")?;
     let feed = crate::watch::Feed::start(node.replica().clone(), draining.clone());
-    let hub = HubService { node: node.clone(), feed, ca_hash: identity::root_hash(root), draining: draining.clone() };
-    let roots = own.roots().iter().map(|root| root.to_vec()).collect();
-    let join_service = JoinService { node: node.clone(), roots };
+    let hub = HubService { node: node.clone(), feed, trust: Arc::clone(trust), draining: draining.clone() };
+    let join_service = JoinService { node: node.clone(), trust: Arc::clone(trust) };
     let admin = admin::admin(node, registry, readiness);
     tracing::info!(node = config.node_id, mesh = %config.mesh_id, "the hub node is serving");
 
@@ -142,17 +135,21 @@ async fn serve_listeners(
             HubServer::new(hub)
                 .max_decoding_message_size(CLIENT_MESSAGE_MAX)
                 .max_encoding_message_size(CLIENT_RESPONSE_MAX),
-            require_role(node, |role| matches!(role, Role::Operator | Role::Agent(_))),
+            require_role(node, trust, |role| matches!(role, Role::Operator | Role::Agent(_))),
         ))
         .add_service(InterceptedService::new(
             HubBackupServer::new(BackupService { node: node.clone() }),
-            require_role(node, |role| *role == Role::Operator),
+            require_role(node, trust, |role| *role == Role::Operator),
         ))
         .add_service(InterceptedService::new(
             HubPeerServer::new(PeerService { node: node.clone() })
                 .max_decoding_message_size(peer::MESSAGE_MAX)
                 .max_encoding_message_size(peer::MESSAGE_MAX),
-            require_role(node, |role| *role == Role::Hub),
+            require_role(node, trust, |role| *role == Role::Hub),
+        ))
+        .add_service(InterceptedService::new(
+            CertificateService::server(node.clone(), Arc::clone(trust)),
+            require_role(node, trust, |_| true),
         ))
         .serve_with_incoming_shutdown(api, draining.clone().cancelled_owned());
     let join = server()
@@ -177,10 +174,17 @@ async fn serve_listeners(
 
 /// Rejects callers whose role may call nothing in a service, before their message is read. Each RPC then checks what
 /// the role may do.
-fn require_role(node: &Node, admits: fn(&Role) -> bool) -> impl Interceptor + Clone + Send + Sync + 'static {
-    let node = node.clone();
+fn require_role(
+    node: &Node,
+    trust: &Arc<NodeTrust>,
+    admits: fn(&Role) -> bool,
+) -> impl Interceptor + Clone + Send + Sync + 'static {
+    let (node, trust) = (node.clone(), Arc::clone(trust));
     move |request: Request<()>| match admits(&node.caller(&request)?.role) {
-        true => Ok(request),
+        true => {
+            trust.observe_caller(&request);
+            Ok(request)
+        }
         false => Err(Status::permission_denied("this service is not for callers of this role")),
     }
 }

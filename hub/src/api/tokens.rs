@@ -51,7 +51,7 @@ impl HubService {
             token: format!("{id}.{secret}"),
             id,
             expires_at_ms,
-            hub_ca_hash: self.ca_hash.clone(),
+            hub_ca_hash: self.trust.ca_hash(),
             join_addresses: self.node.join_addresses(),
             trust_domain: trust_domain.to_string(),
         })

@@ -4,6 +4,7 @@
 
 mod access;
 mod advertised;
+mod certificates;
 mod cluster_limits;
 mod joining;
 mod leases;

@@ -238,3 +238,14 @@ async fn an_emptied_node_does_not_start_under_its_old_id() {
         assert!(error.contains("node 1 has no data") && error.contains("hubctl hub replace 1"), "{error}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_whose_join_is_applied_again_at_the_start_is_trusted() {
+    let mut hub = Hub::start(Setup { nodes: 1, ..Setup::default() }).await;
+    let east = hub.join("east").await;
+    write(&east, 0, 3).await;
+    hub.stop(1).await;
+    delete(&hub.data_dir(1).join("sled"));
+    hub.restart(1).await;
+    write(&east, 3, 4).await;
+}
