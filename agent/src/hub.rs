@@ -1,5 +1,7 @@
 //! The connection to the hub: find it, watch it, renew the lease. The agent works without it for any length of time.
 
+mod membership;
+
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use crate::facts::HubMirror;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
-use crate::state;
+use membership::Membership;
 
 /// How often `hub.json` is polled before the cluster has joined.
 const JOIN_POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -43,15 +45,15 @@ impl HubConnector {
     }
 
     async fn maintain(self) {
-        let (member, client) = self.wait_until_joined().await;
+        let membership = self.wait_until_joined().await;
+        let client = membership.client.clone();
         self.client.send_replace(Some(client.clone()));
         let lease = keep_lease(client.clone(), self.metrics.clone());
-        let addresses = persist_hub_addresses(client.clone(), self.data_dir.clone(), member, &self.leadership);
-        tokio::join!(lease, addresses, self.watch(client));
+        tokio::join!(lease, membership.maintain(), self.watch(client));
     }
 
     /// Waits until the cluster has joined and the client can be built.
-    async fn wait_until_joined(&self) -> (MemberFile, HubClient) {
+    async fn wait_until_joined(&self) -> Membership {
         let mut last_error = String::new();
         loop {
             match self.load_member() {
@@ -66,14 +68,20 @@ impl HubConnector {
         }
     }
 
-    fn load_member(&self) -> Result<(MemberFile, HubClient), String> {
+    fn load_member(&self) -> Result<Membership, String> {
         let member = MemberFile::load(&self.data_dir).map_err(|error| error.to_string())?;
         let bundle = member.hub_bundle().map_err(|error| error.to_string())?;
-        let (_, bundles) = watch::channel(Arc::new(TrustBundles::from(bundle)));
-        let credentials = Credentials::new(self.svid.clone(), bundles);
-        let trust_domain = member.hub_trust_domain.clone();
-        let client = HubClient::new(member.hub_addresses.clone(), credentials, trust_domain);
-        Ok((member, client.map_err(|error| error.to_string())?))
+        let bundles = watch::Sender::new(Arc::new(TrustBundles::from(bundle)));
+        let credentials = Credentials::new(self.svid.clone(), bundles.subscribe());
+        let client = HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain);
+        Ok(Membership {
+            path: MemberFile::path(&self.data_dir),
+            client: client.map_err(|error| error.to_string())?,
+            bundles,
+            svid: self.svid.clone(),
+            leadership: self.leadership.clone(),
+            metrics: self.metrics.clone(),
+        })
     }
 
     /// Mirrors the hub for ever, resuming where it broke.
@@ -129,28 +137,6 @@ async fn keep_lease(client: HubClient, metrics: Metrics) {
                 reset_backoff_if_unreachable(&error, &mut backoff);
                 wait_for_retry(&mut backoff).await;
             }
-        }
-    }
-}
-
-/// Writes the client's updated addresses back to `hub.json`, so that a restart finds nodes that moved.
-async fn persist_hub_addresses(client: HubClient, data_dir: PathBuf, mut member: MemberFile, leadership: &Leadership) {
-    loop {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        let addresses = client.addresses();
-        if addresses == member.hub_addresses || !leadership.leads() {
-            continue;
-        }
-        let (next, path) = (MemberFile { hub_addresses: addresses, ..member.clone() }, MemberFile::path(&data_dir));
-        match tokio::task::spawn_blocking(move || state::write_or_reload(&path, next)).await {
-            Ok(Ok(stored)) => {
-                tracing::info!(addresses = ?stored.hub_addresses, "updated the hub's addresses");
-                member = stored;
-            }
-            Ok(Err(error)) => {
-                tracing::warn!(error = &error as &dyn std::error::Error, "the hub's addresses were not saved");
-            }
-            Err(_) => {}
         }
     }
 }

@@ -30,6 +30,7 @@ pub(crate) struct Metrics {
     revision: Gauge<u64, AtomicU64>,
     hub_revision: Gauge<u64, AtomicU64>,
     hub_connected: Gauge,
+    certificate_expiry: Gauge<u64, AtomicU64>,
     hub_failures: Counter,
     lease_renewals: Counter,
     published: Counter,
@@ -46,6 +47,10 @@ impl Metrics {
             revision: registry.make("isthmus_agent_revision", "Revision of the snapshot served to proxies"),
             hub_revision: registry.make("isthmus_agent_hub_revision", "Revision of the hub last seen"),
             hub_connected: registry.make("isthmus_agent_hub_connected", "1 while the agent is connected to the hub"),
+            certificate_expiry: registry.make(
+                "isthmus_agent_certificate_expiry_timestamp_seconds",
+                "When the agent's own certificate ends, in Unix seconds; 0 until the cluster has joined",
+            ),
             hub_failures: registry.make("isthmus_agent_hub_failures", "Failed calls to the hub"),
             lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the lease at the hub"),
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
@@ -77,6 +82,10 @@ impl Metrics {
     pub(crate) fn watching(&self, revision: u64) {
         self.hub_connected.set(1);
         self.hub_revision.set(revision);
+    }
+
+    pub(crate) fn certificate_ends(&self, unix_seconds: u64) {
+        self.certificate_expiry.set(unix_seconds);
     }
 
     pub(crate) fn hub_lost(&self) {

@@ -1,0 +1,114 @@
+//! Keeps `hub.json` up to date with the hub's addresses and roots.
+//!
+//! The agent trusts, and reports, exactly the roots in the file. So what the hub is told outlives a restart, and holds for
+//! every agent of the cluster.
+
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::hub::{HubRoots, SyncRootsRequest};
+use hub_client::{HubClient, HubError, MemberFile, MemberFileError, unix_ms};
+use identity::{Svid, TrustBundles, root_hash};
+use tokio::sync::watch;
+use tokio::time::timeout;
+
+use crate::leadership::Leadership;
+use crate::metrics::Metrics;
+use crate::state::{self, StateError};
+
+/// How often the file is compared with what is known, and how often the hub is asked while there are two roots.
+const SHORT_INTERVAL: Duration = Duration::from_secs(1);
+/// How often the hub is asked otherwise.
+const SYNC_INTERVAL: Duration = Duration::from_secs(5);
+
+#[derive(Debug, thiserror::Error)]
+enum UpdateError {
+    #[error(transparent)]
+    State(#[from] StateError),
+    #[error(transparent)]
+    Member(#[from] MemberFileError),
+    #[error(transparent)]
+    Addresses(#[from] HubError),
+    #[error(transparent)]
+    Task(#[from] tokio::task::JoinError),
+}
+
+/// The cluster's membership, once it has joined.
+pub(super) struct Membership {
+    pub(super) path: PathBuf,
+    pub(super) client: HubClient,
+    /// What the client trusts.
+    pub(super) bundles: watch::Sender<Arc<TrustBundles>>,
+    pub(super) svid: watch::Receiver<Option<Arc<Svid>>>,
+    pub(super) leadership: Leadership,
+    pub(super) metrics: Metrics,
+}
+
+impl Membership {
+    /// Two loops, so that the file is followed also while the hub does not answer.
+    pub(super) async fn maintain(&self) {
+        let (announce, announced) = watch::channel(None);
+        tokio::join!(self.sync_roots(announce), self.follow_file(announced));
+    }
+
+    async fn sync_roots(&self, announce: watch::Sender<Option<HubRoots>>) {
+        let mut bundles = self.bundles.subscribe();
+        loop {
+            let trusted = Arc::clone(&bundles.borrow_and_update());
+            let roots = trusted.iter().flat_map(|bundle| bundle.roots());
+            let stored_roots: Vec<String> = roots.map(|root| root_hash(root)).collect();
+            let interval = if stored_roots.len() > 1 { SHORT_INTERVAL } else { SYNC_INTERVAL };
+            let expires_at_ms = self.svid.borrow().as_ref().map_or(0, |svid| unix_ms(svid.not_after()));
+            self.metrics.certificate_ends(expires_at_ms / 1000);
+            match self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await {
+                Ok(roots) => drop(announce.send_replace(Some(roots))),
+                // The lease warns of a hub that is away, and one of the first release has no such call.
+                Err(error) => tracing::debug!(%error, "the hub did not tell its roots"),
+            }
+            let _ = timeout(interval, bundles.changed()).await;
+        }
+    }
+
+    async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>) {
+        let mut addresses = self.client.addresses();
+        loop {
+            // Each answer counts once, or an old one would bring back a root that a new join has replaced.
+            let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();
+            let roots = announced.borrow().clone().filter(|_| answered);
+            if let Err(error) = self.update(roots, &mut addresses).await {
+                tracing::warn!(error = &error as &dyn std::error::Error, "hub.json was not updated");
+            }
+        }
+    }
+
+    /// `addresses` are those that the file had last time. Others come from a new join or another agent, and count.
+    async fn update(&self, announced: Option<HubRoots>, addresses: &mut Vec<String>) -> Result<(), UpdateError> {
+        let (leads, path) = (self.leadership.leads(), self.path.clone());
+        let stored = tokio::task::spawn_blocking(move || state::read::<MemberFile>(&path)).await??;
+        let Some(stored) = stored else { return Ok(()) };
+        self.trust(&stored)?;
+        if stored.hub_addresses != *addresses {
+            addresses.clone_from(&stored.hub_addresses);
+            self.client.set_addresses(addresses.clone())?;
+        }
+        let mut next = MemberFile { hub_addresses: self.client.addresses(), ..stored.clone() };
+        if let Some(announced) = announced {
+            next.learn_roots(&announced)?;
+        }
+        if leads && next != stored {
+            let path = self.path.clone();
+            let stored = tokio::task::spawn_blocking(move || state::write_or_reload(&path, next)).await??;
+            addresses.clone_from(&stored.hub_addresses);
+            tracing::info!(?addresses, "stored the hub's addresses and roots");
+            self.trust(&stored)?;
+        }
+        Ok(())
+    }
+
+    fn trust(&self, stored: &MemberFile) -> Result<(), MemberFileError> {
+        let next = Arc::new(TrustBundles::from(stored.hub_bundle()?));
+        self.bundles.send_if_modified(|bundles| std::mem::replace(bundles, Arc::clone(&next)) != next);
+        Ok(())
+    }
+}
