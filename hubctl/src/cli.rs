@@ -1,6 +1,7 @@
 //! The command line.
 
 mod audit;
+mod certificates;
 mod duration;
 mod examples;
 mod fleets;
@@ -19,6 +20,7 @@ use clap::{Args, CommandFactory as _, Parser, Subcommand};
 use crate::context::Context;
 
 pub(crate) use audit::Audit;
+pub(crate) use certificates::*;
 use duration::parse_duration;
 pub(crate) use fleets::*;
 pub(crate) use hub::*;

@@ -3,6 +3,7 @@
 mod analyze;
 mod audit;
 mod bug_report;
+mod certificates;
 mod check;
 mod cluster;
 mod completions;
@@ -25,10 +26,19 @@ mod version;
 use anyhow::Result;
 
 use crate::cli::{Cli, ClusterCommand, Command, InstallCommand};
-use crate::{demo, reexec};
+use crate::{credential, demo, reexec};
 
-/// Runs a command.
+/// Runs a command, and then sees to the operator's credential if the command used it.
 pub(crate) async fn run(cli: Cli) -> Result<u8> {
+    let used_credential = cli.context.used_credential.clone();
+    let outcome = Box::pin(dispatch(cli)).await;
+    if let Some(path) = used_credential.get() {
+        credential::maintain(path).await;
+    }
+    outcome
+}
+
+async fn dispatch(cli: Cli) -> Result<u8> {
     let context = &cli.context;
     reexec::enter_fleet_network(&cli)?;
     match cli.command {

@@ -3,6 +3,7 @@
 
 use std::ffi::OsString;
 use std::path::PathBuf;
+use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use fleet::kind::KindCluster;
@@ -43,6 +44,9 @@ pub(crate) struct Context {
     /// How to print results
     #[arg(short, long, global = true, help_heading = GLOBAL, value_enum, default_value = "table")]
     pub(crate) output: Format,
+    /// The file that [`Context::operator`] has read.
+    #[arg(skip)]
+    pub(crate) used_credential: Arc<OnceLock<PathBuf>>,
 }
 
 impl Context {
@@ -117,7 +121,9 @@ impl Context {
 
     /// The operator's credential.
     pub(crate) fn operator(&self) -> Result<OperatorCredential> {
-        Ok(OperatorCredential::load(&self.operator_file()?)?)
+        let path = self.operator_file()?;
+        self.used_credential.get_or_init(|| path.clone());
+        crate::credential::load(&path)
     }
 
     /// The file of the operator's credential.

@@ -18,6 +18,10 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
             text = message.to_owned();
         }
         if let Some(HubError::Unreachable { source, .. }) = cause.downcast_ref::<HubError>() {
+            // The transport keeps only the words of a failed handshake.
+            if error.chain().any(|cause| cause.to_string().contains("no root of the trust domain")) {
+                hint = Some("if the hub's root was rotated, `hubctl hub reissue` makes a new credential".to_owned());
+            }
             // Deeper causes repeat the message in the words of the transport.
             causes.extend([text, source.message().to_owned()]);
             break;

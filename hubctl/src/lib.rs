@@ -11,6 +11,7 @@
 pub mod cli;
 mod commands;
 mod context;
+mod credential;
 mod demo;
 mod failure;
 mod findings;

@@ -47,4 +47,6 @@ pub(crate) enum HubCommand {
         #[arg(long)]
         raise: bool,
     },
+    #[command(flatten)]
+    Certificate(super::certificates::CertificateCommand),
 }

@@ -23,6 +23,7 @@ pub(super) async fn run(context: &Context, command: HubCommand) -> Result<u8> {
             let members = members.iter().map(|member| member.parse::<Member>()).collect::<Result<_, _>>()?;
             init(InitRequest { mesh_id: MeshId::new(mesh_id)?, dir, members })
         }
+        HubCommand::Certificate(command) => Box::pin(super::certificates::run(context, command)).await,
         HubCommand::Status => status::run(context).await,
         HubCommand::Issue(options) => Box::pin(members::issue(context, options)).await,
         HubCommand::Add(options) => Box::pin(members::add(context, options)).await,
@@ -45,7 +46,7 @@ fn init(request: InitRequest) -> Result<u8> {
         machines.write_config(*id, &nodes)?;
     }
     note(&format!("wrote the hub's root, its nodes' directories and {}/operator.json", request.dir.display()));
-    note("keep ca/ and operator.json private; copy each hub-<id>/ to its node, and check data_dir in its hub.yaml");
+    note("keep all of it private; copy each hub-<id>/ to its node, and check data_dir in its hub.yaml");
     if let Some(warning) = even_voters(&nodes) {
         note(&warning);
     }

@@ -45,6 +45,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     apply::apply(&client, &objects).await?;
     wait::until_ready(&client, &["hub"], deadline).await?;
     until_it_answers(&home, deadline).await?;
+    super::certificates::enable_renewal(home.path()).await;
     if context.output.is_document() {
         output::document(context.output, &installation)?;
     }

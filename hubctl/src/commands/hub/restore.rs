@@ -39,6 +39,9 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         let hub = context.hub()?.with_deadline(timeout);
         hub.linearizable_status().await.context("the nodes are restored, but do not serve")?;
     }
+    if matches!(platform, Platform::Kubernetes(_)) {
+        crate::commands::certificates::enable_renewal(&platform.files().home).await;
+    }
     if !api_addresses(&nodes).iter().any(|address| operator.api_addresses.contains(address)) {
         note("warning: no node has an address of the old hub; agents find the new one only through an old address");
     }

@@ -1,0 +1,74 @@
+//! The directory with the hub's root, locked for one command, and the operator's credential that goes with it.
+
+use std::fs::{File, TryLockError};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use hub_client::{HubClient, OperatorCredential, RootDirectory};
+
+use crate::cli::RootOptions;
+use crate::context::Context;
+use crate::credential;
+use crate::kubernetes::home::Home;
+
+const OPERATOR: &str = "operator.json";
+
+pub(super) struct Authority {
+    pub(super) directory: RootDirectory,
+    pub(super) operator_file: PathBuf,
+    /// Only its mesh and addresses are used, so it may have expired.
+    pub(super) operator: OperatorCredential,
+    _lock: File,
+}
+
+impl Authority {
+    pub(super) fn find(context: &Context, options: RootOptions) -> Result<Self> {
+        if let Some(directory) = options.dir {
+            return Self::open(&directory, context.operator.clone());
+        }
+        let file = std::path::absolute(context.operator_file()?)?;
+        let home = Home::at(file.with_file_name("")).original()?;
+        Self::open(home.path(), Some(file))
+    }
+
+    /// Without `operator_file`, the credential is that in the directory.
+    pub(super) fn open(path: &Path, operator_file: Option<PathBuf>) -> Result<Self> {
+        let operator_file = operator_file.unwrap_or_else(|| path.join(OPERATOR));
+        let operator = OperatorCredential::load(&operator_file)?;
+        let lock = File::open(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
+        // A file system that has no locks is no reason to refuse.
+        if let Err(TryLockError::WouldBlock) = lock.try_lock() {
+            return Err(Hint::error(format!("another hubctl is using {}", path.display()), "wait until it has ended"));
+        }
+        Ok(Self { directory: RootDirectory::new(path, &operator.mesh_id), operator_file, operator, _lock: lock })
+    }
+
+    /// A new credential from the root that issues now.
+    pub(super) fn credential(&self) -> Result<OperatorCredential> {
+        Ok(self.directory.issue_operator(&self.operator)?)
+    }
+
+    /// A client with such a credential.
+    pub(super) fn client(&self) -> Result<HubClient> {
+        Ok(self.credential()?.client()?)
+    }
+
+    /// Stores such a credential.
+    pub(super) fn replace_credentials(&self) -> Result<()> {
+        self.store_credential(&self.credential()?)
+    }
+
+    /// Replaces the credential in use and, if that is another file, the one in the directory.
+    pub(super) fn store_credential(&self, issued: &OperatorCredential) -> Result<()> {
+        let own = self.directory.path().join(OPERATOR);
+        if own != self.operator_file && own.exists() {
+            credential::replace(&own, issued)?;
+        }
+        credential::replace(&self.operator_file, issued)
+    }
+
+    pub(super) fn node_directory(&self, id: u64) -> PathBuf {
+        self.directory.path().join(format!("hub-{id}"))
+    }
+}

@@ -1,0 +1,82 @@
+//! `hubctl hub rotate-root`. The directory knows the two roots and the hub knows the step, so any run can resume.
+
+use anyhow::Result;
+use api::hub::ListCertificatesResponse as Report;
+use fleet::Hint;
+
+use super::authority::Authority;
+use super::progress::{Party, Step, unknown_roots};
+use super::rollout::{OnTimeout, Rollout, observe};
+use crate::kubernetes::home::Home;
+use crate::output::note;
+
+pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<()> {
+    let found = observe(&authority.client()?).await?;
+    if rollout.on_timeout == OnTimeout::Fail {
+        refuse_other_rotation(authority, &found)?;
+    }
+    let rotation = authority.directory.begin_rotation()?;
+    let (switch, retire) = (Step::Switch(&rotation), Step::Retire(&rotation));
+    note(&format!("old root {}\nnew root {}", rotation.old.hash(), rotation.new.hash()));
+    if !switch.has_begun(&found) && !retire.has_begun(&found) {
+        note("1/3 nodes and clusters learn the new root");
+        // Finds out now whether the file can be written.
+        authority.replace_credentials()?;
+        rollout.reach(&authority.client()?, &Step::Announce(&rotation)).await?;
+    }
+    authority.directory.promote_next()?;
+    authority.replace_credentials()?;
+    if !retire.has_begun(&found) {
+        note("2/3 the nodes change to certificates of the new root");
+        let switched = rollout.reach(&authority.client()?, &switch).await?;
+        for id in &switched.unused_tokens {
+            note(&format!("warning: join token {id} may name the old root; revoke it and create another"));
+        }
+    }
+    note("3/3 nodes and clusters drop the old root");
+    let report = rollout.reach(&authority.client()?, &retire).await?;
+    finish(authority, &report)?;
+    retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
+    note(&format!("the root is rotated, and {} is new", authority.operator_file.display()));
+    note("other operators need a new credential: `hubctl hub reissue --out FILE`");
+    note(&format!("back up {} again", authority.directory.path().join("ca").display()));
+    Ok(())
+}
+
+fn refuse_other_rotation(authority: &Authority, report: &Report) -> Result<()> {
+    let unknown = match authority.directory.rotation()? {
+        Some(rotation) => unknown_roots(report, &[rotation.old.der(), rotation.new.der()]),
+        None => unknown_roots(report, &[authority.directory.issuer()?.der()]),
+    };
+    let Some(root) = unknown.first() else { return Ok(()) };
+    Err(Hint::error(
+        format!("the hub trusts the root {root}, which is not in {}", authority.directory.path().display()),
+        "resume that rotation in the directory where it began, or replace it with --force",
+    ))
+}
+
+/// Takes the old root out of the files. It is deleted last, so that a run after a crash gets here again.
+fn finish(authority: &Authority, report: &Report) -> Result<()> {
+    let retired = authority.directory.without_previous();
+    // On Kubernetes the files go by pod, whichever node runs in it.
+    let numbers: Vec<u64> = match Home::at(retired.path().to_owned()).installation()? {
+        Some(installation) => (1..).take(installation.voters.len()).collect(),
+        None => report.nodes.iter().map(|node| node.id).collect(),
+    };
+    let nodes = numbers.into_iter().map(|number| authority.node_directory(number));
+    for node in nodes.filter(|node| node.join("tls").exists()) {
+        retired.issue_node(&node)?;
+    }
+    authority.store_credential(&retired.issue_operator(&authority.operator)?)?;
+    Ok(authority.directory.remove_previous()?)
+}
+
+fn warn_cut_off(authority: &Authority, party: &Party) {
+    let remedy = match party {
+        Party::Node(id) => {
+            format!("new files: `hubctl hub reissue --node {id} --dir {}`", authority.directory.path().display())
+        }
+        Party::Cluster(_) | Party::Token(_) => "to join again with a new token, unless it has the new root".to_owned(),
+    };
+    note(&format!("warning: {party} needs {remedy}"));
+}

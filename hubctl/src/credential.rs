@@ -1,0 +1,65 @@
+//! The operator's credential is renewed when it is used.
+
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use hub_client::{Expiry, OperatorCredential};
+
+use crate::output::note;
+
+/// The next command tries again, so a hub that is down must not hold this one up for long.
+const RENEWAL_DEADLINE: Duration = Duration::from_secs(4);
+const REISSUE: &str = "`hubctl hub reissue --dir <directory of hub init>` issues it again";
+
+/// Reads a credential that has not expired. The hub would only end the handshake.
+pub(crate) fn load(path: &Path) -> Result<OperatorCredential> {
+    let credential = OperatorCredential::load(path)?;
+    if Expiry::of(credential.not_after()?, SystemTime::now()) == Expiry::Passed {
+        return Err(Hint::error(format!("the operator's credential {} has expired", path.display()), REISSUE));
+    }
+    Ok(credential)
+}
+
+/// Replaces the file, or what it links to.
+pub(crate) fn replace(path: &Path, credential: &OperatorCredential) -> Result<()> {
+    let target = path.canonicalize().with_context(|| format!("{} cannot be found", path.display()))?;
+    Ok(credential.save(&target)?)
+}
+
+/// Renews the credential if that is due, and warns if its end is near all the same. It fails no command.
+pub(crate) async fn maintain(path: &Path) {
+    let Ok(credential) = load(path) else { return };
+    let Ok(not_after) = credential.not_after() else { return };
+    let now = SystemTime::now();
+    let expiry = Expiry::of(not_after, now);
+    if expiry == Expiry::Distant {
+        return;
+    }
+    match renew(path, &credential).await {
+        Ok(()) => note(&format!("renewed the operator's credential {}", path.display())),
+        Err(error) if expiry >= Expiry::Near => {
+            let days = not_after.duration_since(now).unwrap_or_default().as_secs() / 86_400;
+            note(&format!("warning: the operator's credential ends in {days} d and was not renewed: {error}"));
+        }
+        Err(_) => {}
+    }
+}
+
+async fn renew(path: &Path, credential: &OperatorCredential) -> Result<()> {
+    // First, so that the hub does not count on a certificate that nobody can keep.
+    let unwritable =
+        || format!("{} cannot be replaced\nhint: `hubctl hub reissue --out FILE` makes another", path.display());
+    replace(path, credential).with_context(unwritable)?;
+    let renewed = credential.renewed(&credential.client()?.with_deadline(RENEWAL_DEADLINE)).await?;
+    let is_longer = renewed.not_after()? > credential.not_after()?;
+    anyhow::ensure!(is_longer, "the hub's root ends then\nhint: run `hubctl hub rotate-root`");
+    // A rotation may have replaced the file meanwhile.
+    let stored = OperatorCredential::load(path)?;
+    if stored.cert_pem == credential.cert_pem {
+        let next = OperatorCredential { cert_pem: renewed.cert_pem, key_pem: renewed.key_pem, ..stored };
+        replace(path, &next).with_context(unwritable)?;
+    }
+    Ok(())
+}
