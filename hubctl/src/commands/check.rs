@@ -5,6 +5,8 @@
 mod hops;
 mod probe;
 mod requests;
+mod source;
+mod versions;
 
 use anyhow::Result;
 

@@ -124,9 +124,9 @@ fn row(clients: &Value, node: &str, current: Option<u64>) -> ProxyRow {
 
 /// One proxy of a cluster.
 pub(super) struct Proxy<'a> {
-    name: &'a str,
+    pub(super) name: &'a str,
     /// Its name for the agent.
-    node: String,
+    pub(super) node: String,
     pub(super) role: &'static str,
     pub(super) admin: &'a Listener,
 }

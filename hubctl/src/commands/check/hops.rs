@@ -9,7 +9,7 @@ use serde_json::Value;
 
 use super::super::mesh;
 use super::probe::{Check, PROBE_TIMEOUT};
-use super::requests;
+use super::{requests, source, versions};
 use crate::context::Context;
 use crate::failure::describe_hub_error;
 use crate::installation::{Cluster, Installation, Listener};
@@ -19,6 +19,10 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     let mut checks = hub(context);
     for cluster in &installation.clusters {
         checks.extend(components(cluster));
+        checks.extend(source::checks(cluster));
+    }
+    if !installation.clusters.is_empty() {
+        checks.push(versions::of_clusters(installation.clusters.clone()));
     }
     checks.extend(states(context, installation).await);
     let imports = installation.imports().await;
@@ -53,7 +57,7 @@ fn hub(context: &Context) -> Vec<Check> {
             Ok(format!("{role}, revision {}", status.revision))
         })
     };
-    operator.api_addresses.iter().map(node).collect()
+    operator.api_addresses.iter().map(node).chain(client.clone().map(versions::of_hub)).collect()
 }
 
 /// The state of each cluster, by its lease and its paths: a warning, because traffic flows without it.

@@ -12,6 +12,7 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::installation::{Cluster, Listener};
+use crate::output::note;
 
 /// How long it may take.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
@@ -72,7 +73,11 @@ async fn check_agent(agent: &Listener, expected: &Expectations) -> Result<(), St
     read_by_agent(&source, expected)?;
     // A snapshot that is newer than the files contains them too.
     let revision = ask("/debug/snapshot").await?["revision"].as_u64().ok_or("the agent has no snapshot yet")?;
-    acknowledged(&ask("/debug/clients").await?, revision)
+    acknowledged(&ask("/debug/clients").await?, revision)?;
+    if let Some(lost) = source["lost"][0]["error"].as_str() {
+        note(&format!("warning: proxies may keep their earlier configuration until this is mended or deleted: {lost}"));
+    }
+    Ok(())
 }
 
 fn read_by_agent(source: &Value, expected: &Expectations) -> Result<(), String> {

@@ -1,0 +1,44 @@
+//! What of a cluster's own objects is not in force.
+
+use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use crate::installation::{Cluster, Listener};
+
+pub(super) fn checks(cluster: &Cluster) -> [Check; 2] {
+    let agents = cluster.agents.iter().map(|agent| agent.admin.clone()).collect();
+    [
+        Check { hop: format!("{}: manifests", cluster.name), run: Box::pin(manifests(agents)) },
+        Check::optional(format!("{}: exports", cluster.name), exports(cluster.agent.clone())),
+    ]
+}
+
+/// Every agent is asked: one that has run for longer still has the earlier content of an object.
+async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
+    let mut found = (Verdict::Ok, "none is lost".to_owned());
+    for agent in agents {
+        match agent.get_json("/debug/source", PROBE_TIMEOUT).await {
+            Ok(source) => {
+                let errors = source["lost"].as_array().into_iter().flatten();
+                let errors: Vec<&str> = errors.filter_map(|lost| lost["error"].as_str()?.lines().next()).collect();
+                if !errors.is_empty() {
+                    let hint =
+                        "mend or delete it; until then proxies keep what they have, and new ones may deny everything";
+                    return (
+                        Verdict::Fail,
+                        format!("was in force and cannot be read: {}; hint: {hint}", errors.join("; ")),
+                    );
+                }
+            }
+            Err(error) => found = (Verdict::Warn, error.to_string()),
+        }
+    }
+    found
+}
+
+async fn exports(agent: Listener) -> Result<String, String> {
+    let exports = agent.get_json("/debug/exports", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
+    let refused = exports["exports"].as_array().into_iter().flatten().find_map(|export| {
+        let ready = export["conditions"].as_array()?.iter().find(|it| it["reason"] == "Refused")?;
+        Some(format!("{}: {}", export["service"].as_str()?, ready["message"].as_str()?.replace('\n', "; ")))
+    });
+    refused.map_or_else(|| Ok("none is refused".to_owned()), Err)
+}
