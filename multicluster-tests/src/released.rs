@@ -58,6 +58,19 @@ impl Released {
 }
 
 impl Scenario {
+    /// Has the `hubctl` of another build bring up a fleet of its own programs.
+    pub async fn up_with(programs: &Path, file: &str) -> Self {
+        let directory = tempfile::Builder::new().prefix("isthmus-released-").tempdir().expect("a directory");
+        let (root, path) = (directory.path().join("fleet"), directory.path().join("fleet.yaml"));
+        std::fs::write(&path, file).expect("written");
+        let mut hubctl = tokio::process::Command::new(programs.join("hubctl"));
+        hubctl.args(["fleet", "up", "-f"]).arg(path).arg("--dir").arg(&root).env("ISTHMUS_BIN_DIR", programs);
+        let output = hubctl.output().await.expect("hubctl runs");
+        let scenario = Fleet::open(&root).map(|fleet| Self { fleet, directory: Some(directory) });
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        scenario.expect("fleet.json is read")
+    }
+
     /// Starts all processes of some kinds and waits until they serve.
     pub async fn start(&self, kinds: &[ProcessKind]) {
         let all = self.fleet.plan().processes();

@@ -8,6 +8,8 @@ use std::time::Duration;
 
 use fleet::http::get_json;
 use fleet::plan::{ProcessKind, port};
+use identity::bootstrap::{CredentialFile, RegistrationRecord};
+use identity::versioned::{self, FormatError};
 use multicluster_tests::{Released, Scenario, eventually, step};
 use rustix::process::Signal;
 use serde_json::{Value, json};
@@ -47,9 +49,40 @@ fn assert_holds(old: &Value, new: &Value, at: &str) {
     }
 }
 
+async fn assert_as_stored(scenario: &Scenario) {
+    for command in ["clusters", "services", "exports", "gateways"] {
+        let printed = scenario.json(&[command, "-o", "json"]).await;
+        assert_holds(&RELEASED.printed(command), &printed, command);
+    }
+}
+
+/// Files outside the agent's state are written as they were released, may gain fields, and have a version.
+fn assert_forms_are_kept(scenario: &Scenario) {
+    let check = |file: &str, rewrite: fn(&[u8]) -> Result<Value, FormatError>| {
+        let released: Value = versioned::read(&scenario.path().join(file)).unwrap();
+        let with = |field: &str| {
+            let mut json = released.clone();
+            json[field] = json!(2);
+            rewrite(json.to_string().as_bytes())
+        };
+        assert!(matches!(with("version"), Err(FormatError::Newer(2))), "{file}");
+        // The released hubctl accepts unknown fields in this one only.
+        match file {
+            "fleet.json" => assert_holds(&released, &with("later").unwrap(), file),
+            _ => assert_eq!(released, with("later").unwrap(), "{file}"),
+        }
+    };
+    check("fleet.json", |bytes| Ok(json!(versioned::decode::<fleet::handle::State>(bytes)?)));
+    check("east/dns/credential.json", |bytes| Ok(json!(versioned::decode::<CredentialFile>(bytes)?)));
+    check("east/agent/bootstrap/default.web-1.json", |bytes| {
+        Ok(json!(versioned::decode::<RegistrationRecord>(bytes)?))
+    });
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_data_of_a_released_fleet_opens_whole() {
     let scenario = RELEASED.open().await;
+    assert_forms_are_kept(&scenario);
 
     step("agents alone, without a hub and without their manifests");
     for cluster in ["east", "west"] {
@@ -83,10 +116,22 @@ async fn the_data_of_a_released_fleet_opens_whole() {
 
     step("the whole fleet goes on");
     scenario.start(&[ProcessKind::Hub]).await;
-    for command in ["clusters", "services", "exports", "gateways"] {
-        let printed = scenario.json(&[command, "-o", "json"]).await;
-        assert_holds(&RELEASED.printed(command), &printed, command);
+    assert_as_stored(&scenario).await;
+
+    step("after the migration to the latest feature level, and a restart");
+    let hub = hub_client::OperatorCredential::load(&scenario.fleet.layout.operator()).unwrap().client().unwrap();
+    assert_eq!(hub.status().await.unwrap().feature_level, 1, "opening the data leaves the way back open");
+    scenario.ok(&["hub", "feature-level", "--raise"]).await;
+    for node in ["hub-1", "hub-2", "hub-3"] {
+        scenario.fleet.signal(node, Signal::KILL).await.unwrap();
     }
+    scenario.start(&[ProcessKind::Hub]).await;
+    assert_as_stored(&scenario).await;
+    eventually("the level is still raised", Duration::from_secs(20), async || match hub.status().await {
+        Ok(status) if status.feature_level > 1 => Ok(()),
+        other => Err(format!("{other:?}")),
+    })
+    .await;
     scenario.start(&[ProcessKind::Agent]).await;
     scenario.start(&[ProcessKind::Gateway, ProcessKind::Dns, ProcessKind::Sidecar, ProcessKind::App]).await;
     let deadline = Instant::now() + Duration::from_secs(60);
