@@ -121,9 +121,7 @@ pub enum JoinError {
         why: String,
     },
     /// The hub refused the join.
-    #[error(
-        "the hub refused: {message}\nhint: make a token for this cluster with `hubctl token create --cluster <name>` and use it once"
-    )]
+    #[error("the hub refused: {message}{}", default_hint(.message))]
     Refused {
         /// gRPC's class of the refusal.
         code: tonic::Code,
@@ -142,6 +140,14 @@ pub enum JoinError {
         /// The contradiction.
         why: String,
     },
+}
+
+/// The hub's own hint is the more specific one.
+fn default_hint(message: &str) -> &'static str {
+    match message.contains("hint: ") {
+        true => "",
+        false => "\nhint: make a token for this cluster with `hubctl token create --cluster <name>` and use it once",
+    }
 }
 
 /// The message whose signature by the cluster's root key proves possession of it.
