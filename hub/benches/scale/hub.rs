@@ -136,7 +136,7 @@ impl Client for HubClient {
     }
 
     async fn watch(&self, mirror: &mut Mirror, report: &(dyn Fn(Digest) + Sync)) -> Result<()> {
-        let mut watch = HubClient::watch(self, mirror.revisions[0]).await?;
+        let mut watch = self.resume(mirror.position.clone()).await?;
         loop {
             let message = watch.next().await?;
             if message.snapshot {
@@ -147,7 +147,7 @@ impl Client for HubClient {
             for (key, value) in deleted.chain(put).filter(|(key, _)| key.kind() == pb::Kind::Export) {
                 mirror.set(&key.name, value);
             }
-            mirror.revisions[0] = message.revision;
+            mirror.position.clone_from(watch.position());
             report(mirror.digest());
         }
     }

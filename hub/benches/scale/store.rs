@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
+use hub_client::WatchPosition;
 
 use crate::clusters::Change;
 use crate::processes::Processes;
@@ -47,7 +48,9 @@ pub(crate) type Digest = u64;
 pub(crate) struct Mirror {
     checksums: HashMap<u64, u32>,
     digest: Digest,
-    /// Where each watch resumes: the hub needs one, etcd one for each of two prefixes.
+    /// Where the hub's watch resumes.
+    pub(crate) position: WatchPosition,
+    /// Where etcd's watches of two prefixes resume.
     pub(crate) revisions: [u64; 2],
 }
 

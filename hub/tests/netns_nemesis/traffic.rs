@@ -56,7 +56,7 @@ impl Traffic {
 
 /// Waits until up to 10 ms after the next tick.
 pub(crate) async fn next_tick(rng: &mut StdRng) {
-    let tick = 1000 * setting::<u64>("ISTHMUS_NEMESIS_TICK_MS").unwrap_or(500);
+    let tick = 1000 * setting::<u64>("ISTHMUS_NEMESIS_TICK_MS").unwrap_or(1000);
     sleep(Duration::from_micros(tick - now() % tick + rng.random_range(0..10_000))).await;
 }
 

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use hub_client::HubError;
+use hub_client::{HubError, WatchPosition};
 
 use crate::history::{Message, Recorder, Watch};
 use crate::member::{Member, OWNER, entries, name_of};
@@ -13,7 +13,7 @@ pub(crate) struct Watcher {
     recorder: Recorder,
     /// Its place in the history.
     index: usize,
-    revision: u64,
+    position: WatchPosition,
     watch: Option<hub_client::Watch>,
 }
 
@@ -21,7 +21,13 @@ impl Watcher {
     pub(crate) fn new(member: &Arc<Member>, recorder: &Recorder) -> Self {
         let watches = &mut recorder.lock().unwrap().watches;
         watches.push(Watch { is_owner: member.name == OWNER, messages: Vec::new() });
-        Self { member: member.clone(), recorder: recorder.clone(), index: watches.len() - 1, revision: 0, watch: None }
+        Self {
+            member: member.clone(),
+            recorder: recorder.clone(),
+            index: watches.len() - 1,
+            position: WatchPosition::default(),
+            watch: None,
+        }
     }
 
     /// Receives up to a revision. After an error or a cancellation the next call resumes, at its `host`.
@@ -29,11 +35,11 @@ impl Watcher {
         let mut resumed = self.watch.is_none();
         let mut watch = match self.watch.take() {
             Some(watch) => watch,
-            None => self.member.connect(&[host]).watch(self.revision).await?,
+            None => self.member.connect(&[host]).resume(self.position.clone()).await?,
         };
-        while resumed || self.revision < until {
+        while resumed || self.position.revision < until {
             let response = watch.next().await?;
-            self.revision = response.revision;
+            self.position.clone_from(watch.position());
             let message = Message {
                 node: watch.address().to_owned(),
                 resumed: std::mem::take(&mut resumed),
