@@ -10,7 +10,7 @@ use std::sync::Arc;
 
 use api::hub as pb;
 use api::hub::hub_server::Hub;
-use hub_state::{Action, Key, Role, Viewer};
+use hub_state::{Action, Role, Viewer};
 use mesh::model::ClusterName;
 use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status};
@@ -82,11 +82,9 @@ impl Hub for HubService {
         }
         let request = request.into_inner();
         let compares = request.compare.into_iter().map(wire::compare).collect::<Result<_, _>>()?;
-        let bundle_of = |cluster: &ClusterName| {
-            let key = Key::Bundle(cluster.clone());
-            self.node.replica().read(|state| state.resources().get(&key)?.value.signed().cloned())
-        };
-        let operations = signed_facts::operations(request.operations, &caller.role, bundle_of)?;
+        let bundle_of = |cluster: &ClusterName| self.trust.member_bundle(cluster);
+        let operations =
+            signed_facts::operations(request.operations, &caller.role, bundle_of, self.node.barrier()).await?;
         let action = Action::Transact { request_id: request.request_id, role: caller.role, compares, operations };
         let outcome = self.node.propose(caller.id.to_string(), action).await?;
         Ok(Response::new(pb::TransactResponse { revision: outcome.revision }))
