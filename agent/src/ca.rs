@@ -7,12 +7,12 @@ use std::time::{Duration, SystemTime};
 use api::agent::certificate_authority_server::CertificateAuthority;
 use api::agent::{IssueSvidRequest, IssueSvidResponse};
 use config::LocalCluster;
-use identity::ClusterCa;
 use identity::bootstrap::{BootstrapError, RegistrationRecord};
 use mesh::model::{SYSTEM_NAMESPACE, SpiffeId, TrustDomain};
 use tokio::sync::watch;
 use tonic::{Request, Response, Status};
 
+use crate::authority::LiveAuthority;
 use crate::kubernetes::token_review::{ReviewError, TokenRefusal, TokenReviewer};
 
 /// A CSR is a few hundred bytes.
@@ -61,7 +61,7 @@ enum Identification {
 /// Issues SVIDs.
 #[derive(Clone)]
 pub struct CaService {
-    ca: Arc<ClusterCa>,
+    authority: LiveAuthority,
     identification: Identification,
     ttl: Duration,
     /// For the identities that exports name for unmeshed pods.
@@ -70,8 +70,13 @@ pub struct CaService {
 
 impl CaService {
     /// A certificate authority for the registrations in `data_dir/bootstrap`.
-    pub fn new(ca: Arc<ClusterCa>, data_dir: &Path, ttl: Duration, local: watch::Receiver<Arc<LocalCluster>>) -> Self {
-        Self { ca, identification: Identification::Registrations(data_dir.to_owned()), ttl, local }
+    pub(crate) fn new(
+        authority: LiveAuthority,
+        data_dir: &Path,
+        ttl: Duration,
+        local: watch::Receiver<Arc<LocalCluster>>,
+    ) -> Self {
+        Self { authority, identification: Identification::Registrations(data_dir.to_owned()), ttl, local }
     }
 
     /// The same for the pods of a Kubernetes cluster, and for nobody else.
@@ -95,7 +100,7 @@ impl CaService {
 
     async fn identify(&self, request: &IssueSvidRequest) -> Result<SpiffeId, IssueSvidError> {
         let (workload, secret) = (request.workload.clone(), request.secret.clone());
-        let trust_domain = self.ca.trust_domain().clone();
+        let trust_domain = self.authority.borrow().ca.trust_domain().clone();
         match &self.identification {
             Identification::Registrations(data_dir) => {
                 let data_dir = data_dir.clone();
@@ -118,19 +123,21 @@ impl CaService {
         request: &IssueSvidRequest,
         now: SystemTime,
     ) -> Result<(SpiffeId, IssueSvidResponse), IssueSvidError> {
+        let authority = Arc::clone(&self.authority.borrow());
+        let ca = authority.workload_ca();
         let (id, chain) = match request.stand_in.as_str() {
-            "" => (own.clone(), self.ca.issue(&request.csr, own, self.ttl, now)),
+            "" => (own.clone(), ca.issue(&request.csr, own, self.ttl, now)),
             requested => {
                 let id = allowed_unmeshed_identity(own, requested, &self.local.borrow());
                 let id = id.ok_or_else(|| IssueSvidError::UnmeshedIdentity(truncated(requested)))?;
                 // If it is stolen from a gateway, it can serve as the service, but call nobody in its name.
-                let chain = self.ca.issue_server_only(&request.csr, &id, self.ttl, now);
+                let chain = ca.issue_server_only(&request.csr, &id, self.ttl, now);
                 (id, chain)
             }
         };
         let chain = chain.map_err(IssueSvidError::Issue)?;
         let chain = chain.iter().map(|der| der.as_ref().to_vec()).collect();
-        let roots = vec![self.ca.root_der().as_ref().to_vec()];
+        let roots = authority.roots();
         Ok((id, IssueSvidResponse { chain, roots }))
     }
 }

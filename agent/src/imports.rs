@@ -1,12 +1,13 @@
 //! The announcements of other clusters, and which of them are accepted.
 //!
 //! The hub only relays these facts. Each is accepted when a root of the cluster's *accepted* bundle signed it and its
-//! serial did not go back; a new bundle must be signed by the one before it, or accepted by an operator.
+//! serial did not go back; a new bundle must be signed by the one before it or a successor of that, or accepted by an operator.
 //! What was accepted last is kept on disk,
 //! also when it was withdrawn since, so that a restart forgets no serial.
 
 mod accept;
 pub(crate) mod store;
+mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

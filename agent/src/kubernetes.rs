@@ -12,6 +12,7 @@ pub(crate) mod start;
 pub(crate) mod state;
 pub(crate) mod status;
 pub(crate) mod token_review;
+pub(crate) mod trust;
 pub(crate) mod watch;
 pub(crate) mod webhook;
 

@@ -22,6 +22,7 @@ pub mod listeners;
 pub mod source;
 
 mod admin;
+mod authority;
 mod facts;
 mod hub;
 mod kubernetes;
@@ -30,6 +31,7 @@ mod metrics;
 mod own_svid;
 mod publish;
 mod revisions;
+mod rotation;
 mod run;
 mod state;
 

@@ -8,10 +8,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use config::{Finding, LostObject};
 use discovery::server::Snapshot;
 use identity::bootstrap::RegistrationRecord;
-use mesh::model::MeshInfo;
+use mesh::model::{ClusterName, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::authority::LiveAuthority;
 use crate::compile::{Compiler, Recompiled, Sources, WorkloadRegistration};
 use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
@@ -27,7 +28,9 @@ const DEBOUNCE: Duration = Duration::from_millis(20);
 
 /// The task that compiles.
 pub(crate) struct Publisher {
-    pub(crate) mesh: MeshInfo,
+    pub(crate) mesh_id: MeshId,
+    pub(crate) cluster: ClusterName,
+    pub(crate) authority: LiveAuthority,
     pub(crate) data_dir: PathBuf,
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
@@ -45,7 +48,7 @@ pub(crate) struct Publisher {
     pub(crate) last: Option<(CompiledInputs, Compiler)>,
 }
 
-/// What a snapshot is compiled from. The rest is fixed as long as the agent runs.
+/// What a snapshot is compiled from. Apart from the authority, the rest is fixed as long as the agent runs.
 pub(crate) struct CompiledInputs {
     content: Arc<Content>,
     facts: Arc<RemoteFacts>,
@@ -110,18 +113,30 @@ impl Publisher {
         let content = Arc::clone(&self.content.borrow_and_update());
         let facts = Arc::clone(&self.facts.borrow_and_update());
         let same = self.last.as_ref().is_some_and(|(last, _)| last.matches(&content, &facts, registrations));
-        (!same || self.listeners.is_outdated()).then(|| CompiledInputs {
+        let is_rotated = self.authority.borrow().has_changed();
+        (!same || is_rotated || self.listeners.is_outdated()).then(|| CompiledInputs {
             content,
             facts,
             registrations: registrations.clone(),
         })
     }
 
+    fn mesh(&mut self) -> MeshInfo {
+        let authority = self.authority.borrow_and_update();
+        MeshInfo {
+            mesh_id: self.mesh_id.clone(),
+            cluster: self.cluster.clone(),
+            trust_domain: authority.ca.trust_domain().clone(),
+            roots: authority.roots(),
+            bundle_serial: authority.serial,
+        }
+    }
+
     fn compile(&mut self, from: CompiledInputs) {
         let CompiledInputs { content, facts, registrations } = &from;
         let hub = &facts.hub_facts;
         let sources = Sources {
-            mesh: self.mesh.clone(),
+            mesh: self.mesh(),
             content: Arc::clone(content),
             registrations: registrations.clone(),
             accepted: facts.accepted.clone(),

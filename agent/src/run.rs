@@ -1,15 +1,17 @@
 //! The wiring: load what was known, listen, and start the tasks.
 
+mod error;
+
 use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use api::agent::certificate_authority_server::CertificateAuthorityServer;
 use discovery::server::{Server, Snapshot, accept_anonymous, accept_mtls};
-use hub_client::{MemberFile, MemberFileError};
-use identity::{CaError, ClusterCa, Credentials, PeerPolicy, TrustBundles};
-use mesh::model::{MeshId, MeshInfo, TrustDomain};
+use hub_client::MemberFile;
+use identity::{ClusterCa, Credentials, PeerPolicy, TrustBundles};
+use mesh::model::{MeshId, TrustDomain};
 use mesh::request::HTTP2_BOUNDS;
 use telemetry::{Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
@@ -17,6 +19,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use crate::admin::{DebugState, admin};
+use crate::authority::{LiveAuthority, store};
 use crate::ca::CaService;
 use crate::config::{Config, Source};
 use crate::exports::reconcile::Exporter;
@@ -24,16 +27,17 @@ use crate::exports::signed_exports::SignedExports;
 use crate::facts::{self, Importer};
 use crate::hub::HubConnector;
 use crate::kubernetes::probes::answer_probes;
-use crate::kubernetes::start::{AgentState, Cluster, ClusterError, ClusterView};
+use crate::kubernetes::start::{AgentState, Cluster, ClusterView};
 use crate::leadership::Leadership;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
 use crate::own_svid;
 use crate::publish::{Publisher, read_registrations};
 use crate::revisions::RevisionAllocator;
+use crate::rotation::{CaMetrics, Rotator, Site};
 use crate::source::{self, Content, ContentSenders, Files};
-use crate::state::StateError;
 use config::{Finding, LocalCluster};
+pub use error::RunError;
 
 /// ALPN of gRPC.
 const ALPN: &[&[u8]] = &[b"h2"];
@@ -43,51 +47,6 @@ const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(4);
 /// An idle client that vanished silently is noticed after two of these.
 const KEEP_ALIVE: Duration = Duration::from_secs(5);
-
-/// Why an agent cannot run.
-#[derive(Debug, thiserror::Error)]
-pub enum RunError {
-    /// A directory cannot be made.
-    #[error("the data directory cannot be used")]
-    Directory(#[source] identity::files::FileError),
-    /// The agent cannot work in its Kubernetes cluster.
-    #[error("the cluster cannot be used")]
-    Cluster(#[from] ClusterError),
-    /// Neither the configuration names the mesh, nor has the cluster joined one.
-    #[error("the mesh is not known: the cluster has not joined one")]
-    NoMember(#[source] MemberFileError),
-    /// The CA cannot be loaded or made.
-    #[error("the cluster's CA cannot be used")]
-    Ca(#[source] CaError),
-    /// The agent cannot issue its own SVID.
-    #[error("the agent cannot issue its own certificate")]
-    Own(#[source] identity::IssueError),
-    /// The CA's root is no bundle.
-    #[error("the CA's root cannot be used")]
-    Bundle(#[source] identity::BundleError),
-    /// The last-good state cannot be used.
-    #[error("the last-good state cannot be used")]
-    State(#[from] StateError),
-    /// A listener cannot be opened.
-    #[error("field `listen.{field}`: cannot listen on {address}\nhint: is another agent running there?")]
-    Listen {
-        /// Which listener.
-        field: &'static str,
-        /// Its address.
-        address: std::net::SocketAddr,
-        /// The system's error.
-        source: std::io::Error,
-    },
-    /// TLS cannot be set up.
-    #[error("TLS cannot be set up")]
-    Tls(#[source] identity::TlsConfigError),
-    /// A listener failed.
-    #[error("the listener `{0}` failed")]
-    Serve(&'static str, #[source] tonic::transport::Error),
-    /// The admin listener failed.
-    #[error("the listener `admin` failed")]
-    Admin(#[source] telemetry::AdminError),
-}
 
 /// The open listeners.
 #[derive(Debug)]
@@ -129,15 +88,13 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let stop = shutdown.draining();
     let leadership = cluster.as_ref().map_or_else(Leadership::sole, Cluster::leadership);
     let mesh_id = mesh_id(&config)?;
-    let ca = Arc::new(load_ca(&config, &mesh_id)?);
+    let (authority_tx, authority) =
+        watch::channel(Arc::new(store::restore(&config.data_dir, load_ca(&config, &mesh_id)?)?));
+    let ca = Arc::clone(&authority.borrow().ca);
     let restored = RestoredState::load(&config, &ca)?;
 
-    let (svid_tx, svid) = watch::channel(Some(Arc::new(own_svid::issue(&ca, config.svid_ttl).map_err(RunError::Own)?)));
-    // A bundle's serial only matters to importers, which read it from the signed fact.
-    let bundle = ca.bundle(hub_client::FIRST_BUNDLE_SERIAL).map_err(RunError::Bundle)?;
-    let (_bundles_tx, bundles) = watch::channel(Arc::new(TrustBundles::from(bundle)));
-    let credentials = Credentials::new(svid.clone(), bundles);
-    tokio::spawn(own_svid::rotate(Arc::clone(&ca), config.svid_ttl, svid_tx, shutdown.draining()));
+    let credentials = own_svid::credentials(&authority, config.svid_ttl, &stop).map_err(RunError::Own)?;
+    let svid = credentials.watch_svid();
 
     let (files_tx, files) = watch::channel(Arc::new(restored.files));
     let (local_tx, local) = watch::channel(Arc::clone(&restored.content.local));
@@ -149,6 +106,20 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let (signed_exports_tx, signed_exports) = watch::channel(Arc::new(restored.signed_exports));
     let (snapshots_tx, snapshots) = watch::channel(None::<Arc<Snapshot>>);
     let server = Server::new(snapshots.clone());
+    let (client, mirror) = (watch::Sender::new(None), watch::Sender::new(None));
+    let rotator = Rotator {
+        cluster: config.cluster.clone(),
+        site: Site { data_dir: config.data_dir.clone(), kubernetes: cluster.as_ref().map(Cluster::trust_objects) },
+        svid_ttl: config.svid_ttl,
+        authority: authority_tx,
+        facts: facts.clone(),
+        mirror: mirror.subscribe(),
+        client: client.subscribe(),
+        snapshots: snapshots.clone(),
+        clients: server.clients(),
+        leadership: leadership.clone(),
+        metrics: CaMetrics::register(&registry),
+    };
     let debug_state = DebugState {
         files: files.clone(),
         local: local.clone(),
@@ -168,7 +139,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     if let Some(cluster) = &cluster {
         let (facts, local) = (facts.clone(), local.clone());
         let state = AgentState { snapshots, in_force: compiled, facts, signed_exports, local };
-        let view = sendable(cluster.start(&config, &ca, state, metrics.clone(), &stop)).await;
+        let view = sendable(cluster.start(&config, &authority, state, metrics.clone(), &stop)).await;
         let Some(view) = view else { return Ok(()) };
         let compile = move |view: &ClusterView, current: &Content| view.compile(current, &trust_domain);
         let first = compile(&view.borrow(), &Content::default());
@@ -179,7 +150,9 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
         tokio::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
     }
     let mut publisher = Publisher {
-        mesh: mesh_info(&config, mesh_id.clone(), &ca),
+        mesh_id: mesh_id.clone(),
+        cluster: config.cluster.clone(),
+        authority: authority.clone(),
         data_dir: config.data_dir.clone(),
         content: content.clone(),
         facts,
@@ -196,14 +169,24 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));
     tokio::spawn(publisher.run(stop.clone()));
     let named = local.clone();
-    let hub_tasks =
-        HubTasks { svid, local, content, facts: facts_tx, signed_exports: signed_exports_tx, metrics, leadership };
-    hub_tasks.start(&config, &mesh_id, &ca, &stop);
+    let hub_tasks = HubTasks {
+        client,
+        mirror,
+        svid,
+        local,
+        content,
+        facts: facts_tx,
+        signed_exports: signed_exports_tx,
+        metrics,
+        leadership,
+    };
+    hub_tasks.start(&config, &mesh_id, &authority, &stop);
+    tokio::spawn(stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
-        cluster.start_webhook(webhook, &ca, &stop);
+        cluster.start_webhook(webhook, &authority, &stop);
     }
-    let authority = CaService::new(ca, &config.data_dir, config.svid_ttl, named);
+    let authority = CaService::new(authority, &config.data_dir, config.svid_ttl, named);
     let authority = match &cluster {
         Some(cluster) => authority.for_pods(cluster.token_reviewer()),
         None => authority,
@@ -220,6 +203,8 @@ fn sendable<'a, T>(future: impl Future<Output = T> + Send + 'a) -> Pin<Box<dyn F
 
 /// The channel ends that the tasks for the hub hold.
 struct HubTasks {
+    client: watch::Sender<Option<hub_client::HubClient>>,
+    mirror: watch::Sender<Option<Arc<facts::HubMirror>>>,
     svid: watch::Receiver<Option<Arc<identity::Svid>>>,
     content: watch::Receiver<Arc<Content>>,
     local: watch::Receiver<Arc<LocalCluster>>,
@@ -231,12 +216,11 @@ struct HubTasks {
 
 impl HubTasks {
     /// Starts what talks to the hub and what reads it.
-    fn start(self, config: &Config, mesh_id: &MeshId, ca: &Arc<ClusterCa>, stop: &CancellationToken) {
-        let (client_tx, client) = watch::channel(None);
-        let (mirror_tx, mirror) = watch::channel(None);
+    fn start(self, config: &Config, mesh_id: &MeshId, authority: &LiveAuthority, stop: &CancellationToken) {
+        let (client, mirror) = (self.client.subscribe(), self.mirror.subscribe());
         let importer = Importer {
             own: config.cluster.clone(),
-            own_trust_domain: ca.trust_domain().clone(),
+            own_trust_domain: authority.borrow().ca.trust_domain().clone(),
             hub_trust_domain: TrustDomain::of_hub(mesh_id),
             acceptance: config.acceptance,
             data_dir: config.data_dir.clone(),
@@ -248,7 +232,7 @@ impl HubTasks {
         tokio::spawn(importer.run(stop.clone()));
         let exporter = Exporter {
             cluster: config.cluster.clone(),
-            ca: Arc::clone(ca),
+            authority: authority.clone(),
             content: self.content,
             group_labels: config.group_labels.clone(),
             local: self.local,
@@ -262,8 +246,8 @@ impl HubTasks {
         let connector = HubConnector {
             data_dir: config.data_dir.clone(),
             svid: self.svid,
-            client: client_tx,
-            mirror: mirror_tx,
+            client: self.client,
+            mirror: self.mirror,
             metrics: self.metrics,
             leadership: self.leadership,
             shutdown: stop.clone(),
@@ -314,7 +298,7 @@ fn load_ca(config: &Config, mesh_id: &MeshId) -> Result<ClusterCa, RunError> {
     if directory.join("ca.crt").exists() {
         return ClusterCa::load(&directory).map_err(RunError::Ca);
     }
-    ClusterCa::load_or_create(&directory, &TrustDomain::of_cluster(&config.cluster, mesh_id)).map_err(RunError::Ca)
+    ClusterCa::of_cluster(&config.data_dir, &TrustDomain::of_cluster(&config.cluster, mesh_id)).map_err(RunError::Ca)
 }
 
 /// The mesh of the configuration, else the one that the cluster joined.
@@ -322,16 +306,6 @@ fn mesh_id(config: &Config) -> Result<MeshId, RunError> {
     match &config.mesh_id {
         Some(mesh_id) => Ok(mesh_id.clone()),
         None => Ok(MemberFile::load(&config.data_dir).map_err(RunError::NoMember)?.mesh_id),
-    }
-}
-
-fn mesh_info(config: &Config, mesh_id: MeshId, ca: &ClusterCa) -> MeshInfo {
-    MeshInfo {
-        mesh_id,
-        cluster: config.cluster.clone(),
-        trust_domain: ca.trust_domain().clone(),
-        roots: vec![ca.root_der().as_ref().to_vec()],
-        bundle_serial: hub_client::FIRST_BUNDLE_SERIAL,
     }
 }
 
@@ -362,7 +336,9 @@ async fn serve_all(
     let Some(own) = credentials.svid() else { return Ok(()) };
     let peers = PeerPolicy::trust_domain(own.id().trust_domain().clone());
     let mutual = credentials.server_config(peers, ALPN).map_err(RunError::Tls)?;
-    let open = credentials.server_config_without_client_cert(ALPN).map_err(RunError::Tls)?;
+    // Without roots after it: the chain may be full of cross-certificates.
+    let open = Credentials::new(credentials.watch_svid(), watch::channel(Arc::new(TrustBundles::new())).1);
+    let open = open.server_config_without_client_cert(ALPN).map_err(RunError::Tls)?;
     let draining = shutdown.draining();
     let discovery = grpc_server().add_service(server.into_service()).serve_with_incoming_shutdown(
         accept_mtls(listeners.discovery, mutual, credentials, draining.clone()),

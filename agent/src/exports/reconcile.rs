@@ -5,12 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use api::hub::{Key, Kind, Operation, Put, TransactRequest, operation};
-use api::trust::Bundle;
-use hub_client::{FIRST_BUNDLE_SERIAL, HubClient, HubError};
-use identity::ClusterCa;
+use api::hub::TransactRequest;
+use hub_client::{HubClient, HubError};
 use mesh::model::{ClusterName, ServiceName};
-use prost::Message;
 use rand::RngExt;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -18,11 +15,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::outbox::{Outbox, Subject};
 use super::refused::RefusedExports;
-use super::signed_exports::{SignedExports, SignedExportsError, sign};
+use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, name_of, plan_exports};
+use crate::authority::LiveAuthority;
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
-use crate::imports::FactKind;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
 use crate::source::Content;
@@ -37,7 +34,7 @@ const WATCH_TIMEOUT: Duration = Duration::from_secs(5);
 /// The task that keeps the hub in sync.
 pub(crate) struct Exporter {
     pub(crate) cluster: ClusterName,
-    pub(crate) ca: Arc<ClusterCa>,
+    pub(crate) authority: LiveAuthority,
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) group_labels: BTreeSet<String>,
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
@@ -64,6 +61,7 @@ impl Exporter {
                 changed = self.content.changed() => if changed.is_err() { return },
                 changed = self.local.changed() => if changed.is_err() { return },
                 changed = self.mirror.changed() => if changed.is_err() { return },
+                Ok(()) = self.authority.changed() => {}
                 () = self.leadership.changed() => {}
             }
             self.content.mark_unchanged();
@@ -111,9 +109,10 @@ impl Exporter {
     async fn sign(&self, published: &mut BTreeMap<ServiceName, Instant>) -> Result<(), ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
+        let ca = Arc::clone(&self.authority.borrow().ca);
         let mut signed_exports = SignedExports::clone(&self.signed_exports.borrow());
         if let Some(mirror) = &mirror {
-            signed_exports.adopt_from_hub(&self.ca, mirror);
+            signed_exports.adopt_from_hub(&ca, mirror);
         }
         let unix = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
         let now = Instant::now();
@@ -125,8 +124,9 @@ impl Exporter {
             published.insert(name, now);
         }
         published.retain(|_, at| now.saturating_duration_since(*at) < COUNT_UPDATE_INTERVAL);
-        signed_exports.apply_changes(&self.ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
-        signed_exports.set_gateways(&self.ca, &content.gateways, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.apply_changes(&ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.set_gateways(&ca, &content.gateways, now_ms()).map_err(SignedExportsError::Sign)?;
+        signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
         if signed_exports == **self.signed_exports.borrow() {
             return Ok(());
         }
@@ -147,8 +147,7 @@ impl Exporter {
             self.report(RefusedExports { reasons: known.into_iter().chain(reasons).collect() }).await?;
             return Ok(true);
         };
-        let mut operations: Vec<Operation> = self.missing_bundle(&mirror)?.into_iter().collect();
-        operations.extend(self.signed_exports.borrow().hub_operations(&mirror));
+        let mut operations = self.signed_exports.borrow().hub_operations(&mirror);
         operations.retain(|it| Subject::of(it).service().is_none_or(|name| !reasons.contains_key(&name)));
         let in_sync = operations.is_empty();
         outbox.begin_round(operations, Instant::now());
@@ -202,26 +201,6 @@ impl Exporter {
             self.signed_exports.send_modify(|signed| Arc::make_mut(signed).refused = stored);
         }
         Ok(())
-    }
-
-    /// Joining registers the bundle; a hub that lost it gets it back.
-    fn missing_bundle(&self, mirror: &HubMirror) -> Result<Option<Operation>, SignedExportsError> {
-        let own = self.cluster.as_str();
-        let member = mirror.of_kind(Kind::Cluster).any(|(key, _)| key.cluster == own);
-        if !member || mirror.of_kind(Kind::Bundle).any(|(key, _)| key.cluster == own) {
-            return Ok(None);
-        }
-        let bundle = Bundle {
-            cluster: own.to_owned(),
-            trust_domain: self.ca.trust_domain().to_string(),
-            serial: FIRST_BUNDLE_SERIAL,
-            roots: vec![self.ca.root_der().as_ref().to_vec()],
-            handovers: Vec::new(),
-        };
-        let signed = sign(&self.ca, FactKind::Bundle, bundle.encode_to_vec())?;
-        let key = Key { kind: Kind::Bundle.into(), cluster: own.to_owned(), name: String::new() };
-        let put = Put { key: Some(key), value: signed.encode_to_vec() };
-        Ok(Some(Operation { operation: Some(operation::Operation::Put(put)) }))
     }
 }
 

@@ -7,6 +7,7 @@ use api::hub::{Key, Kind, Operation, Put, operation};
 use api::trust::{Export, Gateway, GatewaySet, Signed};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use hub_client::ca_rotation::is_acknowledgement;
 use identity::{ClusterCa, IssueError, verify_signed};
 use mesh::model::{ClusterName, ServiceName};
 use prost::Message;
@@ -144,11 +145,25 @@ impl SignedExports {
         Ok(())
     }
 
+    /// Signs what an earlier CA has signed, under new serials.
+    pub(crate) fn sign_anew(&mut self, ca: &ClusterCa, now_ms: u64) -> Result<(), IssueError> {
+        let signer = identity::sha256(ca.root_der());
+        if let Some(old) = self.gateways.take_if(|entry| entry.signed.signer != signer) {
+            self.advance_serial(now_ms);
+            let value = GatewaySet { serial: self.serial, ..old.value };
+            self.gateways = Some(SignedFact { signed: sign(ca, FactKind::Gateways, value.encode_to_vec())?, value });
+        }
+        let old = self.exports.values().filter(|entry| entry.signed.signer != signer);
+        let changes =
+            old.map(|entry| ExportChange::Publish { export: entry.value.clone(), only_counts: false }).collect();
+        self.apply_changes(ca, changes, now_ms)
+    }
+
     /// Adopts this cluster's facts in the hub that are missing here: after the state was lost, the counter goes on
     /// above the highest serial that others have seen.
     pub(crate) fn adopt_from_hub(&mut self, ca: &ClusterCa, mirror: &HubMirror) {
         let Ok(bundle) = ca.bundle(0) else { return };
-        let own = |key: &Key| key.cluster == self.cluster.as_str();
+        let own = |key: &Key| key.cluster == self.cluster.as_str() && !is_acknowledgement(&key.name);
         let mut found: Vec<Signed> = Vec::new();
         for kind in [Kind::Gateways, Kind::Export] {
             let values = mirror.of_kind(kind).filter(|(key, _)| own(key));
@@ -185,7 +200,7 @@ impl SignedExports {
         }
         for (key, _) in mirror.of_kind(Kind::Export) {
             let known = key.name.parse().is_ok_and(|name: ServiceName| self.exports.contains_key(&name));
-            if key.cluster == self.cluster.as_str() && !known {
+            if key.cluster == self.cluster.as_str() && !known && !is_acknowledgement(&key.name) {
                 operations.push(Operation { operation: Some(operation::Operation::Delete(key.clone())) });
             }
         }

@@ -1,15 +1,16 @@
 //! Decides whether a fact is accepted.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use api::hub::{Key, Kind, Resource};
 use api::trust::{Bundle, Export, GatewaySet, Signed};
-use hub_client::FIRST_BUNDLE_SERIAL;
-use identity::{SignedPayload, TrustBundle, root_hash, verify_signed};
+use hub_client::SignedBundle;
+use hub_client::ca_rotation::is_acknowledgement;
+use identity::{SignedPayload, TrustBundle, verify_signed};
 use mesh::model::{ClusterName, Group, Namespace, ServiceName, ServicePort, TrustDomain};
 use prost::Message;
 
+use super::succession::{Lineage, fingerprints};
 use super::{AcceptancePolicy, AcceptedFact, AcceptedFacts, AcceptedMember, FactKind, FactRefusal, Reason};
 use crate::config::is_host_port;
 use crate::exports::{MAX_GROUPS, MAX_PODS};
@@ -69,7 +70,7 @@ fn fact_key(key: Option<&Key>) -> Option<(FactKind, &Key)> {
     match key.kind() {
         Kind::Bundle => Some((FactKind::Bundle, key)),
         Kind::Gateways => Some((FactKind::Gateways, key)),
-        Kind::Export => Some((FactKind::Export, key)),
+        Kind::Export if !is_acknowledgement(&key.name) => Some((FactKind::Export, key)),
         _ => None,
     }
 }
@@ -94,32 +95,38 @@ fn accept_bundle(
     }
     let trust = parse_bundle(&bundle)?;
     let parts = signed_parts(&signed);
-    let roots = fingerprints(&trust);
-    let known_roots = accepted.members.get(&cluster).map(|known| fingerprints(&known.trust)).unwrap_or_default();
-    let is_retired = accepted.retired.get(&cluster).is_some_and(|retired| !retired.is_disjoint(&roots));
-    // A cluster that was made anew. A root that is in force or retired does not count, or the hub could roll it back.
-    let begins_anew = bundle.serial == FIRST_BUNDLE_SERIAL && roots.is_disjoint(&known_roots) && !is_retired;
+    let offered = SignedBundle::decode(&signed.encode_to_vec()).ok_or_else(|| malformed(&"it is no bundle"))?;
+    let lineage = Lineage::of(&offered);
+    let mut seen = accepted.members.get(&cluster).map(|known| fingerprints(&known.trust)).unwrap_or_default();
+    seen.extend(accepted.retired.get(&cluster).into_iter().flatten().cloned());
+    let begins_anew = lineage.begins_anew(&seen, policy.fingerprints.get(&cluster));
+    let mut earlier = lineage.endorsers.clone();
     match accepted.members.get_mut(&cluster).filter(|_| !begins_anew) {
         Some(known) => {
             check_serial(bundle.serial, known.bundle.value.serial)?;
             if known.trust.trust_domain() != trust.trust_domain() {
                 return Err(Reason::TrustDomainChanged);
             }
-            verify_signed(&parts, &known.trust).map_err(Reason::Signature)?;
+            if let Err(error) = verify_signed(&parts, &known.trust)
+                && !offered.follows(&known.trust)
+            {
+                return Err(Reason::Signature(error));
+            }
+            earlier.extend(seen);
             let known = Arc::make_mut(known);
             known.bundle = AcceptedFact { signed, value: bundle, present: true };
             known.trust = trust;
-            for root in known_roots.difference(&roots) {
-                accepted.retired.entry(cluster.clone()).or_default().insert(root.clone());
-            }
         }
         None => {
-            check_new_member(accepted, policy, &cluster, &trust)?;
+            check_new_member(accepted, policy, &cluster, &trust, &lineage)?;
             verify_signed(&parts, &trust).map_err(Reason::Signature)?;
             let bundle = AcceptedFact { signed, value: bundle, present: true };
             let member = AcceptedMember { bundle, trust, gateways: None, exports: Default::default() };
-            accepted.members.insert(cluster, Arc::new(member));
+            accepted.members.insert(cluster.clone(), Arc::new(member));
         }
+    }
+    for root in earlier.difference(&lineage.roots) {
+        accepted.retired.entry(cluster.clone()).or_default().insert(root.clone());
     }
     Ok(())
 }
@@ -134,16 +141,13 @@ pub(super) fn parse_bundle(bundle: &Bundle) -> Result<TrustBundle, Reason> {
     TrustBundle::new(trust_domain, bundle.serial, roots).map_err(|error| malformed(&error))
 }
 
-fn fingerprints(trust: &TrustBundle) -> BTreeSet<String> {
-    trust.roots().iter().map(|root| root_hash(root)).collect()
-}
-
 /// The rules for a cluster that was not known before, or with another CA.
 fn check_new_member(
     accepted: &AcceptedFacts,
     policy: &AcceptancePolicy,
     cluster: &ClusterName,
     trust: &TrustBundle,
+    lineage: &Lineage,
 ) -> Result<(), Reason> {
     let trust_domain = trust.trust_domain();
     let taken =
@@ -154,12 +158,10 @@ fn check_new_member(
     if !policy.manual && !accepted.members.contains_key(cluster) {
         return Ok(());
     }
-    let (hashes, expected) = (fingerprints(trust), policy.fingerprints.get(cluster));
-    // Every root must be the accepted one: a second root next to it could sign anything.
-    if expected.is_some_and(|expected| hashes.len() == 1 && hashes.contains(expected)) {
+    if lineage.is_accepted_by(policy.fingerprints.get(cluster)) {
         return Ok(());
     }
-    Err(Reason::NotAccepted(hashes.into_iter().collect::<Vec<_>>().join(" ")))
+    Err(Reason::NotAccepted(lineage.roots.iter().cloned().collect::<Vec<_>>().join(" ")))
 }
 
 fn accept_gateways(member: &mut Arc<AcceptedMember>, cluster: &ClusterName, signed: Signed) -> Result<(), Reason> {

@@ -1,5 +1,7 @@
 //! What is accepted and what is not, with a hub that may be malicious.
 
+mod rotations;
+
 use api::hub::{Key, Kind, Resource};
 use api::trust::Gateway;
 use identity::{ClusterCa, root_hash};

@@ -88,6 +88,7 @@ impl Joiner {
 
     async fn attempt(&self) -> Result<MemberFile, AttemptError> {
         if !MemberFile::path(&self.data_dir).exists() {
+            self.secrets.fetch_provided_ca().await?;
             let join = PreparedJoin::new(self.config()?).await?;
             self.secrets.keep_ca().await?;
             self.secrets.keep("join-request").await?;

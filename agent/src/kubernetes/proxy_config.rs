@@ -10,9 +10,7 @@ use std::time::Duration;
 
 use backoff::Backoff;
 use futures_util::FutureExt as _;
-use identity::ClusterCa;
 use identity::bootstrap::CredentialFile;
-use identity::files;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod};
 use kube::api::{ObjectMeta, PartialObjectMeta, Patch, PatchParams};
 use kube::runtime::reflector::{Store, reflector, store};
@@ -23,6 +21,8 @@ use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 use tokio_stream::{Stream, StreamExt as _};
 use tokio_util::sync::CancellationToken;
+
+use crate::authority::Authority;
 
 /// The ConfigMap.
 pub(crate) const NAME: &str = "isthmus-proxy";
@@ -47,14 +47,14 @@ capture: {mark: 0}
 ";
 
 /// The files of the ConfigMap.
-pub(crate) fn proxy_files(cluster: &ClusterName, ca: &ClusterCa) -> BTreeMap<String, String> {
+pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTreeMap<String, String> {
     let credential = CredentialFile {
         workload: None,
         secret: None,
         token_file: Some("/var/run/secrets/isthmus/token".into()),
         cluster: cluster.clone(),
-        trust_domain: ca.trust_domain().clone(),
-        roots_pem: files::certs_to_pem([ca.root_der()]),
+        trust_domain: authority.ca.trust_domain().clone(),
+        roots_pem: authority.roots_pem(),
         ca_addresses: vec![format!("agent.{SYSTEM_NAMESPACE}.svc:15012")],
         discovery_addresses: vec![format!("agent.{SYSTEM_NAMESPACE}.svc:15010")],
     };
@@ -192,8 +192,8 @@ mod tests {
 
     fn files() -> BTreeMap<String, String> {
         let directory = tempfile::tempdir().expect("a directory");
-        let ca = ClusterCa::create(directory.path(), &"east.demo".parse().expect("valid")).expect("a CA");
-        proxy_files(&"east".parse().expect("valid"), &ca)
+        let ca = identity::ClusterCa::create(directory.path(), &"east.demo".parse().expect("valid")).expect("a CA");
+        proxy_files(&"east".parse().expect("valid"), &Authority::new(ca))
     }
 
     #[test]

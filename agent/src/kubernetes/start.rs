@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use config::{Inventory, LocalCluster};
 use discovery::server::Snapshot;
-use identity::ClusterCa;
+use futures_util::FutureExt as _;
 use kube::Client;
 use mesh::model::TrustDomain;
 use telemetry::Shutdown;
@@ -20,8 +20,10 @@ use super::replica::AgentReplica;
 use super::state::{SecretsError, StateSecrets};
 use super::status::{self, InForce, StatusSources};
 use super::token_review::TokenReviewer;
+use super::trust::TrustObjects;
 use super::watch::Objects;
 use super::{accepted, proxy_config, webhook};
+use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::config::{Config, GatewayConfig};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
@@ -55,6 +57,8 @@ impl From<SecretsError> for ClusterError {
 /// The agent's place in its cluster.
 pub(crate) struct Cluster {
     client: Client,
+    /// Of its pod.
+    name: String,
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
     replica: AgentReplica,
@@ -89,11 +93,11 @@ impl Cluster {
             return Err(ClusterError::NoJoin);
         }
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
-        let replica = AgentReplica::start(client.clone(), name, &secrets, shutdown);
+        let replica = AgentReplica::start(client.clone(), name.clone(), &secrets, shutdown);
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
-        Ok(joined.map(|()| Self { client, _state: state, replica, objects: watch::Sender::new(Arc::default()) }))
+        Ok(joined.map(|()| Self { client, name, _state: state, replica, objects: watch::Sender::new(Arc::default()) }))
     }
 
     /// Whether this agent writes, and what the others wrote.
@@ -106,6 +110,11 @@ impl Cluster {
         self.objects.subscribe()
     }
 
+    /// What a rotation of the CA reads and writes.
+    pub(crate) fn trust_objects(&self) -> TrustObjects {
+        TrustObjects::follow(self.client.clone(), self.name.clone())
+    }
+
     /// Decides who a proxy is.
     pub(crate) fn token_reviewer(&self) -> TokenReviewer {
         TokenReviewer::new(self.client.clone())
@@ -115,7 +124,7 @@ impl Cluster {
     pub(crate) async fn start(
         &self,
         config: &Config,
-        ca: &Arc<ClusterCa>,
+        authority: &LiveAuthority,
         state: AgentState,
         metrics: Metrics,
         stop: &CancellationToken,
@@ -125,9 +134,12 @@ impl Cluster {
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
         tokio::spawn(async move { accepted::follow(client, &data_dir, ended).await });
-        let files = proxy_config::proxy_files(&config.cluster, ca);
-        let (client, ended) = (self.client.clone(), stop.clone());
-        let keep_files = move || Box::pin(proxy_config::run(client.clone(), files.clone(), ended.clone()));
+        let (client, ended, cluster, authority) =
+            (self.client.clone(), stop.clone(), config.cluster.clone(), authority.clone());
+        let keep = move |current: &Authority| {
+            proxy_config::run(client.clone(), proxy_config::proxy_files(&cluster, current), ended.clone()).boxed()
+        };
+        let keep_files = move || with_current(authority.clone(), keep.clone()).boxed();
         tokio::spawn(while_leading(self.replica.leads.clone(), keep_files));
 
         let addresses = watch::Sender::new(Arc::default());
@@ -160,11 +172,11 @@ impl Cluster {
     }
 
     /// Starts the webhook that adds sidecars to pods.
-    pub(crate) fn start_webhook(&self, listener: TcpListener, ca: &Arc<ClusterCa>, stop: &CancellationToken) {
-        let (client, ca, stop) = (self.client.clone(), Arc::clone(ca), stop.clone());
+    pub(crate) fn start_webhook(&self, listener: TcpListener, authority: &LiveAuthority, stop: &CancellationToken) {
+        let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
         let leads = self.replica.leads.clone();
         tokio::spawn(async move {
-            if let Err(error) = webhook::run(client, listener, ca, leads, stop).await {
+            if let Err(error) = webhook::run(client, listener, authority, leads, stop).await {
                 tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
             }
         });

@@ -2,8 +2,7 @@
 //!
 //! A file is the Secret `agent-state-…` with an index and the content. A large file has its pieces in Secrets of their own,
 //! which are never changed; the index names them. So one write of one object replaces the file, and the API server refuses
-//! it if another agent has written since. The CA is the Secret `ca` with `ca.crt` and `ca.key`, where operators can put
-//! their own.
+//! it if another agent has written since. The CA is the Secret `ca` with `ca.crt` and `ca.key`.
 
 mod content;
 mod error;
@@ -16,6 +15,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use backoff::Backoff;
+use identity::ProvidedCa;
 use identity::files::{self, FileError};
 use k8s_openapi::api::core::v1::Secret;
 use kube::Api;
@@ -31,9 +31,10 @@ use content::MAX_FILE;
 pub(crate) use error::SecretsError;
 use error::within;
 use secrets::{Index, Piece, STATE_LABEL, StoredFile, digest};
+pub(super) use secrets::{secret_of_texts, texts_of_secret};
 
 /// Secret of the cluster's CA.
-const CA_SECRET: &str = "ca";
+pub(super) const CA_SECRET: &str = "ca";
 /// The files of the CA, and the keys of its Secret.
 const CA_FILES: [&str; 2] = ["ca.crt", "ca.key"];
 /// Delays while the state cannot be restored.
@@ -122,7 +123,7 @@ impl StateSecrets {
         if found.is_none() && directory.join(CA_FILES[0]).exists() {
             let read = |name: &str| Ok((name.to_owned(), files::read_text(&directory.join(name))?));
             let texts = CA_FILES.into_iter().map(read).collect::<Result<BTreeMap<_, _>, FileError>>()?;
-            let secret = secrets::ca(CA_SECRET, texts);
+            let secret = secret_of_texts(CA_SECRET, texts);
             found = match within(self.secrets.create(&PostParams::default(), &secret), "create").await {
                 // Another agent was faster, or an answer was lost.
                 Err(error) if error.is_conflict() => within(self.secrets.get_opt(CA_SECRET), "read").await?,
@@ -134,6 +135,20 @@ impl StateSecrets {
         for name in CA_FILES {
             let missing = || SecretsError::Damaged { secret: CA_SECRET.to_owned(), why: format!("{name} is missing") };
             files::write_private(&directory.join(name), &data.get(name).ok_or_else(missing)?.0)?;
+        }
+        Ok(())
+    }
+
+    /// Copies the Secret `cacerts` into the data directory, where a join looks for the operator's CA.
+    pub(crate) async fn fetch_provided_ca(&self) -> Result<(), SecretsError> {
+        let found = within(self.secrets.get_opt(ProvidedCa::NAME), "read").await?;
+        let directory = self.data_dir.join(ProvidedCa::NAME);
+        // It is there only after an attempt that failed.
+        let _absent = std::fs::remove_dir_all(&directory);
+        let Some(secret) = found else { return Ok(()) };
+        files::create_private_dir(&directory)?;
+        for (name, text) in texts_of_secret(secret) {
+            files::write_private(&directory.join(name), text.as_bytes())?;
         }
         Ok(())
     }

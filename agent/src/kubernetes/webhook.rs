@@ -11,6 +11,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use backoff::Backoff;
+use futures_util::FutureExt as _;
 use identity::{ClusterCa, Credentials, IssueError, Svid, TrustBundles};
 use injection::{Options, WEBHOOK_HOST};
 use k8s_openapi::api::core::v1::Pod;
@@ -20,8 +21,9 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::leadership::while_leading;
-use crate::own_svid::ACCOUNT;
+use crate::own_svid::{self, ACCOUNT};
 
 /// Lifetime of the certificate.
 const CERTIFICATE_TTL: Duration = Duration::from_secs(24 * 3600);
@@ -45,19 +47,20 @@ pub(crate) enum WebhookError {
 pub(crate) async fn run(
     client: Client,
     listener: TcpListener,
-    ca: Arc<ClusterCa>,
+    authority: LiveAuthority,
     leads: watch::Receiver<bool>,
     shutdown: CancellationToken,
 ) -> Result<(), WebhookError> {
-    let (svid_tx, svid) = watch::channel(Some(Arc::new(issue(&ca).map_err(WebhookError::Certificate)?)));
+    let (svid_tx, svid) =
+        watch::channel(Some(Arc::new(issue(&authority.borrow().ca).map_err(WebhookError::Certificate)?)));
     let credentials = Credentials::new(svid, watch::channel(Arc::new(TrustBundles::new())).1);
     // Without ALPN: API servers call webhooks with HTTP/1.1.
     let tls = credentials.server_config_without_client_cert(&[]).map_err(WebhookError::Tls)?;
-    let bundle = identity::files::certs_to_pem([ca.root_der()]);
+    let keep = |current: &Authority| ca_bundle::keep(client.clone(), current.roots_pem().into_bytes()).boxed();
     let work = async {
         let serving = async { serve::serve(listener, tls, Arc::new(options(&client).await), shutdown.clone()).await };
-        let keeping = while_leading(leads, || Box::pin(ca_bundle::keep(client.clone(), bundle.clone().into_bytes())));
-        tokio::join!(serving, renew(&ca, &svid_tx), keeping);
+        let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());
+        tokio::join!(serving, own_svid::renew(authority.clone(), svid_tx, issue).boxed(), keeping);
     };
     tokio::select! {
         () = work => {}
@@ -69,19 +72,6 @@ pub(crate) async fn run(
 fn issue(ca: &ClusterCa) -> Result<Svid, IssueError> {
     let id = SpiffeId::system(ca.trust_domain().clone(), ACCOUNT).map_err(|_| IssueError::Validity)?;
     ca.issue_for_host(&id, WEBHOOK_HOST, CERTIFICATE_TTL, SystemTime::now())
-}
-
-async fn renew(ca: &ClusterCa, svid: &watch::Sender<Option<Arc<Svid>>>) {
-    loop {
-        tokio::time::sleep(CERTIFICATE_TTL / 2).await;
-        match issue(ca) {
-            Ok(next) => drop(svid.send_replace(Some(Arc::new(next)))),
-            Err(error) => {
-                let error = &error as &dyn std::error::Error;
-                tracing::error!(error, "the webhook's certificate is not renewed");
-            }
-        }
-    }
 }
 
 /// Sidecars have the image of this agent, and what this version of Kubernetes supports.

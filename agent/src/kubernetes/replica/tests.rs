@@ -63,7 +63,7 @@ impl Agent {
         let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {
             cluster: "east".parse().expect("valid"),
-            ca: Arc::clone(ca),
+            authority: watch::channel(Arc::new(crate::authority::Authority::new(Arc::clone(ca)))).1,
             content: content.subscribe(),
             group_labels: BTreeSet::new(),
             local: local.subscribe(),

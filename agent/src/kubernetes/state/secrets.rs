@@ -88,8 +88,18 @@ pub(super) fn piece(file: &str, content: Vec<u8>) -> Secret {
     Secret { immutable: Some(true), ..secret(name, Some("piece"), data) }
 }
 
-/// The Secret of the cluster's CA.
-pub(super) fn ca(name: &str, texts: BTreeMap<String, String>) -> Secret {
+/// The data of a Secret as texts.
+pub(crate) fn texts_of_secret(secret: Secret) -> BTreeMap<String, String> {
+    secret
+        .data
+        .into_iter()
+        .flatten()
+        .map(|(key, value)| (key, String::from_utf8_lossy(&value.0).into_owned()))
+        .collect()
+}
+
+/// A Secret of the agent that is no file, such as that of the CA.
+pub(crate) fn secret_of_texts(name: &str, texts: BTreeMap<String, String>) -> Secret {
     let data = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect();
     secret(name.to_owned(), None, data)
 }

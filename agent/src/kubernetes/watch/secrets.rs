@@ -41,7 +41,9 @@ pub(super) fn named(manifests: &[Manifest], pods: &[(&str, &Labels)]) -> BTreeSe
         }
     }
     // Its watch leaves out the Secrets of the mesh by their label, but a CA that an operator brought has none.
-    secrets.remove(&(SYSTEM_NAMESPACE.to_owned(), "ca".to_owned()));
+    for name in ["ca", identity::ProvidedCa::NAME] {
+        secrets.remove(&(SYSTEM_NAMESPACE.to_owned(), name.to_owned()));
+    }
     secrets
 }
 

@@ -1,0 +1,50 @@
+//! Whether the CA in `cacerts` may become the cluster's. Pure.
+
+use std::sync::Arc;
+use std::time::{Duration, SystemTime};
+
+use identity::{ClusterCa, ProvidedCa};
+
+use crate::authority::Authority;
+use crate::imports::AcceptedFacts;
+
+/// A check takes several signatures, so the same files are checked again only after this time.
+const CHECK_INTERVAL: Duration = Duration::from_secs(30);
+
+/// The last check.
+pub(super) struct Checked {
+    files: ProvidedCa,
+    at: SystemTime,
+    pub(super) verdict: Result<Arc<ClusterCa>, String>,
+}
+
+impl Checked {
+    pub(super) fn new(files: ProvidedCa, authority: &Authority, others: &AcceptedFacts, now: SystemTime) -> Self {
+        Self { verdict: check(&files, authority, others, now).map(Arc::new), files, at: now }
+    }
+
+    pub(super) fn holds_for(&self, files: &ProvidedCa, now: SystemTime) -> bool {
+        self.files == *files && now.duration_since(self.at).is_ok_and(|age| age < CHECK_INTERVAL)
+    }
+}
+
+fn check(
+    files: &ProvidedCa,
+    authority: &Authority,
+    others: &AcceptedFacts,
+    now: SystemTime,
+) -> Result<ClusterCa, String> {
+    let ca = files.check(authority.ca.trust_domain(), now).map_err(|error| error.to_string())?;
+    if authority.has_replaced(ca.root_der()) {
+        return Err("the cluster has replaced this CA before\nhint: issue a new one".to_owned());
+    }
+    // A key that is announced already can have been copied into another bundle by anybody.
+    let is_announced = authority.roots().iter().any(|root| ca.has_key_of(root));
+    let mut members = others.members.iter().filter(|_| !is_announced);
+    match members.find(|(_, member)| member.trust.roots().iter().any(|root| ca.has_key_of(root))) {
+        Some((cluster, _)) => Err(format!(
+            "it is the CA of cluster {cluster}, so each could speak for the other\nhint: issue an intermediate for each cluster"
+        )),
+        None => Ok(ca),
+    }
+}

@@ -1,0 +1,225 @@
+//! The task. Each round looks at everything anew, so a timer, a restart and a change of leader are the same to it.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime};
+
+use api::hub::TransactRequest;
+use discovery::server::{ConnectedClients, Snapshot};
+use hub_client::HubClient;
+use hub_client::ca_rotation::{Blocker, Phase, Status};
+use identity::ClusterCa;
+use mesh::model::ClusterName;
+use tokio::sync::watch;
+
+use super::acknowledgements::{self, Received};
+use super::own_facts::OwnFacts;
+use super::provided::Checked;
+use super::proxies::{Proxies, Rotating};
+use super::replicas::Reports;
+use super::site::{Failure, Site};
+use super::status::{self, CaMetrics};
+use crate::authority::step::{self, Observed, Step};
+use crate::authority::{Authority, store};
+use crate::facts::{HubMirror, RemoteFacts};
+use crate::hub::{BACKOFF, wait_for_retry};
+use crate::leadership::Leadership;
+
+/// The pause between rounds.
+const INTERVAL: Duration = Duration::from_millis(500);
+
+/// What the task reads and writes.
+pub(crate) struct Rotator {
+    pub(crate) cluster: ClusterName,
+    pub(crate) site: Site,
+    pub(crate) svid_ttl: Duration,
+    pub(crate) authority: watch::Sender<Arc<Authority>>,
+    pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
+    pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
+    pub(crate) client: watch::Receiver<Option<HubClient>>,
+    pub(crate) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
+    pub(crate) clients: ConnectedClients,
+    pub(crate) leadership: Leadership,
+    pub(crate) metrics: CaMetrics,
+}
+
+/// Saves a leader work, and may be lost at any time.
+#[derive(Default)]
+struct Cache {
+    received: Received,
+    provided: Option<Checked>,
+    /// Fingerprint of the CA that was copied last.
+    stored_ca: String,
+    stored_status: Option<Status>,
+}
+
+/// The inputs of one round.
+struct Round {
+    now: SystemTime,
+    authority: Arc<Authority>,
+    facts: Arc<RemoteFacts>,
+    mirror: Arc<HubMirror>,
+    /// The other clusters that rotate.
+    rotating: Rotating,
+    reports: Reports,
+}
+
+impl Rotator {
+    /// Runs for ever. The agent has been serving proxies since `serving_since`.
+    pub(crate) async fn run(mut self, serving_since: Instant) {
+        let mut proxies = Proxies::new(self.cluster.clone(), serving_since);
+        let (mut cache, mut backoff) = (Cache::default(), BACKOFF);
+        loop {
+            if let Err(error) = self.round(&mut proxies, &mut cache).await {
+                tracing::warn!(error = &*error as &dyn std::error::Error, "the cluster's CA is not in sync");
+                wait_for_retry(&mut backoff).await;
+            } else {
+                backoff.reset();
+                tokio::time::sleep(INTERVAL).await;
+            }
+        }
+    }
+
+    async fn round(&mut self, proxies: &mut Proxies, cache: &mut Cache) -> Result<(), Failure> {
+        let leads = self.leadership.leads();
+        self.reload().await?;
+        let round = self.gather(proxies).await?;
+        if !leads {
+            *cache = Cache::default();
+            return Ok(());
+        }
+        let ca = &round.authority.ca;
+        if !ca.handovers().is_empty() && cache.stored_ca != ca.fingerprint() {
+            self.site.store_ca(Arc::clone(ca)).await?;
+            cache.stored_ca = ca.fingerprint();
+        }
+        let (request, provided) = (self.site.request().await, self.provided(&round, cache).await);
+        let problem = provided.as_ref().err().or(request.as_ref().err()).map(ToString::to_string);
+        let observed = Observed {
+            now: round.now,
+            request: request.unwrap_or_default(),
+            provided: provided.unwrap_or_default(),
+            blockers: self.blockers(&round, cache).await?,
+            at_hub: self.own_facts(&round).verified_bundle(&round.authority),
+            svid_ttl: self.svid_ttl,
+        };
+        if let Some(step) = step::decide(&round.authority, &observed) {
+            return self.take(step, &round).await;
+        }
+        let own = status::of(&self.cluster, &round.authority, observed.blockers);
+        self.show(Status { problem, unacknowledged: round.unacknowledged(), ..own }, cache).await?;
+        self.publish(&round).await
+    }
+
+    /// Takes over what another agent of the cluster has stored. News count as read only once they are.
+    async fn reload(&mut self) -> Result<(), Failure> {
+        let mut leadership = self.leadership.clone();
+        if leadership.take_news(&store::path(&self.site.data_dir))
+            && let Some(stored) = self.site.blocking(|data_dir| store::load(&data_dir)).await?
+        {
+            self.authority.send_replace(Arc::new(stored));
+        }
+        self.leadership = leadership;
+        Ok(())
+    }
+
+    async fn gather(&mut self, proxies: &mut Proxies) -> Result<Round, Failure> {
+        let (authority, facts) = (Arc::clone(&self.authority.borrow()), Arc::clone(&self.facts.borrow()));
+        self.metrics.observe(&authority, SystemTime::now());
+        let others = facts.accepted.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
+        let rotating: Rotating = others.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect();
+        let mut all = rotating.clone();
+        all.extend(authority.phase().map(|_| (self.cluster.clone(), authority.serial)));
+        let mut reports = Reports::default();
+        if !all.is_empty() {
+            proxies.handle_clients(self.clients.list(), authority.ca.root_der(), Instant::now());
+            let report = self.snapshots.borrow().as_ref().map(|it| proxies.report(&all, it, Instant::now()));
+            reports = self.site.exchange(report.unwrap_or_default()).await?;
+        }
+        let mirror = self.mirror.borrow().clone().unwrap_or_default();
+        Ok(Round { now: SystemTime::now(), authority, facts, mirror, rotating, reports })
+    }
+
+    async fn provided(&self, round: &Round, cache: &mut Cache) -> Result<Option<Arc<ClusterCa>>, Failure> {
+        let Some(files) = self.site.provided().await? else { return Ok(None) };
+        cache.provided.take_if(|checked| !checked.holds_for(&files, round.now));
+        let checked = cache
+            .provided
+            .get_or_insert_with(|| Checked::new(files, &round.authority, &round.facts.accepted, round.now));
+        Ok(Some(checked.verdict.clone().map_err(|why| format!("cacerts is not used: {why}"))?))
+    }
+
+    async fn blockers(&mut self, round: &Round, cache: &mut Cache) -> Result<Vec<Blocker>, Failure> {
+        let authority = &round.authority;
+        let Some(phase) = authority.phase() else { return Ok(Vec::new()) };
+        let mut blockers = round.reports.blockers(&self.cluster, authority.serial);
+        if phase == Phase::Announcing && self.site.webhook_lacks(authority.roots_pem()).await? {
+            blockers.push(Blocker::Webhook);
+        }
+        let own = self.own_facts(round);
+        if own.verified_bundle(authority).is_none_or(|bundle| bundle.serial() != authority.serial) {
+            blockers.push(Blocker::Hub);
+        }
+        if matches!(phase, Phase::Reissuing | Phase::Draining) {
+            blockers.extend(own.outdated_fact(&authority.ca));
+        }
+        if matches!(phase, Phase::Announcing | Phase::Draining) {
+            blockers.extend(cache.received.missing(own, authority.serial, &round.facts));
+        }
+        blockers.sort();
+        Ok(blockers)
+    }
+
+    async fn take(&self, step: Step, round: &Round) -> Result<(), Failure> {
+        let next = Arc::new(step::apply(&round.authority, step.clone(), round.now)?);
+        let stored = Arc::clone(&next);
+        self.site.blocking(move |data_dir| store::save(&data_dir, &stored)).await?;
+        tracing::info!(?step, serial = next.serial, issuer = next.ca.fingerprint(), "a step of the CA's rotation");
+        self.authority.send_replace(next);
+        Ok(())
+    }
+
+    async fn show(&self, status: Status, cache: &mut Cache) -> Result<(), Failure> {
+        if cache.stored_status.as_ref() != Some(&status) {
+            status.problem.iter().for_each(|problem| tracing::warn!(problem, "the cluster keeps its CA"));
+            self.site.store_status(status.clone()).await?;
+            cache.stored_status = Some(status);
+        }
+        Ok(())
+    }
+
+    /// Writes the bundle and the acknowledgements, singly, so that one refusal holds up no other.
+    async fn publish(&self, round: &Round) -> Result<(), Failure> {
+        let Some(client) = self.client.borrow().clone().filter(|_| round.mirror.revision > 0) else { return Ok(()) };
+        let (own, authority) = (self.own_facts(round), &round.authority);
+        let mut delivered = round.rotating.clone();
+        delivered.retain(|cluster, serial| round.reports.blockers(cluster, *serial).is_empty());
+        let acknowledgements =
+            acknowledgements::operations(own, &authority.ca, &round.rotating, &delivered, round.now)?;
+        let mut refused = Ok(());
+        for operation in own.bundle_operation(authority)?.into_iter().chain(acknowledgements) {
+            let request_id = format!("{:032x}", rand::random::<u128>());
+            match client
+                .transact(TransactRequest { request_id, compare: Vec::new(), operations: vec![operation] })
+                .await
+            {
+                Ok(_) => {}
+                Err(error @ hub_client::HubError::Refused { .. }) => refused = Err(error),
+                Err(error) => return Err(error.into()),
+            }
+        }
+        Ok(refused?)
+    }
+
+    fn own_facts<'a>(&'a self, round: &'a Round) -> OwnFacts<'a> {
+        OwnFacts { mirror: &round.mirror, cluster: &self.cluster }
+    }
+}
+
+impl Round {
+    fn unacknowledged(&self) -> BTreeMap<ClusterName, Vec<Blocker>> {
+        let all =
+            self.rotating.iter().map(|(cluster, serial)| (cluster.clone(), self.reports.blockers(cluster, *serial)));
+        all.filter(|(_, blockers)| !blockers.is_empty()).collect()
+    }
+}
