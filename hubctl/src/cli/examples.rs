@@ -49,6 +49,8 @@ pub(super) const EXAMPLES: &[&str] = &[
     "join-cluster west --data /var/lib/isthmus --hub hub.example.org:7444 --token $TOKEN --ca-hash $HASH",
     "clusters",
     "cluster leave west",
+    "trust status --context kind-west",
+    "trust rotate --context kind-west",
     "trust fingerprint --context kind-west",
     "trust accept west --fingerprint $FINGERPRINT --context kind-east",
     "drain west --over 5m",

@@ -25,7 +25,7 @@ async fn read(context: &Context) -> Result<Vec<Resource>> {
 /// The resources of one kind: owning cluster, name, decoded value.
 fn of_kind<M: Message + Default>(resources: &[Resource], kind: Kind) -> Result<Vec<(String, String, M)>> {
     let of = resources.iter().filter_map(|resource| Some((resource.key.as_ref()?, &resource.value)));
-    of.filter(|(key, _)| key.kind() == kind)
+    of.filter(|(key, _)| key.kind() == kind && !hub_client::ca_rotation::is_acknowledgement(&key.name))
         .map(|(key, value)| {
             let decoded = M::decode(value.as_slice()).with_context(|| format!("the hub's {kind:?} is malformed"))?;
             Ok((key.cluster.clone(), key.name.clone(), decoded))

@@ -1,5 +1,9 @@
 //! `hubctl trust`. It speaks to the cluster itself, never to the hub, which must not be able to replace a cluster.
 
+mod ca_store;
+mod rotate;
+mod status;
+
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
@@ -38,6 +42,8 @@ enum StateLocation {
 
 pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> {
     let (cluster, fingerprint) = match command {
+        TrustCommand::Status(own) => return status::run(context, &own).await,
+        TrustCommand::Rotate(options) => return rotate::run(context, options).await,
         TrustCommand::Fingerprint(own) => {
             let own = member(own).await?;
             let roots = files::certs_from_pem(&own.root_pem)?;

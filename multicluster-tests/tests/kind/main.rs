@@ -9,3 +9,4 @@ mod hub;
 mod manual;
 mod rejoin;
 mod support;
+mod trust;
