@@ -5,8 +5,8 @@
 //! ChaCha20-Poly1305 (RFC 8439) with nonces as in TLS 1.3 (RFC 8446, section 5.3): the number XOR a secret IV. The
 //! construction is that of DTLS 1.3 and QUIC packets without what those need for handshakes.
 //!
-//! **Invariant:** a number is used once with a key. **Invariant:** a datagram is delivered once; numbers that are more than
-//! [`REPLAY_WINDOW`] behind the highest are refused.
+//! **Invariant:** a number is used once with a key. **Invariant:** a datagram is delivered once; numbers that are
+//! [`REPLAY_WINDOW`] or more behind the highest are refused. docs/datagram-protection.md is the specification.
 
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use bytes::{BufMut, Bytes, BytesMut};
@@ -100,10 +100,16 @@ impl Decryptor {
     }
 }
 
-#[derive(Debug)]
 struct Key {
     aead: LessSafeKey,
     iv: [u8; NONCE_LEN],
+}
+
+/// The IV is secret too.
+impl std::fmt::Debug for Key {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("Key").finish_non_exhaustive()
+    }
 }
 
 impl Key {
@@ -139,6 +145,10 @@ impl Default for ReplayWindow {
 
 impl ReplayWindow {
     fn is_new(&self, number: u64) -> bool {
+        // No sender uses the last number, and `next` could not move past it.
+        if number == u64::MAX {
+            return false;
+        }
         number >= self.next || (self.next - number <= REPLAY_WINDOW && !self.received[slot(number)])
     }
 
@@ -199,10 +209,57 @@ mod tests {
         let sealed: Vec<Bytes> = (0..=2 * REPLAY_WINDOW).map(|_| sealer.seal(b"x").unwrap()).collect();
         let mut opens = |number: u64| opener.open(&sealed[usize::try_from(number).unwrap()]).is_some();
         assert!(opens(5) && opens(3) && opens(REPLAY_WINDOW));
-        assert!(opens(1), "{REPLAY_WINDOW} behind is within the window");
+        assert!(opens(1), "less than {REPLAY_WINDOW} behind is within the window");
         assert!(!opens(0), "one more is not");
         assert!(!opens(3) && !opens(5));
         assert!(opens(2 * REPLAY_WINDOW) && !opens(REPLAY_WINDOW) && opens(REPLAY_WINDOW + 1));
+    }
+
+    #[test]
+    fn the_last_number_cannot_be_replayed() {
+        let mut window = ReplayWindow::default();
+        window.mark_received(u64::MAX);
+        assert!(!window.is_new(u64::MAX));
+    }
+
+    #[test]
+    fn keys_end_at_their_limits() {
+        let ((mut sealer, _), (_, mut opener)) = ends(1);
+        (sealer.next, opener.forged) = (u64::MAX - 2, INTEGRITY_LIMIT - 1);
+        let (first, last) = (sealer.seal(b"x").unwrap(), sealer.seal(b"x").unwrap());
+        assert_eq!(sealer.seal(b"x"), None);
+        assert!(opener.open(&first).is_some());
+        assert_eq!(opener.open(&last[..OVERHEAD]), None);
+        assert_eq!(opener.open(&last), None, "that was the last forgery that the key may see");
+    }
+
+    #[test]
+    fn keying_material_is_never_printed() {
+        let printed = format!("{:?}", ends(171).0.0);
+        assert!(!printed.contains("171"), "{printed}");
+    }
+
+    #[test]
+    fn the_test_vector_of_the_documentation_holds() {
+        let field = |name: &str| {
+            let mut lines = include_str!("../../../docs/datagram-protection.md").lines();
+            lines.find_map(|line| line.strip_prefix(name)?.trim_start().strip_prefix("= ")).unwrap()
+        };
+        let bytes = |name: &str| -> Vec<u8> {
+            let hex = field(name).replace(' ', "");
+            (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap()).collect()
+        };
+        let export = |other: [u8; KEYING_MATERIAL_LEN], label: &[u8]| {
+            Ok(if label == field("label").as_bytes() { bytes("exported").try_into().unwrap() } else { other })
+        };
+        let mut sealer = derive_keys(TlsRole::Client, export).unwrap().0;
+        sealer.next = field("number").parse().unwrap();
+        let sealed = sealer.seal(&bytes("payload")).unwrap();
+        assert_eq!(sealed, bytes("protected"));
+        assert_eq!(derive_keys(TlsRole::Server, export).unwrap().1.open(&sealed).unwrap(), bytes("payload"));
+        let mut capsule = BytesMut::new();
+        crate::capsule::put_capsule(crate::capsule::DATAGRAM, &sealed, &mut capsule);
+        assert_eq!(capsule, bytes("capsule"));
     }
 
     proptest! {

@@ -52,7 +52,7 @@ impl Engine {
             match identity::accept_tls(config, io, limits.handshake_timeout).await {
                 Ok((stream, peer)) => {
                     let export = |output, label: &[u8]| stream.get_ref().1.export_keying_material(output, label, None);
-                    let datagrams = raw.and_then(|raw| raw.protect(TlsRole::Server, export).ok());
+                    let datagrams = raw.map(|raw| raw.protect(TlsRole::Server, export)).transpose().ok()?;
                     Some((stream, peer, datagrams))
                 }
                 Err(error) => {
