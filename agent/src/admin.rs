@@ -16,9 +16,12 @@ use tokio::sync::watch;
 use crate::exports::conditions::{conditions, invalid};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
+use crate::federation::Federation;
 use crate::kubernetes::status::InForce;
 use crate::kubernetes::watch::Objects;
 use crate::leadership::Leadership;
+use crate::peer_trust::PeerTrust;
+use crate::revocations;
 use crate::source::Files;
 
 /// The state that `/debug` shows.
@@ -39,7 +42,14 @@ pub(crate) struct DebugState {
 }
 
 /// The admin interface of an agent.
-pub(crate) fn admin(registry: Registry, readiness: Readiness, state: DebugState) -> Admin {
+pub(crate) fn admin(
+    registry: Registry,
+    readiness: Readiness,
+    state: DebugState,
+    trust: watch::Receiver<Arc<PeerTrust>>,
+    federation: Federation,
+) -> Admin {
+    let served = state.snapshots.clone();
     let (source, exports, imports, clients, addresses, snapshot) =
         (state.clone(), state.clone(), state.clone(), state.clone(), state.clone(), state.clone());
     Admin::new(registry, readiness)
@@ -50,6 +60,8 @@ pub(crate) fn admin(registry: Registry, readiness: Readiness, state: DebugState)
         .route("/debug/clients", move |_| ready(clients.clients()))
         .route("/debug/addresses", move |_| ready(addresses.addresses()))
         .route("/debug/snapshot", move |_| ready(snapshot.snapshot()))
+        .route("/debug/revocations", move |_| ready(revocations::describe(&trust.borrow(), served.borrow().as_deref())))
+        .route("/debug/federation", move |_| ready(federation.describe()))
 }
 
 fn ready(value: Value) -> std::future::Ready<Value> {

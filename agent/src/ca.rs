@@ -14,6 +14,7 @@ use tonic::{Request, Response, Status};
 
 use crate::authority::LiveAuthority;
 use crate::kubernetes::token_review::{ReviewError, TokenRefusal, TokenReviewer};
+use crate::peer_trust::PeerTrust;
 
 /// A CSR is a few hundred bytes.
 const MAX_CSR: usize = 16 * 1024;
@@ -44,6 +45,9 @@ enum IssueSvidError {
         "{0:?} is not issued to this workload; hint: gateways get identities that a ServiceExport names, and nobody else"
     )]
     UnmeshedIdentity(String),
+    /// An operator has cut it off.
+    #[error("{0} is revoked; hint: `hubctl trust unrevoke` undoes that")]
+    Revoked(SpiffeId),
     /// The CSR is too large.
     #[error("the CSR has more than {MAX_CSR} bytes")]
     TooLarge,
@@ -66,6 +70,7 @@ pub struct CaService {
     ttl: Duration,
     /// For the identities that exports name for unmeshed pods.
     local: watch::Receiver<Arc<LocalCluster>>,
+    trust: watch::Receiver<Arc<PeerTrust>>,
 }
 
 impl CaService {
@@ -76,7 +81,18 @@ impl CaService {
         ttl: Duration,
         local: watch::Receiver<Arc<LocalCluster>>,
     ) -> Self {
-        Self { authority, identification: Identification::Registrations(data_dir.to_owned()), ttl, local }
+        Self {
+            authority,
+            identification: Identification::Registrations(data_dir.to_owned()),
+            ttl,
+            local,
+            trust: watch::channel(Arc::default()).1,
+        }
+    }
+
+    /// The same, which issues nothing to or for a revoked identity.
+    pub(crate) fn with_revocations(self, trust: watch::Receiver<Arc<PeerTrust>>) -> Self {
+        Self { trust, ..self }
     }
 
     /// The same for the pods of a Kubernetes cluster, and for nobody else.
@@ -94,6 +110,11 @@ impl CaService {
             return Err(IssueSvidError::TooLarge);
         }
         let own = self.identify(&request).await?;
+        let is_concerned = |id: &&SpiffeId| **id == own || id.to_string() == request.stand_in;
+        let revoked = self.trust.borrow().revoked.ids().find(is_concerned).cloned();
+        if let Some(id) = revoked {
+            return Err(IssueSvidError::Revoked(id));
+        }
         let authority = self.clone();
         blocking(move || authority.certify(&own, &request, now)).await
     }
@@ -202,9 +223,10 @@ impl CertificateAuthority for CaService {
 fn status(error: &IssueSvidError) -> Status {
     let message = error.to_string();
     match error {
-        IssueSvidError::InvalidBootstrapSecret | IssueSvidError::UnmeshedIdentity(_) | IssueSvidError::Token(_) => {
-            Status::permission_denied(message)
-        }
+        IssueSvidError::InvalidBootstrapSecret
+        | IssueSvidError::UnmeshedIdentity(_)
+        | IssueSvidError::Token(_)
+        | IssueSvidError::Revoked(_) => Status::permission_denied(message),
         IssueSvidError::Issue(_) | IssueSvidError::TooLarge => Status::invalid_argument(message),
         IssueSvidError::Registration(_) => Status::internal(message),
         IssueSvidError::Review(_) | IssueSvidError::ShuttingDown => Status::unavailable(message),

@@ -9,6 +9,7 @@ mod lost;
 mod services;
 mod sources;
 mod topology;
+mod trust;
 mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -148,7 +149,9 @@ impl Compiler {
     fn put_topology_and_services(&mut self, names: &BTreeSet<ServiceName>) {
         let inputs = Inputs { sources: &self.sources, configured: &self.configured, listeners: &self.listeners };
         topology::put(&mut self.snapshot, &inputs);
-        for service in services::compile(&inputs, names) {
+        trust::put(&mut self.snapshot, &self.sources);
+        for mut service in services::compile(&inputs, names) {
+            trust::drop_revoked_servers(&mut service, &self.sources);
             services::put(&mut self.snapshot, &inputs, &service);
             self.addresses.set(&service);
         }

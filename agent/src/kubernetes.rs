@@ -8,6 +8,7 @@ pub(crate) mod probes;
 pub(crate) mod proxy_config;
 pub(crate) mod replica;
 pub(crate) mod retries;
+mod revoked;
 pub(crate) mod start;
 pub(crate) mod state;
 pub(crate) mod status;

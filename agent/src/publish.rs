@@ -18,6 +18,7 @@ use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
+use crate::peer_trust::PeerTrust;
 use crate::revisions::RevisionAllocator;
 use crate::source::Content;
 
@@ -34,6 +35,7 @@ pub(crate) struct Publisher {
     pub(crate) data_dir: PathBuf,
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
+    pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
     pub(crate) snapshots: watch::Sender<Option<Arc<Snapshot>>>,
     /// What is wrong with the configuration.
     pub(crate) findings: watch::Sender<Arc<Vec<Finding>>>,
@@ -52,6 +54,7 @@ pub(crate) struct Publisher {
 pub(crate) struct CompiledInputs {
     content: Arc<Content>,
     facts: Arc<RemoteFacts>,
+    trust: Arc<PeerTrust>,
     registrations: BTreeMap<String, WorkloadRegistration>,
 }
 
@@ -96,6 +99,7 @@ impl Publisher {
                 () = shutdown.cancelled() => return,
                 _ = timer.tick() => true,
                 changed = self.content.changed() => if changed.is_err() { return } else { false },
+                Ok(()) = self.trust.changed() => false,
                 changed = self.facts.changed() => if changed.is_err() { return } else { false },
             };
         }
@@ -112,11 +116,16 @@ impl Publisher {
     fn changed_inputs(&mut self, registrations: &BTreeMap<String, WorkloadRegistration>) -> Option<CompiledInputs> {
         let content = Arc::clone(&self.content.borrow_and_update());
         let facts = Arc::clone(&self.facts.borrow_and_update());
-        let same = self.last.as_ref().is_some_and(|(last, _)| last.matches(&content, &facts, registrations));
+        let trust = Arc::clone(&self.trust.borrow_and_update());
+        let same = self
+            .last
+            .as_ref()
+            .is_some_and(|(last, _)| last.matches(&content, &facts, registrations) && last.trust == trust);
         let is_rotated = self.authority.borrow().has_changed();
         (!same || is_rotated || self.listeners.is_outdated()).then(|| CompiledInputs {
             content,
             facts,
+            trust,
             registrations: registrations.clone(),
         })
     }
@@ -133,13 +142,15 @@ impl Publisher {
     }
 
     fn compile(&mut self, from: CompiledInputs) {
-        let CompiledInputs { content, facts, registrations } = &from;
+        let CompiledInputs { content, facts, trust, registrations } = &from;
         let hub = &facts.hub_facts;
         let sources = Sources {
             mesh: self.mesh(),
             content: Arc::clone(content),
             registrations: registrations.clone(),
-            accepted: facts.accepted.clone(),
+            accepted: trust.without_revoked(&facts.accepted),
+            revocations: trust.revocations(&facts.accepted),
+            trust: Arc::clone(trust),
             addresses: hub.addresses.clone(),
             pods: hub.pods.clone(),
             stale: hub.stale.clone(),

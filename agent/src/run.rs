@@ -25,6 +25,7 @@ use crate::config::{Config, Source};
 use crate::exports::reconcile::Exporter;
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::{self, Importer};
+use crate::federation::{Federation, FederationContext};
 use crate::hub::HubConnector;
 use crate::kubernetes::probes::answer_probes;
 use crate::kubernetes::start::{AgentState, Cluster, ClusterView};
@@ -32,8 +33,10 @@ use crate::leadership::Leadership;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
 use crate::own_svid;
+use crate::peer_trust::PeerTrust;
 use crate::publish::{Publisher, read_registrations};
 use crate::revisions::RevisionAllocator;
+use crate::revocations;
 use crate::rotation::{CaMetrics, Rotator, Site};
 use crate::source::{self, Content, ContentSenders, Files};
 use config::{Finding, LocalCluster};
@@ -149,7 +152,21 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
         tokio::spawn(source::follow(directory.clone(), manifests_path(&config), files_tx, stop.clone()));
         tokio::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
     }
+    let (trust_tx, trust) = watch::channel(Arc::default());
+    revocations::start(&config.data_dir, &trust_tx, &stop)?;
+    let context = FederationContext {
+        mesh_id: mesh_id.clone(),
+        own: ca.trust_domain().clone(),
+        data_dir: config.data_dir.clone(),
+        content: content.clone(),
+        facts: facts.clone(),
+        leadership: leadership.clone(),
+        trust: trust_tx,
+    };
+    let federation = Federation::start(context, &credentials, config.listen.ca.ip(), &stop)?;
+    let credentials = revocations::enforcing(&credentials, trust.clone());
     let mut publisher = Publisher {
+        trust: trust.clone(),
         mesh_id: mesh_id.clone(),
         cluster: config.cluster.clone(),
         authority: authority.clone(),
@@ -170,6 +187,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     tokio::spawn(publisher.run(stop.clone()));
     let named = local.clone();
     let hub_tasks = HubTasks {
+        trust: trust.clone(),
         client,
         mirror,
         svid,
@@ -186,12 +204,12 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
         cluster.start_webhook(webhook, &authority, &stop);
     }
-    let authority = CaService::new(authority, &config.data_dir, config.svid_ttl, named);
+    let authority = CaService::new(authority, &config.data_dir, config.svid_ttl, named).with_revocations(trust.clone());
     let authority = match &cluster {
         Some(cluster) => authority.for_pods(cluster.token_reviewer()),
         None => authority,
     };
-    let admin = admin(registry, Readiness::new(), debug_state);
+    let admin = admin(registry, Readiness::new(), debug_state, trust, federation);
     drop(starting);
     Box::pin(serve_all(listeners, credentials, authority, server, admin, shutdown)).await
 }
@@ -203,6 +221,7 @@ fn sendable<'a, T>(future: impl Future<Output = T> + Send + 'a) -> Pin<Box<dyn F
 
 /// The channel ends that the tasks for the hub hold.
 struct HubTasks {
+    trust: watch::Receiver<Arc<PeerTrust>>,
     client: watch::Sender<Option<hub_client::HubClient>>,
     mirror: watch::Sender<Option<Arc<facts::HubMirror>>>,
     svid: watch::Receiver<Option<Arc<identity::Svid>>>,
@@ -223,6 +242,7 @@ impl HubTasks {
             own_trust_domain: authority.borrow().ca.trust_domain().clone(),
             hub_trust_domain: TrustDomain::of_hub(mesh_id),
             acceptance: config.acceptance,
+            trust: self.trust.clone(),
             data_dir: config.data_dir.clone(),
             mirror: mirror.clone(),
             facts: self.facts,
@@ -235,6 +255,7 @@ impl HubTasks {
             authority: authority.clone(),
             content: self.content,
             group_labels: config.group_labels.clone(),
+            trust: self.trust,
             local: self.local,
             mirror,
             client,

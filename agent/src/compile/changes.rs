@@ -22,6 +22,9 @@ impl Changes {
         if before.mesh != after.mesh || !before.content.inventory.is_configured_like(&after.content.inventory) {
             return None;
         }
+        if before.revocations != after.revocations || before.trust.revoked != after.trust.revoked {
+            return None;
+        }
         let mut changes = Self::default();
         changes.add_local(before, after)?;
         changes.add_remote(before, after)?;

@@ -5,10 +5,11 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use config::Compiled;
-use mesh::model::{ClusterName, MeshInfo, Namespace, ServiceName};
+use mesh::model::{ClusterName, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
 use crate::listeners::ServicePortKey;
+use crate::peer_trust::PeerTrust;
 use crate::source::Content;
 
 /// The state of the agent, as far as proxies depend on it.
@@ -30,13 +31,17 @@ pub struct Sources {
     pub stale: BTreeMap<ClusterName, u64>,
     /// The remaining share of clusters that drain, in percent.
     pub shares: BTreeMap<ClusterName, u32>,
+    /// What the operators of this cluster revoked and federated.
+    pub trust: Arc<PeerTrust>,
+    /// Whom proxies refuse, also at the word of other clusters.
+    pub revocations: Revocations,
 }
 
 impl Sources {
     /// A cluster that knows of no other, and has no registrations.
     pub fn new(mesh: MeshInfo, content: Arc<Content>) -> Self {
-        let (registrations, accepted, addresses, pods, stale, shares) = Default::default();
-        Self { mesh, content, registrations, accepted, addresses, pods, stale, shares }
+        let (registrations, accepted, addresses, pods, stale, shares, trust, revocations) = Default::default();
+        Self { mesh, content, registrations, accepted, addresses, pods, stale, shares, trust, revocations }
     }
 
     /// Those that the cluster allocated itself, else the hub's.

@@ -1,4 +1,5 @@
 mod incremental;
+mod revoked;
 
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -130,6 +131,8 @@ impl ClusterFixture {
             pods: self.pods.clone(),
             stale: self.stale.clone(),
             shares: self.shares.clone(),
+            trust: Arc::default(),
+            revocations: mesh::model::Revocations::default(),
         }
     }
 

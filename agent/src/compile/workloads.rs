@@ -41,7 +41,9 @@ pub(super) fn put(
     keys: &BTreeSet<String>,
 ) {
     super::lost::close(&mut configs, keys.iter(), &sources.content.inventory);
+    let deny_revoked = super::trust::deny_policy(sources);
     for key in keys {
+        configs.entry(key.clone()).or_default().inbound.authorization.extend(deny_revoked.clone());
         let config = Arc::new(configs.remove(key).unwrap_or_default());
         let mut workload = local.workloads.remove(key).map(|workload| Workload { config, ..workload });
         let unmeshed = local.unmeshed_workloads.remove(key);

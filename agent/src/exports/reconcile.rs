@@ -22,6 +22,7 @@ use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
+use crate::peer_trust::PeerTrust;
 use crate::source::Content;
 use crate::state;
 use config::local::LocalCluster;
@@ -37,6 +38,8 @@ pub(crate) struct Exporter {
     pub(crate) authority: LiveAuthority,
     pub(crate) content: watch::Receiver<Arc<Content>>,
     pub(crate) group_labels: BTreeSet<String>,
+    /// For the revoked identities, which are announced with the gateways.
+    pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) client: watch::Receiver<Option<HubClient>>,
@@ -62,6 +65,7 @@ impl Exporter {
                 changed = self.local.changed() => if changed.is_err() { return },
                 changed = self.mirror.changed() => if changed.is_err() { return },
                 Ok(()) = self.authority.changed() => {}
+                Ok(()) = self.trust.changed() => {}
                 () = self.leadership.changed() => {}
             }
             self.content.mark_unchanged();
@@ -125,7 +129,8 @@ impl Exporter {
         }
         published.retain(|_, at| now.saturating_duration_since(*at) < COUNT_UPDATE_INTERVAL);
         signed_exports.apply_changes(&ca, steps, now_ms()).map_err(SignedExportsError::Sign)?;
-        signed_exports.set_gateways(&ca, &content.gateways, now_ms()).map_err(SignedExportsError::Sign)?;
+        let revoked = self.trust.borrow().revoked.announced(ca.trust_domain());
+        signed_exports.set_gateways(&ca, &content.gateways, revoked, now_ms()).map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
         if signed_exports == **self.signed_exports.borrow() {
             return Ok(());

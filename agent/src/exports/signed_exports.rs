@@ -125,21 +125,25 @@ impl SignedExports {
         Ok(())
     }
 
-    /// Signs the gateways if they changed.
+    /// Signs the gateways and the revoked identities if they changed.
     pub(crate) fn set_gateways(
         &mut self,
         ca: &ClusterCa,
         gateways: &[GatewayConfig],
+        revoked_ids: Vec<String>,
         now_ms: u64,
     ) -> Result<(), IssueError> {
         let gateway = |it: &GatewayConfig| Gateway { name: it.name.clone(), quic_address: it.quic.clone() };
         let gateways: Vec<Gateway> = gateways.iter().map(gateway).collect();
-        if self.gateways.as_ref().is_some_and(|entry| entry.value.gateways == gateways) {
+        if self
+            .gateways
+            .as_ref()
+            .is_some_and(|entry| entry.value.gateways == gateways && entry.value.revoked_ids == revoked_ids)
+        {
             return Ok(());
         }
         self.advance_serial(now_ms);
-        let value =
-            GatewaySet { cluster: self.cluster.to_string(), serial: self.serial, gateways, revoked_ids: Vec::new() };
+        let value = GatewaySet { cluster: self.cluster.to_string(), serial: self.serial, gateways, revoked_ids };
         let signed = sign(ca, FactKind::Gateways, value.encode_to_vec())?;
         self.gateways = Some(SignedFact { signed, value });
         Ok(())
@@ -288,7 +292,7 @@ mod tests {
         let east = ClusterName::new("east").expect("valid");
         let mut signed_exports = SignedExports::load(&path, east.clone()).expect("no state yet");
         signed_exports.apply_changes(&ca, vec![export("a"), export("b")], 0).expect("signed");
-        signed_exports.set_gateways(&ca, &[], 0).expect("signed");
+        signed_exports.set_gateways(&ca, &[], Vec::new(), 0).expect("signed");
         signed_exports.save().expect("saved");
         assert_eq!(signed_exports.exports().values().map(|export| export.serial).collect::<Vec<_>>(), [1, 2]);
 

@@ -15,6 +15,7 @@ use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
+use crate::peer_trust::PeerTrust;
 use crate::state::StateError;
 
 /// How often files that operators write (acceptance) are read.
@@ -26,6 +27,7 @@ pub(crate) struct Importer {
     pub(crate) own_trust_domain: TrustDomain,
     pub(crate) hub_trust_domain: TrustDomain,
     pub(crate) acceptance: Acceptance,
+    pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
     pub(crate) data_dir: PathBuf,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) facts: watch::Sender<Arc<RemoteFacts>>,
@@ -147,7 +149,8 @@ impl Importer {
 
     fn policy(&self) -> AcceptancePolicy {
         let fingerprints = fingerprints(&self.data_dir.join("accepted"));
-        let reserved = BTreeSet::from([self.own_trust_domain.clone(), self.hub_trust_domain.clone()]);
+        let mut reserved = BTreeSet::from([self.own_trust_domain.clone(), self.hub_trust_domain.clone()]);
+        reserved.extend(self.trust.borrow().federated.keys().cloned());
         AcceptancePolicy {
             own: self.own.clone(),
             reserved,

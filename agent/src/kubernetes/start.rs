@@ -92,6 +92,7 @@ impl Cluster {
         if config.join.is_none() && !hub_client::MemberFile::path(&config.data_dir).exists() {
             return Err(ClusterError::NoJoin);
         }
+        let Some(()) = super::revoked::start(client.clone(), &config.data_dir, stop).await else { return Ok(None) };
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
         let replica = AgentReplica::start(client.clone(), name.clone(), &secrets, shutdown);
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());

@@ -27,6 +27,9 @@ pub enum RunError {
     /// The last-good state cannot be used.
     #[error("the last-good state cannot be used")]
     State(#[from] StateError),
+    /// It is unknown who is revoked.
+    #[error(transparent)]
+    Revocations(#[from] crate::revocations::RevocationsError),
     /// A listener cannot be opened.
     #[error("field `listen.{field}`: cannot listen on {address}\nhint: is another agent running there?")]
     Listen {

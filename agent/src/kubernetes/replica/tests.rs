@@ -38,6 +38,7 @@ impl Agent {
     fn import(&self) -> watch::Receiver<Arc<RemoteFacts>> {
         let (facts, imported) = watch::channel(Arc::default());
         let importer = Importer {
+            trust: watch::channel(Arc::default()).1,
             own: "east".parse().expect("valid"),
             own_trust_domain: "east.demo".parse().expect("valid"),
             hub_trust_domain: "hub.demo".parse().expect("valid"),
@@ -62,6 +63,7 @@ impl Agent {
         let content = watch::Sender::new(Arc::new(Content { gateways, ..Content::default() }));
         let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {
+            trust: watch::channel(Arc::default()).1,
             cluster: "east".parse().expect("valid"),
             authority: watch::channel(Arc::new(crate::authority::Authority::new(Arc::clone(ca)))).1,
             content: content.subscribe(),

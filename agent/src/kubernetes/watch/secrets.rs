@@ -19,8 +19,9 @@ pub(super) type SecretName = (String, String);
 /// The Secrets that Gateways name, in the namespaces of the pods that run them, and those that DestinationRules name, in the
 /// rule's own namespace and in the root namespace. `pods` are the namespaces and labels of all pods.
 pub(super) fn named(manifests: &[Manifest], pods: &[(&str, &Labels)]) -> BTreeSet<SecretName> {
-    let root = MeshConfig::read(manifests, &mut Vec::new()).root_namespace;
-    let mut secrets = BTreeSet::new();
+    let MeshConfig { root_namespace: root, federation, .. } = MeshConfig::read(manifests, &mut Vec::new());
+    let of_bundle_endpoint = federation.endpoint.and_then(|endpoint| endpoint.credential_name);
+    let mut secrets: BTreeSet<_> = of_bundle_endpoint.map(|name| (root.clone(), name)).into_iter().collect();
     for manifest in manifests {
         let (names, namespaces) = match manifest {
             Manifest::Gateway(gateway) => {

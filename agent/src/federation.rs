@@ -1,0 +1,52 @@
+//! SPIFFE federation: imports the bundles of trust domains outside the mesh, and serves the cluster's own.
+
+mod domain;
+mod endpoint;
+mod fetch;
+mod refresher;
+mod store;
+
+use std::net::IpAddr;
+
+use identity::Credentials;
+use serde_json::{Value, json};
+use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::state::StateError;
+use endpoint::{Endpoint, own_bundle};
+pub(crate) use refresher::FederationContext;
+use refresher::Refresher;
+
+/// The running tasks.
+#[derive(Clone)]
+pub(crate) struct Federation {
+    credentials: Credentials,
+    endpoint: watch::Receiver<Value>,
+    trust_domains: watch::Receiver<Value>,
+}
+
+impl Federation {
+    /// Starts both directions. The endpoint, if there is one, listens on `ip`.
+    pub(crate) fn start(
+        context: FederationContext,
+        credentials: &Credentials,
+        ip: IpAddr,
+        stop: &CancellationToken,
+    ) -> Result<Self, StateError> {
+        let content = context.content.clone();
+        let refresher = Refresher::load(context)?;
+        let trust_domains = refresher.status.subscribe();
+        let (status, endpoint) = watch::channel(Value::Null);
+        let serving = Endpoint { ip, credentials: credentials.clone(), status }.run(content);
+        tokio::spawn(stop.clone().run_until_cancelled_owned(serving));
+        tokio::spawn(stop.clone().run_until_cancelled_owned(refresher.run()));
+        Ok(Self { credentials: credentials.clone(), endpoint, trust_domains })
+    }
+
+    /// `/debug/federation`.
+    pub(crate) fn describe(&self) -> Value {
+        let (endpoint, trust_domains) = (self.endpoint.borrow(), self.trust_domains.borrow());
+        json!({"bundle": own_bundle(&self.credentials), "endpoint": *endpoint, "trust_domains": *trust_domains})
+    }
+}
