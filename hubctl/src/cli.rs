@@ -10,6 +10,7 @@ mod hub;
 mod hub_nodes;
 mod inject;
 mod kubernetes;
+mod peer_trust;
 mod quota;
 mod trust;
 
@@ -27,6 +28,7 @@ pub(crate) use hub::*;
 pub(crate) use hub_nodes::*;
 pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
+pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use trust::*;
 

@@ -74,8 +74,13 @@ impl Context {
         if let Some(path) = &self.installation_file {
             return Installation::of_file(path).await.map(Some);
         }
-        let contexts = name_clusters(self.named_contexts(), recorded::clusters()?);
+        let contexts = self.kubernetes_contexts()?;
         if contexts.is_empty() { Ok(None) } else { Installation::of_contexts(&contexts).await.map(Some) }
+    }
+
+    /// The contexts that were named, else those that were joined from here.
+    pub(crate) fn kubernetes_contexts(&self) -> Result<Vec<NamedContext>> {
+        Ok(name_clusters(self.named_contexts(), recorded::clusters()?))
     }
 
     /// Whether there is one, without asking it.

@@ -9,7 +9,7 @@ use std::process::Command as Process;
 use anyhow::{Context as _, Result};
 use fleet::{Fleet, block};
 
-use crate::cli::{Cli, Command, FleetCommand};
+use crate::cli::{Cli, Command, FleetCommand, TrustCommand};
 
 /// Replaces this process by the same command inside the management namespace, if the command talks to a fleet that cannot be
 /// reached from here; otherwise returns.
@@ -78,6 +78,7 @@ pub(crate) fn reexec_command(
 /// Whether a command talks to listeners of a fleet.
 fn needs_fleet_network(command: &Command) -> bool {
     match command {
+        Command::Trust(TrustCommand::Peers(_)) => true,
         Command::Demo(_)
         | Command::Analyze(_)
         | Command::Completions { .. }

@@ -24,6 +24,8 @@ pub(crate) enum TrustCommand {
         #[command(flatten)]
         own: OwnCluster,
     },
+    #[command(flatten)]
+    Peers(super::peer_trust::PeerTrustCommand),
 }
 
 #[derive(Debug, Args)]

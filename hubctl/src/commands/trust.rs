@@ -44,6 +44,7 @@ pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> 
     let (cluster, fingerprint) = match command {
         TrustCommand::Status(own) => return status::run(context, &own).await,
         TrustCommand::Rotate(options) => return rotate::run(context, options).await,
+        TrustCommand::Peers(command) => return super::peer_trust::run(context, command).await,
         TrustCommand::Fingerprint(own) => {
             let own = member(own).await?;
             let roots = files::certs_from_pem(&own.root_pem)?;

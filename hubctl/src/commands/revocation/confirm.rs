@@ -1,0 +1,87 @@
+//! Waits until the agents of a cluster serve a change of the revocations, and their proxies have acknowledged it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use fleet::wait::POLL_INTERVAL;
+use identity::revocation_list::Subject;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use crate::installation::Cluster;
+
+const TIMEOUT: Duration = Duration::from_secs(10);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// What the agents should say about a subject.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Wanted {
+    Revoked,
+    Trusted,
+}
+
+/// Returns remarks on proxies that may not enforce it; the error is what lacked at the end.
+pub(super) async fn wait(cluster: &Cluster, subject: &Subject, wanted: Wanted) -> Result<String, String> {
+    let deadline = Instant::now() + TIMEOUT;
+    loop {
+        match acknowledging_clients(cluster, subject, wanted).await {
+            Ok(clients) if wanted == Wanted::Revoked => return Ok(remarks(cluster, subject, &clients)),
+            Ok(_) => return Ok(String::new()),
+            Err(lacking) if Instant::now() >= deadline => return Err(lacking),
+            Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
+        }
+    }
+}
+
+async fn acknowledging_clients(cluster: &Cluster, subject: &Subject, wanted: Wanted) -> Result<Vec<Value>, String> {
+    if cluster.agents.is_empty() {
+        return Err("no agent runs".into());
+    }
+    let mut all = Vec::new();
+    for agent in &cluster.agents {
+        let failed = |error| format!("{} is down, or older than revocations: {error}", agent.name);
+        let served = agent.admin.get_json("/debug/revocations", REQUEST_TIMEOUT).await.map_err(failed)?;
+        let revision = served_since(&served, subject, wanted).map_err(|why| format!("{} {why}", agent.name))?;
+        let clients = agent.admin.get_json("/debug/clients", REQUEST_TIMEOUT).await.map_err(failed)?;
+        for client in clients["clients"].as_array().into_iter().flatten() {
+            if client["acked_revision"].as_u64() < Some(revision) {
+                return Err(format!("{} has not acknowledged it", client["node"].as_str().unwrap_or("a proxy")));
+            }
+            all.push(client.clone());
+        }
+    }
+    Ok(all)
+}
+
+/// A revision that has the change.
+fn served_since(served: &Value, subject: &Subject, wanted: Wanted) -> Result<u64, &'static str> {
+    let name = subject.to_string();
+    let has = |key: &str| served[key].as_array().into_iter().flatten().any(|item| *item == name);
+    let is_served = match (wanted, subject) {
+        _ if has("subjects") != (wanted == Wanted::Revoked) => return Err("has not read it"),
+        (Wanted::Revoked, Subject::Cluster(_)) => !has("trusted_clusters"),
+        (Wanted::Revoked, Subject::Workload(_)) => has("refused_ids"),
+        (Wanted::Trusted, _) if has("refused_ids") => {
+            return Err("still has the announcement of the workload's cluster");
+        }
+        (Wanted::Trusted, _) => true,
+    };
+    served["revision"].as_u64().filter(|_| is_served).ok_or("has not compiled it")
+}
+
+fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Value]) -> String {
+    let connected: BTreeSet<&str> = clients.iter().filter_map(|client| client["node"].as_str()).collect();
+    let others = cluster.meshed().map(|(pod, _)| pod).filter(|pod| {
+        format!("spiffe://{}/ns/{}/sa/{}", cluster.trust_domain, pod.namespace, pod.service_account)
+            != subject.to_string()
+    });
+    let sidecars = others.map(|pod| format!("sidecar~{}/{}", pod.namespace, pod.name));
+    let gateways = cluster.gateways.iter().chain(cluster.edges.iter().map(|edge| &edge.process));
+    let expected = sidecars.chain(gateways.map(|gateway| gateway.node.clone()));
+    let absent = expected.filter(|node| !connected.contains(node.as_str())).count();
+    let is_older = |client: &&Value| client["kinds"]["Cluster"].is_object() && client["kinds"]["Revocations"].is_null();
+    let older = if matches!(subject, Subject::Workload(_)) { clients.iter().filter(is_older).count() } else { 0 };
+    let counts = [("proxies without an agent, not told", absent), ("older proxies, which keep open flows", older)];
+    let remarks = counts.iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
+    remarks.collect::<Vec<_>>().join("; ")
+}

@@ -1,0 +1,120 @@
+//! The clusters that the operator can write to. Each is opened by itself: one that is down, or lies about its name, must
+//! not keep a revocation from the others.
+
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use fleet::kind::KindCluster;
+use fleet::{Fleet, Hint, NetworkMode};
+use futures_util::future::join_all;
+use kube::Api;
+use mesh::model::SYSTEM_NAMESPACE;
+
+use super::store::Store;
+use crate::context::Context;
+use crate::installation::{Cluster, Installation, NamedContext};
+use crate::kubernetes::client::connect;
+
+/// How long one step may take in one cluster.
+const TIMEOUT: Duration = Duration::from_secs(10);
+
+pub(super) struct Member {
+    pub(super) name: String,
+    pub(super) store: Store,
+    /// Has its processes, if they are known.
+    pub(super) installation: Option<Installation>,
+}
+
+/// A cluster that cannot be opened.
+pub(super) struct Unreachable {
+    pub(super) name: String,
+    pub(super) why: String,
+}
+
+#[derive(Default)]
+pub(super) struct Members {
+    pub(super) open: Vec<Member>,
+    pub(super) unreachable: Vec<Unreachable>,
+    /// Whether the one that was left out exists.
+    pub(super) has_left_out: bool,
+}
+
+impl Member {
+    pub(super) fn processes(&self) -> Option<&Cluster> {
+        self.installation.as_ref()?.cluster(&self.name).ok()
+    }
+
+    fn of_directory(data_dir: &Path) -> Result<Self> {
+        let name = hub_client::MemberFile::load(data_dir).context("--data")?.cluster.to_string();
+        Ok(Self { name, store: Store::Directory(data_dir.to_owned()), installation: None })
+    }
+
+    async fn of_context(named: &NamedContext) -> Result<Self> {
+        let store = Store::Kubernetes(Box::new(Api::namespaced(connect(&named.context).await?, SYSTEM_NAMESPACE)));
+        let installation = Installation::of_contexts(std::slice::from_ref(named)).await?;
+        let name = installation.clusters.first().context("it has no cluster")?.name.clone();
+        Ok(Self { name, store, installation: Some(installation) })
+    }
+}
+
+impl Members {
+    /// Those of `--data`, else those of the installation; but not the one that is `left_out`.
+    pub(super) async fn find(context: &Context, data: &[PathBuf], left_out: &str) -> Result<Self> {
+        let mut members = Self::default();
+        if !data.is_empty() {
+            members.open = data.iter().map(|directory| Member::of_directory(directory)).collect::<Result<_>>()?;
+        } else if let Some(fleet) = context.selected_fleet()? {
+            members.add_fleet(fleet, left_out).await?;
+        } else if context.installation_file.is_none() {
+            members.add_contexts(context.kubernetes_contexts()?, left_out).await;
+        }
+        members.has_left_out |= members.open.iter().any(|member| member.name == left_out);
+        members.open.retain(|member| member.name != left_out);
+        Ok(members)
+    }
+
+    /// Fails if no cluster was named.
+    pub(super) fn require_some(&self) -> Result<()> {
+        if self.open.is_empty() && self.unreachable.is_empty() {
+            let hint = "give --context, --fleet or --data; a cluster is revoked in the others, not in itself";
+            return Err(Hint::error("no cluster is named that could hold the revocation", hint));
+        }
+        Ok(())
+    }
+
+    async fn add_fleet(&mut self, fleet: Fleet, left_out: &str) -> Result<()> {
+        let names = fleet.plan().clusters.iter().map(|cluster| cluster.name.to_string());
+        if fleet.plan().ground == NetworkMode::Kind {
+            let named =
+                |name: String| NamedContext { context: KindCluster::of(&fleet, &name).context, cluster: Some(name) };
+            self.add_contexts(names.map(named).collect(), left_out).await;
+            return Ok(());
+        }
+        let installation = Some(Installation::of_fleet(fleet.clone()).await?);
+        for name in names {
+            let store = Store::Directory(fleet.layout.agent(&name));
+            self.open.push(Member { name, store, installation: installation.clone() });
+        }
+        Ok(())
+    }
+
+    async fn add_contexts(&mut self, mut contexts: Vec<NamedContext>, left_out: &str) {
+        let is_left_out = |named: &NamedContext| named.cluster.as_deref() == Some(left_out);
+        self.has_left_out = contexts.iter().any(is_left_out);
+        contexts.retain(|named| !is_left_out(named));
+        let opened = join_all(contexts.iter().map(|named| in_time(Box::pin(Member::of_context(named))))).await;
+        for (named, member) in contexts.into_iter().zip(opened) {
+            match member {
+                Ok(member) => self.open.push(member),
+                Err(why) => self.unreachable.push(Unreachable { name: named.cluster.unwrap_or(named.context), why }),
+            }
+        }
+    }
+}
+
+/// The result of a step in one cluster, or one line on why there is none.
+pub(super) async fn in_time<T>(step: impl Future<Output = Result<T>>) -> Result<T, String> {
+    let result = tokio::time::timeout(TIMEOUT, step).await.map_err(|_| format!("no answer in {TIMEOUT:?}"))?;
+    result.map_err(|error| format!("{error:#}").replace('\n', "; "))
+}

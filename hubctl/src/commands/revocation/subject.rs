@@ -1,0 +1,54 @@
+//! From what the operator typed to who is revoked.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use fleet::Hint;
+use futures_util::future::join_all;
+use identity::revocation_list::{MAX_ANNOUNCED_BYTES, RevocationList, Subject};
+use mesh::model::{ClusterName, SpiffeId};
+
+use super::members::{Member, Members};
+
+pub(super) fn parse(text: &str, members: &Members) -> Result<Subject> {
+    if text.starts_with("spiffe:") {
+        return workload(text.parse()?);
+    }
+    let Some((cluster, _)) = text.split_once('/') else { return Ok(Subject::Cluster(text.parse()?)) };
+    let member = members.open.iter().find(|member| member.name == cluster);
+    let installation = member.and_then(|member| member.installation.as_ref()).ok_or_else(|| {
+        let hint = "write the identity: spiffe://<trust domain>/ns/<namespace>/sa/<service account>";
+        Hint::error(format!("the workloads of cluster {cluster:?} are not known here"), hint)
+    })?;
+    workload(installation.proxy(text)?.identity.parse()?)
+}
+
+fn workload(id: SpiffeId) -> Result<Subject> {
+    if id.is_system("agent") {
+        return Err(Hint::error(format!("{id} is the CA of its cluster"), "revoke the cluster, by its name"));
+    }
+    if id.is_system("hub") || id.is_system("operator") {
+        return Err(Hint::error(format!("{id} belongs to the hub"), "`hubctl hub rotate-root` ends its certificates"));
+    }
+    Ok(Subject::Workload(id))
+}
+
+/// Whether the name may be that of a cluster, as far as can be told without the hub.
+pub(super) async fn is_known(name: &ClusterName, members: &Members) -> bool {
+    let knows = async |member: &Member| {
+        let imports = member.processes()?.agent.get_json("/debug/imports", Duration::from_secs(2)).await.ok()?;
+        Some(imports["clusters"].as_array()?.iter().any(|known| known["cluster"] == name.as_str()))
+    };
+    members.has_left_out || join_all(members.open.iter().map(knows)).await.into_iter().any(|knows| knows != Some(false))
+}
+
+/// Fails if the other clusters could not be told of one more identity.
+pub(super) fn check_room(list: &RevocationList, subject: &Subject) -> Result<()> {
+    let Subject::Workload(id) = subject else { return Ok(()) };
+    let used: usize = list.announced(id.trust_domain()).iter().map(String::len).sum();
+    if list.contains(subject) || used + id.to_string().len() <= MAX_ANNOUNCED_BYTES {
+        return Ok(());
+    }
+    let message = format!("the revoked identities of {} would exceed {MAX_ANNOUNCED_BYTES} bytes", id.trust_domain());
+    Err(Hint::error(message, "unrevoke those whose service accounts are gone"))
+}
