@@ -18,6 +18,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
+mod association;
 mod baseline;
 mod calls;
 mod cases;
@@ -38,6 +39,7 @@ mod netns;
 mod partition;
 mod released;
 mod tools;
+pub use association::Association;
 pub use baseline::BaselineLoad;
 pub use calls::{
     CallOutcome, assert_at_most, assert_only_in_flight_failed, assert_share, call_many, call_once, count_by,

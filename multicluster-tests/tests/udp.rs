@@ -2,13 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use fleet::dns;
-use multicluster_tests::{Scenario, eventually, exchange, require_tool, step};
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::{TcpStream, UdpSocket};
+use multicluster_tests::{Association, Scenario, eventually, exchange, require_tool, step};
 
 const FLEET: &str = "
 name: udp
@@ -40,56 +38,6 @@ clusters:
 
 const ECHO: &str = "echo.default.svc.clusterset.local";
 const NAMES: &str = "names.default.svc.clusterset.local";
-
-/// A UDP association of a SOCKS5 proxy (RFC 1928, sections 4 and 7).
-struct Association {
-    socket: UdpSocket,
-    /// The association lives as long as this.
-    _control: TcpStream,
-}
-
-impl Association {
-    async fn new(proxy: SocketAddr) -> Self {
-        let mut control = TcpStream::connect(proxy).await.unwrap();
-        control.write_all(b"\x05\x01\x00").await.unwrap();
-        let mut method = [0; 2];
-        control.read_exact(&mut method).await.unwrap();
-        assert_eq!(method, [5, 0]);
-        control.write_all(b"\x05\x03\x00\x01\0\0\0\0\0\0").await.unwrap();
-        let mut answer = [0; 10];
-        control.read_exact(&mut answer).await.unwrap();
-        assert_eq!(answer[..4], [5, 0, 0, 1]);
-        let ip: [u8; 4] = answer[4..8].try_into().unwrap();
-        let bound = SocketAddr::from((Ipv4Addr::from(ip), u16::from_be_bytes([answer[8], answer[9]])));
-        let socket = UdpSocket::bind((control.local_addr().unwrap().ip(), 0)).await.unwrap();
-        socket.connect(bound).await.unwrap();
-        Self { socket, _control: control }
-    }
-
-    async fn send(&self, host: &str, port: u16, payload: &[u8]) {
-        let mut datagram = vec![0, 0, 0, 3, u8::try_from(host.len()).unwrap()];
-        datagram.extend(host.bytes().chain(port.to_be_bytes()).chain(payload.iter().copied()));
-        self.socket.send(&datagram).await.unwrap();
-    }
-
-    /// The next reply, if it arrives in time.
-    async fn receive(&self, host: &str, within: Duration) -> Option<Vec<u8>> {
-        let mut datagram = vec![0; 65_536];
-        let received = tokio::time::timeout(within, self.socket.recv(&mut datagram)).await.ok()?;
-        datagram.truncate(received.unwrap());
-        assert_eq!(&datagram[5..5 + host.len()], host.as_bytes());
-        Some(datagram.split_off(5 + host.len() + 2))
-    }
-
-    /// Sends until a reply arrives: datagrams may be lost.
-    async fn ask(&self, host: &str, port: u16, payload: &[u8]) -> Vec<u8> {
-        eventually("an answer", Duration::from_secs(30), async || {
-            self.send(host, port, payload).await;
-            self.receive(host, Duration::from_secs(2)).await.ok_or_else(|| format!("none from {host}:{port}"))
-        })
-        .await
-    }
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn datagrams_and_dns_cross_clusters() {

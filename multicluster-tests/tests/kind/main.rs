@@ -8,5 +8,6 @@ mod figures;
 mod hub;
 mod manual;
 mod rejoin;
+mod revocation;
 mod support;
 mod trust;

@@ -1,0 +1,10 @@
+//! Revocation, SPIFFE federation, and what docs/security.md says of compromised parts, on fleets.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+
+mod federation;
+mod open_flows;
+mod page;
+mod revocation;
+mod stolen;
+mod support;
