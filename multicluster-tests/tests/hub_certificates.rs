@@ -137,6 +137,7 @@ async fn the_root_is_rotated_while_the_hub_takes_writes() {
     let (writes, ()) = tokio::join!(keep_writing(client, &done), rotating);
     step(&format!("{writes} writes, none failed; all is there after a crash"));
     assert_ne!(hub.root(), old_root);
+    assert_eq!(std::fs::read_to_string(hub.home.join("retired-roots")).unwrap().trim(), old_root);
     let all = ["hub-1", "hub-2", "hub-3", "east/agent"];
     hub.kill(&all).await;
     hub.spawn(&all);

@@ -53,7 +53,7 @@ async fn share_key(authority: &Authority, timeout: Duration) -> Result<()> {
         let hint = "finish it with `hubctl hub rotate-root`, which enables renewal too";
         return Err(Hint::error("a rotation of the hub's root is under way", hint));
     }
-    Rollout::new(timeout, OnTimeout::Fail).reach(&hub, &Step::ShareKey(&root)).await?;
+    Rollout::new(timeout, OnTimeout::Fail).reach(authority, &Step::ShareKey(&root)).await?;
     note("all nodes of the hub renew certificates by themselves");
     Ok(())
 }

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use fleet::Hint;
 use hub_client::{HubClient, OperatorCredential, RootDirectory};
+use identity::files;
 
 use crate::cli::RootOptions;
 use crate::context::Context;
@@ -13,6 +14,8 @@ use crate::credential;
 use crate::kubernetes::home::Home;
 
 const OPERATOR: &str = "operator.json";
+/// One hash a line. The nodes know them too, but not after a restore.
+const RETIRED: &str = "retired-roots";
 
 pub(super) struct Authority {
     pub(super) directory: RootDirectory,
@@ -66,6 +69,19 @@ impl Authority {
             credential::replace(&own, issued)?;
         }
         credential::replace(&self.operator_file, issued)
+    }
+
+    /// Hashes of the roots that rotations have ended, oldest first.
+    pub(super) fn retired_roots(&self) -> Result<Vec<String>> {
+        match files::read_text(&self.directory.path().join(RETIRED)) {
+            Err(error) if error.is_not_found() => Ok(Vec::new()),
+            text => Ok(text?.split_whitespace().map(str::to_owned).collect()),
+        }
+    }
+
+    pub(super) fn record_retired(&self, hash: String) -> Result<()> {
+        let all = hub_client::distinct(self.retired_roots()?.iter().chain([&hash]));
+        Ok(files::write_private(&self.directory.path().join(RETIRED), (all.join("\n") + "\n").as_bytes())?)
     }
 
     pub(super) fn node_directory(&self, id: u64) -> PathBuf {

@@ -44,13 +44,13 @@ impl Step<'_> {
     }
 
     /// What to send; `None` if the newest roots among the nodes are these, so that the nodes pass them on.
-    pub(super) fn request(&self, report: &Report) -> Option<SetRootsRequest> {
+    pub(super) fn request(&self, report: &Report, retired: &[String]) -> Option<SetRootsRequest> {
         let newest = reported_roots(report).max_by_key(|roots| roots.generation).cloned().unwrap_or_default();
         let mut as_new = reported_roots(report).filter(|roots| roots.generation == newest.generation);
         if newest.generation > 0 && as_new.all(|roots| self.matches(roots)) {
             return None;
         }
-        let mut former = newest.former_issuers;
+        let mut former = [retired.to_vec(), newest.former_issuers].concat();
         if let Self::Switch(rotation) | Self::Retire(rotation) = self {
             former.push(rotation.old.hash());
         }
@@ -154,17 +154,25 @@ mod tests {
     #[test]
     fn roots_are_sent_once_and_again_if_a_node_has_others_as_new() {
         let (ours, theirs) = (rotation(), rotation());
-        let [sent, rival] = [&ours, &theirs].map(|of| Step::Announce(of).request(&Report::default()).unwrap().roots);
+        let [sent, rival] =
+            [&ours, &theirs].map(|of| Step::Announce(of).request(&Report::default(), &[]).unwrap().roots);
         let step = Step::Announce(&ours);
-        assert!(step.request(&voters([&sent, &Some(HubRoots::default()), &None])).is_none());
-        assert_eq!(step.request(&voters([&sent, &rival, &sent])).unwrap().roots.unwrap().generation, 2);
+        assert!(step.request(&voters([&sent, &Some(HubRoots::default()), &None]), &[]).is_none());
+        assert_eq!(step.request(&voters([&sent, &rival, &sent]), &[]).unwrap().roots.unwrap().generation, 2);
+    }
+
+    #[test]
+    fn restored_nodes_are_told_which_roots_were_retired() {
+        let Rotation { old, new } = rotation();
+        let sent = Step::ShareKey(&new).request(&Report::default(), &[old.hash()]).unwrap();
+        assert_eq!(sent.roots.unwrap().former_issuers, [old.hash()]);
     }
 
     #[test]
     fn learners_do_not_make_a_quorum() {
         let rotation = rotation();
         let step = Step::Switch(&rotation);
-        let sent = step.request(&Report::default()).unwrap().roots;
+        let sent = step.request(&Report::default(), &[]).unwrap().roots;
         let mut report = voters([&sent, &sent, &None]);
         assert!(step.has_quorum(&report));
         assert_eq!(Vec::from_iter(step.pending(&report).into_keys()), [Party::Node(3)]);

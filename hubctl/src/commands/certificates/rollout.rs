@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use anyhow::Result;
-use api::hub::{ListCertificatesRequest, ListCertificatesResponse as Report};
+use api::hub::{ListCertificatesRequest, ListCertificatesResponse as Report, SetRootsRequest};
 use fleet::Hint;
 use hub_client::{Code, HubClient, HubError};
 use tokio::time::Instant;
 
+use super::authority::Authority;
 use super::progress::{Party, Step};
 use crate::output::note;
 
@@ -36,8 +37,9 @@ impl Rollout {
     }
 
     /// Returns the report that showed the step as taken.
-    pub(super) async fn reach(&mut self, hub: &HubClient, step: &Step<'_>) -> Result<Report> {
-        send(hub, step, &observe(hub).await?).await?;
+    pub(super) async fn reach(&mut self, authority: &Authority, step: &Step<'_>) -> Result<Report> {
+        let (hub, retired) = (&authority.client()?, authority.retired_roots()?);
+        send(hub, step.request(&observe(hub).await?, &retired)).await?;
         let (began, mut told) = (Instant::now(), Instant::now());
         loop {
             // Before asking: only a report from after the timeout counts against anybody.
@@ -61,7 +63,7 @@ impl Rollout {
                 note(&format!("waiting for:{}", lines(&pending)));
                 told = Instant::now();
             }
-            send(hub, step, &report).await?;
+            send(hub, step.request(&report, &retired)).await?;
             tokio::time::sleep(POLL_INTERVAL).await;
         }
     }
@@ -79,8 +81,8 @@ pub(super) fn explain(error: HubError) -> anyhow::Error {
     }
 }
 
-async fn send(hub: &HubClient, step: &Step<'_>, report: &Report) -> Result<()> {
-    let Some(request) = step.request(report) else { return Ok(()) };
+async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
+    let Some(request) = request else { return Ok(()) };
     match hub.set_roots(request).await {
         // The node has a generation that the next report shows.
         Err(error) if error.code() == Some(Code::Aborted) => Ok(()),

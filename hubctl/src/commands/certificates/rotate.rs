@@ -15,6 +15,9 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     if rollout.on_timeout == OnTimeout::Fail {
         refuse_other_rotation(authority, &found)?;
     }
+    for member in authority.client()?.status().await?.members {
+        note(&format!("node {} at {} gets the new root's key", member.id, member.api_address));
+    }
     let rotation = authority.directory.begin_rotation()?;
     let (switch, retire) = (Step::Switch(&rotation), Step::Retire(&rotation));
     note(&format!("old root {}\nnew root {}", rotation.old.hash(), rotation.new.hash()));
@@ -22,24 +25,30 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
         note("1/3 nodes and clusters learn the new root");
         // Finds out now whether the file can be written.
         authority.replace_credentials()?;
-        rollout.reach(&authority.client()?, &Step::Announce(&rotation)).await?;
+        rollout.reach(authority, &Step::Announce(&rotation)).await?;
     }
     authority.directory.promote_next()?;
     authority.replace_credentials()?;
     if !retire.has_begun(&found) {
         note("2/3 the nodes change to certificates of the new root");
-        let switched = rollout.reach(&authority.client()?, &switch).await?;
+        let switched = rollout.reach(authority, &switch).await?;
         for id in &switched.unused_tokens {
             note(&format!("warning: join token {id} may name the old root; revoke it and create another"));
         }
     }
     note("3/3 nodes and clusters drop the old root");
-    let report = rollout.reach(&authority.client()?, &retire).await?;
+    let report = rollout.reach(authority, &retire).await?;
+    authority.record_retired(rotation.old.hash())?;
     finish(authority, &report)?;
     retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
     note(&format!("the root is rotated, and {} is new", authority.operator_file.display()));
     note("other operators need a new credential: `hubctl hub reissue --out FILE`");
-    note(&format!("back up {} again", authority.directory.path().join("ca").display()));
+    note(&format!("back up {} again", authority.directory.path().display()));
+    if let Some(hub) = Home::at(authority.directory.path().to_owned()).installation()? {
+        note("warning: the hub's Secrets still have the old root, which a pod that loses its volume would trust");
+        let options = format!("--context {} --mesh-id {} --image {}", hub.context, hub.mesh_id, hub.image);
+        note(&format!("hint: run `hubctl install hub {options}` now"));
+    }
     Ok(())
 }
 
