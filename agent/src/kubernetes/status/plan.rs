@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api::trust::Export;
-use config::{Finding, Inventory, LocalCluster};
+use config::{Finding, Inventory, LocalCluster, LostObject};
 use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
@@ -74,24 +74,38 @@ pub(crate) fn plan(
     // Which generation is refused is not known, and perhaps an earlier one is in force.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));
     let generations: BTreeMap<ManifestKey, Option<i64>> = in_force.chain(refused).collect();
+    let mut held = inputs.in_force.inventory.scopes_of_lost(LostObject::guarded);
+    held.extend(inputs.in_force.inventory.scopes_of_lost(LostObject::routed));
     let change = |(key, generation): (ManifestKey, Option<i64>)| {
+        let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
         let states = match (inputs.refused.get(&key), key.kind) {
             (Some(why), Kind::ServiceExport) => vec![ConditionState::new("Valid", false, "Invalid", why)],
             (Some(why), _) => vec![ConditionState::new("Programmed", false, "Invalid", why)],
             (None, Kind::ServiceExport) => export_states(inputs, &exports, &key),
             (None, _) => {
                 let revision = format!("since revision {}", inputs.in_force.revision);
-                let programmed = ConditionState::new("Programmed", true, "Programmed", &revision);
+                let programmed = match held.iter().find(|(_, scope)| scope.contains(&key.namespace)) {
+                    Some((lost, _)) if !is_programmed(previous, generation) => held_state(lost),
+                    _ => ConditionState::new("Programmed", true, "Programmed", &revision),
+                };
                 vec![programmed, findings_state(findings.get(&key.to_string()).map_or(&[], Vec::as_slice))]
             }
         };
-        let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
         let mut conditions = dated(&states, previous, generation, now);
         keep_revision(&mut conditions, previous);
         let is_new = conditions.iter().any(|condition| !previous.contains(condition));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
     generations.into_iter().filter(|(key, _)| has_status(key.kind)).filter_map(change).collect()
+}
+
+fn is_programmed(conditions: &[Condition], generation: Option<i64>) -> bool {
+    conditions.iter().any(|it| it.type_ == "Programmed" && it.status == "True" && it.observed_generation == generation)
+}
+
+fn held_state(lost: &LostObject) -> ConditionState {
+    let why = format!("running proxies may not get it until this is mended or deleted: {}", lost.error);
+    ConditionState::new("Programmed", false, "Held", &why)
 }
 
 /// An object stays programmed, or exported, since the revision that brought its generation.

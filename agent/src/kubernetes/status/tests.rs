@@ -107,6 +107,21 @@ fn check(found: &[(String, Vec<String>, Vec<String>)], expect: &[(&str, &[&str],
 }
 
 #[test]
+fn an_edit_is_not_programmed_while_proxies_keep_what_they_have() {
+    let with_loss = |text: &str| {
+        let mut in_force = in_force(text, 8, &[]);
+        let lost = config::LostObject { object: None, error: "no".into(), is_of_tenant: true };
+        Arc::make_mut(&mut in_force.inventory).lost.push(lost);
+        in_force
+    };
+    let (known, edited) = (&mut Conditions::new(), ROUTES.replace("generation: 1", "generation: 2"));
+    changes(&in_force(ROUTES, 7, &[]), &[], known, 1);
+    check(&changes(&with_loss(ROUTES), &[], known, 2), &[]);
+    assert!(changes(&with_loss(&edited), &[], known, 3)[0].1[0].starts_with("Programmed=False Held"));
+    assert!(changes(&in_force(&edited, 9, &[]), &[], known, 4)[0].1[0].starts_with("Programmed=True"));
+}
+
+#[test]
 fn a_refused_export_is_not_ready_and_says_why() {
     let directory = tempfile::tempdir().expect("a directory");
     let ca = identity::ClusterCa::create(directory.path(), &"east.demo".parse().expect("valid")).expect("a CA");

@@ -19,5 +19,5 @@ pub(super) fn is_marked(refusal: &str) -> bool {
 pub(super) fn was_in_force(status: &Value) -> bool {
     let conditions = status["conditions"].as_array().into_iter().flatten();
     let mut own = conditions.filter(|it| it["type"] == "Programmed" || it["type"] == "Valid");
-    own.any(|it| it["status"] == "True" || it["message"].as_str().is_some_and(is_marked))
+    own.any(|it| it["status"] == "True" || it["reason"] == "Held" || it["message"].as_str().is_some_and(is_marked))
 }
