@@ -136,7 +136,10 @@ async fn nodes_find_each_other_by_names_that_resolve_late_and_change() {
         assert_eq!(status.leader_id, 0, "no name resolves yet, not even a node's own");
     }
     pods.resolve(&[(1, &ip(1)), (2, &ip(2)), (3, &ip(3))]);
-    let leader = status(&client, &ip(1), |status| status.leader_id != 0).await.leader_id;
+    let mut leader = 0;
+    for id in IDS {
+        leader = status(&client, &ip(id), |status| status.leader_id != 0).await.leader_id;
+    }
 
     // A pod is replaced. Its address is given to another node's pod first, so that the leader connects to that one.
     let (replaced, other) = if leader == 1 { (2, 3) } else { (1, if leader == 2 { 3 } else { 2 }) };
