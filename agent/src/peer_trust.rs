@@ -23,7 +23,7 @@ impl PeerTrust {
         for (name, member) in &accepted.members {
             if self.revoked.contains(&Subject::Cluster(name.clone())) {
                 all.trust_domains.insert(member.trust.trust_domain().clone());
-            } else if member.bundle.present {
+            } else {
                 all.ids.extend(announced(member));
             }
         }
@@ -79,6 +79,7 @@ mod tests {
         let west = Signer::new("west");
         let (mut accepted, older) = (announcing(&west, &[OF_WEST]), west.gateways(4, "127.0.0.1:1"));
         withdraw(&mut accepted, older.key.as_ref().unwrap());
+        withdraw(&mut accepted, west.bundle(1).key.as_ref().unwrap());
         accept(&mut accepted, &policy(), &older).unwrap_err();
         assert_eq!(revoked(&accepted), [OF_WEST]);
     }

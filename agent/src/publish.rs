@@ -248,7 +248,12 @@ mod tests {
             locality: String::new(),
         };
         let one = BTreeMap::from([("default/web-1".to_owned(), registration())]);
-        let last = CompiledInputs { content: content.clone(), facts: facts.clone(), registrations: one.clone() };
+        let last = CompiledInputs {
+            content: content.clone(),
+            facts: facts.clone(),
+            trust: Arc::default(),
+            registrations: one.clone(),
+        };
         assert!(last.matches(&content, &facts, &one));
         assert!(!last.matches(&Arc::new(Content::default()), &facts, &one));
         assert!(last.matches(&content, &Arc::new(RemoteFacts { hub_revision: 9, ..RemoteFacts::default() }), &one));

@@ -135,6 +135,13 @@ impl SignedExports {
     ) -> Result<(), IssueError> {
         let gateway = |it: &GatewayConfig| Gateway { name: it.name.clone(), quic_address: it.quic.clone() };
         let gateways: Vec<Gateway> = gateways.iter().map(gateway).collect();
+        let announced = self.gateways.iter().flat_map(|entry| &entry.value.revoked_ids);
+        for id in announced.filter(|id| !revoked_ids.contains(id)) {
+            tracing::warn!(
+                id,
+                "an identity is no longer revoked; hint: if the list was lost, `hubctl trust revoke` it again"
+            );
+        }
         if self
             .gateways
             .as_ref()

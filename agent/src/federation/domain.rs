@@ -28,9 +28,17 @@ pub(super) enum BundleRefusal {
 /// The last good answer of an endpoint, as it is stored.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Fetched {
-    /// With other settings the answer does not count.
+    /// The settings with which it was fetched.
     source: BundleSource,
     document: String,
+}
+
+impl Fetched {
+    /// An endpoint that only moved must not bring back the configured bundle, whose roots may have been withdrawn.
+    fn counts_for(&self, source: &BundleSource) -> bool {
+        self.source == *source
+            || (source.endpoint.is_some() && source.bundle.is_some() && source.bundle == self.source.bundle)
+    }
 }
 
 /// What is known of a foreign trust domain.
@@ -47,9 +55,9 @@ pub(super) struct ForeignDomain {
 }
 
 impl ForeignDomain {
-    /// Begins with what was fetched with the same settings, else with the configured bundle.
+    /// Begins with what was fetched, else with the configured bundle.
     pub(super) fn new(name: TrustDomain, source: BundleSource, stored: Option<&Fetched>) -> Self {
-        let text = stored.filter(|it| it.source == source).map(|it| it.document.clone()).or(source.bundle.clone());
+        let text = stored.filter(|it| it.counts_for(&source)).map(|it| it.document.clone()).or(source.bundle.clone());
         let mut domain =
             Self { name, source, bundle: SpiffeBundle::default(), error: None, fetched_at_ms: None, failures: 0 };
         let read = text.map(|text| domain.replace(SpiffeBundle::parse_document_or_pem(&text)?));
@@ -108,6 +116,7 @@ pub(super) fn is_of_mesh(name: &TrustDomain, mesh: &MeshId, known: &[&str]) -> b
 
 #[cfg(test)]
 mod tests {
+    use config::mesh_config::{BundleEndpoint, EndpointProfile};
     use identity::{ClusterCa, spiffe_bundle};
 
     use super::*;
@@ -150,6 +159,15 @@ mod tests {
             domain.handle_answer(Ok(format!(r#"{{"keys": [], "spiffe_refresh_hint": {hint}}}"#)), 0).unwrap();
             assert_eq!((domain.trust_bundle(), domain.refresh_after().as_secs()), (None, pause));
         }
+    }
+
+    #[test]
+    fn an_endpoint_that_moves_brings_no_withdrawn_root_back() {
+        let mut domain = configured(&document("a.org", 1), None);
+        let stored = domain.handle_answer(Ok(document("a.org", 5)), 0);
+        let profile = EndpointProfile::HttpsWeb { ca_bundle: None };
+        domain.source.endpoint = Some(BundleEndpoint { url: "https://moved.test".into(), profile });
+        assert_eq!(ForeignDomain::new(domain.name, domain.source, stored.as_ref()).bundle.sequence, Some(5));
     }
 
     #[test]
