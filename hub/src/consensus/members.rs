@@ -128,8 +128,13 @@ impl Consensus {
         if !self.is_voter(id) {
             return self.write_members(ChangeMembers::RemoveNodes(BTreeSet::from([id]))).await;
         }
+        // One that answered a moment ago may have ended since. Those known to be silent are not waited for.
+        let mut recent = self.addresses();
+        recent.retain(|node, _| *node != id && self.is_voter(*node) && self.reaches(*node));
+        let answers = self.survey(recent).await;
+        let is_up = |voter: &NodeId| *voter == self.id() || answers.contains_key(voter);
         let (up, down): (Vec<NodeId>, Vec<NodeId>) =
-            self.members().voter_ids().filter(|voter| *voter != id).partition(|voter| self.reaches(*voter));
+            self.members().voter_ids().filter(|voter| *voter != id).partition(is_up);
         if up.len() <= down.len() {
             return Err(NodeResponse::Refused(format!(
                 "without node {id} the hub would have no quorum: of the other voters, {up:?} answer and {down:?} do not; hint: first remove those that are down, or add a voter"
