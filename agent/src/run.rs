@@ -110,7 +110,9 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let (snapshots_tx, snapshots) = watch::channel(None::<Arc<Snapshot>>);
     let server = Server::new(snapshots.clone());
     let (client, mirror) = (watch::Sender::new(None), watch::Sender::new(None));
+    let (trust_tx, trust) = watch::channel(Arc::default());
     let rotator = Rotator {
+        trust: trust.clone(),
         cluster: config.cluster.clone(),
         site: Site { data_dir: config.data_dir.clone(), kubernetes: cluster.as_ref().map(Cluster::trust_objects) },
         svid_ttl: config.svid_ttl,
@@ -152,7 +154,6 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
         tokio::spawn(source::follow(directory.clone(), manifests_path(&config), files_tx, stop.clone()));
         tokio::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
     }
-    let (trust_tx, trust) = watch::channel(Arc::default());
     revocations::start(&config.data_dir, &trust_tx, &stop)?;
     let context = FederationContext {
         mesh_id: mesh_id.clone(),

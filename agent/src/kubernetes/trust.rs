@@ -2,7 +2,7 @@
 //! of the agents and the configuration of the webhook.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, SystemTime};
 
 use hub_client::ca_rotation::{REQUEST_FILE, REQUEST_SECRET, STATUS_FILE, STATUS_SECRET};
 use identity::{ClusterCa, ProvidedCa, files};
@@ -71,8 +71,11 @@ impl TrustObjects {
         if self.agents_listed_at.is_none_or(|at| at.elapsed() > AGENTS_MAX_AGE) {
             let pods: Api<Pod> = Api::namespaced(self.client.clone(), SYSTEM_NAMESPACE);
             let pods = timeout(TIMEOUT, pods.list(&ListParams::default().labels(AGENTS))).await??.items;
-            let runs = |pod: &Pod| pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
-            self.agents = pods.into_iter().filter(runs).filter_map(|pod| pod.metadata.name).collect();
+            self.agents = pods
+                .into_iter()
+                .filter(|pod| runs(pod, SystemTime::now()))
+                .filter_map(|pod| pod.metadata.name)
+                .collect();
             self.agents_listed_at = Some(Instant::now());
         }
         Ok(self.agents.clone())
@@ -113,6 +116,13 @@ impl TrustObjects {
             None => secrets.create(&parameters, &wanted).await.map(drop),
         }
     }
+}
+
+/// The phase does not tell: it stays `Running` in a crash loop, and on a node that is gone.
+fn runs(pod: &Pod, now: SystemTime) -> bool {
+    let is_overdue = pod.metadata.deletion_timestamp.as_ref().is_some_and(|end| SystemTime::from(end.0) < now);
+    let mut containers = pod.status.iter().flat_map(|status| status.container_statuses.iter().flatten());
+    !is_overdue && containers.any(|it| it.state.as_ref().is_some_and(|state| state.running.is_some()))
 }
 
 /// A Secret of `isthmus-system` as it was seen last.

@@ -15,8 +15,8 @@ use prost::Message as _;
 use super::own_facts::OwnFacts;
 use super::proxies::Rotating;
 use crate::exports::signed_exports::sign;
-use crate::facts::{HubMirror, RemoteFacts};
-use crate::imports::{FactKind, signed_parts};
+use crate::facts::{HubFacts, HubMirror};
+use crate::imports::{AcceptedFacts, FactKind, signed_parts};
 
 /// The annotation with the serial of the bundle.
 const SERIAL: &str = "isthmus.dev/bundle-serial";
@@ -82,10 +82,16 @@ pub(super) struct Received(BTreeMap<ClusterName, u64>);
 
 impl Received {
     /// The clusters that this one deals with and that have not acknowledged its bundle.
-    pub(super) fn missing(&mut self, own: OwnFacts<'_>, serial: u64, facts: &RemoteFacts) -> Vec<Blocker> {
+    pub(super) fn missing(
+        &mut self,
+        own: OwnFacts<'_>,
+        serial: u64,
+        peers: &AcceptedFacts,
+        hub_facts: &HubFacts,
+    ) -> Vec<Blocker> {
         self.0.retain(|_, acknowledged| *acknowledged == serial);
         let mut missing = Vec::new();
-        for (cluster, member) in facts.accepted.members.iter().filter(|(_, member)| member.bundle.present) {
+        for (cluster, member) in peers.members.iter().filter(|(_, member)| member.bundle.present) {
             let holds = |it: Acknowledgement| {
                 it.is_for(serial) && verify_signed(&signed_parts(&it.signed), &member.trust).is_ok()
             };
@@ -93,7 +99,7 @@ impl Received {
                 || Acknowledgement::find(own.mirror, cluster, own.cluster).is_some_and(holds)
             {
                 self.0.insert(cluster.clone(), serial);
-            } else if facts.hub_facts.stale.contains_key(cluster) {
+            } else if hub_facts.stale.contains_key(cluster) {
                 missing.push(Blocker::StaleCluster(cluster.clone()));
             } else {
                 missing.push(Blocker::Cluster(cluster.clone()));

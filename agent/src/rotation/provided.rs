@@ -16,11 +16,14 @@ pub(super) struct Checked {
     files: ProvidedCa,
     at: SystemTime,
     pub(super) verdict: Result<Arc<ClusterCa>, String>,
+    /// Another cluster lists the key of the CA that issues already, as when both joined with the same files.
+    pub(super) warning: Option<String>,
 }
 
 impl Checked {
     pub(super) fn new(files: ProvidedCa, authority: &Authority, others: &AcceptedFacts, now: SystemTime) -> Self {
-        Self { verdict: check(&files, authority, others, now).map(Arc::new), files, at: now }
+        let warning = shared(&authority.ca, others).map(|why| format!("warning: {why}"));
+        Self { warning, verdict: check(&files, authority, others, now).map(Arc::new), files, at: now }
     }
 
     pub(super) fn holds_for(&self, files: &ProvidedCa, now: SystemTime) -> bool {
@@ -40,11 +43,12 @@ fn check(
     }
     // A key that is announced already can have been copied into another bundle by anybody.
     let is_announced = authority.roots().iter().any(|root| ca.has_key_of(root));
-    let mut members = others.members.iter().filter(|_| !is_announced);
-    match members.find(|(_, member)| member.trust.roots().iter().any(|root| ca.has_key_of(root))) {
-        Some((cluster, _)) => Err(format!(
-            "it is the CA of cluster {cluster}, so each could speak for the other\nhint: issue an intermediate for each cluster"
-        )),
-        None => Ok(ca),
-    }
+    shared(&ca, others).filter(|_| !is_announced).map_or(Ok(ca), Err)
+}
+
+fn shared(ca: &ClusterCa, others: &AcceptedFacts) -> Option<String> {
+    let (cluster, _) = others.members.iter().find(|(_, it)| it.trust.roots().iter().any(|root| ca.has_key_of(root)))?;
+    Some(format!(
+        "cluster {cluster} lists this CA too; with its key, each can speak for the other\nhint: issue an intermediate for each cluster"
+    ))
 }

@@ -23,7 +23,9 @@ use crate::authority::step::{self, Observed, Step};
 use crate::authority::{Authority, store};
 use crate::facts::{HubMirror, RemoteFacts};
 use crate::hub::{BACKOFF, wait_for_retry};
+use crate::imports::AcceptedFacts;
 use crate::leadership::Leadership;
+use crate::peer_trust::PeerTrust;
 
 /// The pause between rounds.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -35,6 +37,7 @@ pub(crate) struct Rotator {
     pub(crate) svid_ttl: Duration,
     pub(crate) authority: watch::Sender<Arc<Authority>>,
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
+    pub(crate) trust: watch::Receiver<Arc<PeerTrust>>,
     pub(crate) mirror: watch::Receiver<Option<Arc<HubMirror>>>,
     pub(crate) client: watch::Receiver<Option<HubClient>>,
     pub(crate) snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
@@ -58,6 +61,8 @@ struct Round {
     now: SystemTime,
     authority: Arc<Authority>,
     facts: Arc<RemoteFacts>,
+    /// Without the clusters that are revoked here.
+    peers: AcceptedFacts,
     mirror: Arc<HubMirror>,
     /// The other clusters that rotate.
     rotating: Rotating,
@@ -95,6 +100,7 @@ impl Rotator {
         }
         let (request, provided) = (self.site.request().await, self.provided(&round, cache).await);
         let problem = provided.as_ref().err().or(request.as_ref().err()).map(ToString::to_string);
+        let problem = problem.or_else(|| cache.provided.as_ref()?.warning.clone());
         let observed = Observed {
             now: round.now,
             request: request.unwrap_or_default(),
@@ -126,7 +132,8 @@ impl Rotator {
     async fn gather(&mut self, proxies: &mut Proxies) -> Result<Round, Failure> {
         let (authority, facts) = (Arc::clone(&self.authority.borrow()), Arc::clone(&self.facts.borrow()));
         self.metrics.observe(&authority, SystemTime::now());
-        let others = facts.accepted.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
+        let peers = self.trust.borrow().without_revoked(&facts.accepted);
+        let others = peers.members.iter().filter(|(_, it)| it.bundle.present && it.trust.roots().len() > 1);
         let rotating: Rotating = others.map(|(cluster, member)| (cluster.clone(), member.trust.serial())).collect();
         let mut all = rotating.clone();
         all.extend(authority.phase().map(|_| (self.cluster.clone(), authority.serial)));
@@ -137,11 +144,14 @@ impl Rotator {
             reports = self.site.exchange(report.unwrap_or_default()).await?;
         }
         let mirror = self.mirror.borrow().clone().unwrap_or_default();
-        Ok(Round { now: SystemTime::now(), authority, facts, mirror, rotating, reports })
+        Ok(Round { now: SystemTime::now(), authority, facts, peers, mirror, rotating, reports })
     }
 
     async fn provided(&self, round: &Round, cache: &mut Cache) -> Result<Option<Arc<ClusterCa>>, Failure> {
-        let Some(files) = self.site.provided().await? else { return Ok(None) };
+        let Some(files) = self.site.provided().await? else {
+            cache.provided = None;
+            return Ok(None);
+        };
         cache.provided.take_if(|checked| !checked.holds_for(&files, round.now));
         let checked = cache
             .provided
@@ -164,7 +174,7 @@ impl Rotator {
             blockers.extend(own.outdated_fact(&authority.ca));
         }
         if matches!(phase, Phase::Announcing | Phase::Draining) {
-            blockers.extend(cache.received.missing(own, authority.serial, &round.facts));
+            blockers.extend(cache.received.missing(own, authority.serial, &round.peers, &round.facts.hub_facts));
         }
         blockers.sort();
         Ok(blockers)
@@ -181,7 +191,7 @@ impl Rotator {
 
     async fn show(&self, status: Status, cache: &mut Cache) -> Result<(), Failure> {
         if cache.stored_status.as_ref() != Some(&status) {
-            status.problem.iter().for_each(|problem| tracing::warn!(problem, "the cluster keeps its CA"));
+            status.problem.iter().for_each(|problem| tracing::warn!(problem, "the cluster's CA needs attention"));
             self.site.store_status(status.clone()).await?;
             cache.stored_status = Some(status);
         }

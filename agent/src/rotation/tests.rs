@@ -49,7 +49,12 @@ fn the_hub_can_neither_forge_nor_replay_nor_redirect_an_acknowledgement() {
         let hub = mirror(1, vec![resource(Kind::Bundle, "west", "", &bundle), acknowledgement]);
         let facts = import(&RemoteFacts::default(), &policy(), &hub, 0);
         assert!(facts.accepted.members[&name("west")].exports.is_empty(), "it is no service");
-        Received::default().missing(OwnFacts { mirror: &hub, cluster: &name("east") }, 7, &facts)
+        Received::default().missing(
+            OwnFacts { mirror: &hub, cluster: &name("east") },
+            7,
+            &facts.accepted,
+            &facts.hub_facts,
+        )
     };
     let real = acknowledgement(&west, "east", 7);
     let redirected = Resource { key: real.key.clone(), ..acknowledgement(&west, "north", 7) };

@@ -135,6 +135,10 @@ async fn a_cluster_moves_to_an_rsa_intermediate_and_follows_its_renewal_while_an
     mesh.start("east/agent").await;
     mesh.until_east_trusts(&second["fingerprint"]).await;
 
+    let (east, shared) = (mesh.scenario.fleet.layout.agent("east"), format!("{}/cacerts", mesh.west));
+    let error = mesh.scenario.fails(&["trust", "rotate", "--ca", &shared, "--data", east.to_str().unwrap()]).await;
+    assert!(error.contains("cluster west lists this CA too"), "{error}");
+
     step("west joins again with only its CA");
     mesh.kill("west/agent").await;
     corporate.sh(&format!("cd {}; rm -r state hub.json trust-status.json", mesh.west));

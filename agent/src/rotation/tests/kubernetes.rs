@@ -38,6 +38,7 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
         },
         svid_ttl: Duration::from_secs(3600),
         authority: sender,
+        trust: watch::channel(Arc::default()).1,
         facts: watch::channel(Arc::default()).1,
         mirror: hub.subscribe(),
         client: watch::channel(None).1,
@@ -78,10 +79,16 @@ async fn a_rotation_to_a_secret_waits_for_replica_and_webhook_and_outlives_its_l
     let (server, old, new) = (ApiServer::default(), new_ca("east"), new_ca("east"));
     let pem = |ca: &ClusterCa| identity::files::certs_to_pem([ca.root_der()]);
     put_secret(&server, "ca", &[("ca.crt", pem(&old)), ("ca.key", old.to_private_pem())]);
-    let pod =
-        json!({"metadata": {"labels": {"app.kubernetes.io/name": "isthmus-agent"}}, "status": {"phase": "Running"}});
-    server.put("pods/isthmus-system/a", pod.clone());
-    server.put("pods/isthmus-system/b", pod);
+    for (pod, state, deleted_at) in [
+        ("a", "running", None),
+        ("b", "running", None),
+        ("crashing", "waiting", None),
+        ("on-a-dead-node", "running", Some("2020-01-01T00:00:00Z")),
+    ] {
+        let metadata = json!({"labels": {"app.kubernetes.io/name": "isthmus-agent"}, "deletionTimestamp": deleted_at});
+        let status = json!({"phase": "Running", "containerStatuses": [{"state": {state: {}}}]});
+        server.put(&format!("pods/isthmus-system/{pod}"), json!({"metadata": metadata, "status": status}));
+    }
     let mut webhook = serde_json::to_value(injection::webhook_configuration(None)).unwrap();
     server.put(WEBHOOK, webhook.clone());
     let mut first = start(&server, "a").await;
