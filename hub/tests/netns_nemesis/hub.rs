@@ -60,6 +60,7 @@ impl Hub {
         ids[host] = id;
         hub_client::issue_node(&self.directory, &MeshId::new(MESH).unwrap(), id).unwrap();
         self.nodes[host] = Node::create(&self.directory, host, &ids);
+        self.nodes.iter().for_each(|node| node.configure(&ids));
         let request = pb::AddMemberRequest {
             id,
             api_address: api_address(host),

@@ -42,6 +42,17 @@ impl Node {
     pub(crate) fn create(directory: &Path, host: Host, ids: &[u64]) -> Self {
         let id = ids[host];
         let files = directory.join(format!("hub-{id}"));
+        let disk = Disk::over(files.clone());
+        let mut node = Self { id, disk, is_damaged: false, may_crash: false, host, files, process: None, tracer: None };
+        node.configure(ids);
+        node.set_clock(0);
+        node.start();
+        node
+    }
+
+    /// An emptied node asks the members of its configuration about its id. If they are all gone, it waits for ever.
+    pub(crate) fn configure(&self, ids: &[u64]) {
+        let Self { id, host, ref files, .. } = *self;
         let member = |(host, id)| json!({"id": id, "api": api_address(host), "join": join_address(host)});
         let config = json!({
             "node_id": id,
@@ -51,12 +62,7 @@ impl Node {
             "members": ids.iter().enumerate().map(member).collect::<Value>(),
             "snapshot_every": SNAPSHOT_EVERY,
         });
-        fs::write(files.with_extension("yaml"), format!("{config:#}")).unwrap();
-        let disk = Disk::over(files.clone());
-        let mut node = Self { id, disk, is_damaged: false, may_crash: false, host, files, process: None, tracer: None };
-        node.set_clock(0);
-        node.start();
-        node
+        self.replace_file("yaml", &format!("{config:#}"));
     }
 
     /// Does nothing if it was started already.
@@ -105,9 +111,7 @@ impl Node {
 
     /// The system clock jumps to this offset within two seconds.
     pub(crate) fn set_clock(&self, seconds: i64) {
-        let next = self.files.with_extension("next-clock");
-        fs::write(&next, format!("{seconds:+}\n")).unwrap();
-        fs::rename(next, self.files.with_extension("clock")).unwrap();
+        self.replace_file("clock", &format!("{seconds:+}\n"));
     }
 
     pub(crate) fn delay_syncs(&mut self, delay: Duration) {
@@ -128,6 +132,12 @@ impl Node {
         self.disk.free();
         self.signal(Signal::CONT);
         self.start();
+    }
+
+    fn replace_file(&self, extension: &str, text: &str) {
+        let next = self.files.with_extension("next");
+        fs::write(&next, text).unwrap();
+        fs::rename(next, self.files.with_extension(extension)).unwrap();
     }
 
     fn pid(&mut self) -> Option<Pid> {
