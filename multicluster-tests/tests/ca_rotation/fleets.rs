@@ -20,6 +20,8 @@ struct Mesh {
 impl Mesh {
     async fn up() -> Self {
         let scenario = Scenario::up(SMALL).await;
+        // A sidecar needs its agent for the first call of a service.
+        scenario.get("9080/").await;
         Self { west: scenario.fleet.layout.agent("west").display().to_string(), scenario }
     }
 
@@ -103,12 +105,7 @@ async fn no_request_fails_in_a_rotation_with_killed_agents_and_a_cluster_that_is
 
     step("a proxy starts with nothing but its credential, which has the old root");
     mesh.kill(SIDECAR).await;
-    let directory = mesh.scenario.fleet.layout.cluster("west");
-    let removed = std::process::Command::new("find")
-        .arg(directory)
-        .args(["-path", "*/reviews-1/*cache/*", "-print", "-delete"])
-        .output();
-    assert!(!removed.unwrap().stdout.is_empty());
+    std::fs::remove_dir_all(mesh.scenario.fleet.layout.pod("west", "reviews-1").join("cache")).unwrap();
     mesh.start(SIDECAR).await;
     mesh.until_reachable().await;
 }
