@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 const PATIENCE: Duration = Duration::from_secs(60);
 const SERVER: &str = "west/reviews-1/sidecar";
 const POLICY: &str = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: no-admin}\n\
-                      spec: {action: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]}\n";
+                      spec: {action: DENY, rules: [{to: [{operation: {ports: ['9080'], paths: [/admin]}}]}]}\n";
 
 fn service(name: &str) -> String {
     format!("---\napiVersion: v1\nkind: Service\nmetadata: {{name: {name}}}\nspec: {{ports: [{{port: 80}}]}}\n")

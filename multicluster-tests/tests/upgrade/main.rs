@@ -33,7 +33,7 @@ clusters:
       - {name: reviews, labels: {app: reviews}, replicas: 2, export: true, ports: [{name: http, port: 9080, protocol: http}]}
 ";
 const POLICY: &str = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: no-admin}\n\
-                      spec: {action: DENY, rules: [{to: [{operation: {paths: [/admin]}}]}]}\n";
+                      spec: {action: DENY, rules: [{to: [{operation: {ports: ['9080'], paths: [/admin]}}]}]}\n";
 /// Requests a second of each client.
 const RATE: u32 = 20;
 
