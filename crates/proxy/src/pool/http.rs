@@ -8,10 +8,11 @@ use http::{Request, Response};
 use hyper::body::Incoming;
 use hyper::client::conn::http2;
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
-use identity::{Credentials, PeerIdentity};
+use identity::{Credentials, EndReason, ExpiringStream, PeerIdentity};
 use mesh::model::Http2KeepAlive;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
+use tokio_util::task::AbortOnDropHandle;
 
 pub use super::expiry::END_GRACE;
 use super::gateways::TunnelLease;
@@ -122,7 +123,7 @@ impl From<Http2KeepAlive> for Pings {
 const WINDOW: u32 = STREAM_WINDOW * Policy::SHARED.soft_max_streams as u32;
 
 impl HttpConnection {
-    /// Starts HTTP/2 and a task that drives it; the task ends the connection when the peer's identity expires.
+    /// Starts HTTP/2 and a task that drives it. The connection ends when the peer's identity expires.
     pub async fn handshake<T>(parts: ConnectionParts<T>, credentials: &Credentials) -> Result<Self, UpstreamError>
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
@@ -141,10 +142,13 @@ impl HttpConnection {
             // Idle connections are pinged too, so that a dead one is found before the next request.
             builder.keep_alive_interval(interval).keep_alive_timeout(timeout).keep_alive_while_idle(true);
         }
-        let handshake = builder.handshake(TokioIo::new(parts.io)).await;
+        let shared = Arc::new(HttpConnectionState { retired: AtomicBool::new(false), lost: parts.lost });
+        // hyper reads and writes in a task of its own, which outlives `connection` while a request is open.
+        let io =
+            ExpiringStream::new(parts.io, until_untrusted(parts.peer.clone(), credentials.clone(), shared.clone()));
+        let handshake = builder.handshake(TokioIo::new(io)).await;
         let (requests, connection) = handshake
             .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
-        let shared = Arc::new(HttpConnectionState { retired: AtomicBool::new(false), lost: parts.lost });
         let (state, peer, credentials) = (shared.clone(), parts.peer.clone(), credentials.clone());
         let hold = parts.hold.map(Arc::new);
         let held = hold.clone();
@@ -172,17 +176,30 @@ impl HttpConnection {
     }
 }
 
+/// Retires the connection when its peer's identity ends, and resolves when requests in flight have had their moment.
+async fn until_untrusted(
+    peer: Option<PeerIdentity>,
+    credentials: Credentials,
+    shared: Arc<HttpConnectionState>,
+) -> EndReason {
+    let Some(peer) = peer else { return std::future::pending().await };
+    // Every read and write polls this, and a task is cheaper to poll than its timers.
+    let watching = AbortOnDropHandle::new(tokio::spawn(async move {
+        let reason = credentials.wait_for_expiry(&peer).await;
+        shared.retired.store(true, Ordering::Release);
+        tracing::info!(?reason, peer = %peer.id, "connection to a peer must end");
+        tokio::time::sleep(reason.grace_period(END_GRACE)).await;
+        reason
+    }));
+    // The task is lost only with the runtime.
+    watching.await.unwrap_or(EndReason::CertificateExpired)
+}
+
 async fn drive<F>(connection: F, peer: Option<PeerIdentity>, credentials: Credentials, shared: &HttpConnectionState)
 where
     F: Future<Output = hyper::Result<()>>,
 {
     tokio::pin!(connection);
-    let expiry = async {
-        match &peer {
-            Some(peer) => credentials.wait_for_expiry(peer).await,
-            None => std::future::pending().await,
-        }
-    };
     let retire = async {
         match &peer {
             Some(peer) => credentials.wait_for_max_age(peer).await,
@@ -197,12 +214,6 @@ where
             if let Err(error) = result {
                 tracing::debug!(error = chain(&error), "connection to a peer failed");
             }
-        }
-        reason = expiry => {
-            shared.retired.store(true, Ordering::Release);
-            tracing::info!(?reason, peer = peer.map(|peer| peer.id.to_string()), "connection to a peer must end");
-            // Requests in flight get a moment; then the connection is dropped.
-            let _ = tokio::time::timeout(reason.grace_period(END_GRACE), connection).await;
         }
     }
 }
