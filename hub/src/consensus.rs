@@ -3,7 +3,7 @@
 //! openraft replicates the log and counts votes. What its version 0.9 lacks is added around it:
 //!
 //! * `elections`: when to stand, after a pre-vote, so that a node that was away disturbs nobody;
-//! * `heartbeats`: when to send them, and noticing that the quorum is lost;
+//! * `quorum`: noticing that it is lost, and giving up the leadership;
 //! * `admission`: a node without data takes part only if its id never did before;
 //! * `proposer`: group commit.
 //!
@@ -15,13 +15,13 @@ mod elections;
 mod feature_level;
 mod formation;
 mod handle;
-mod heartbeats;
 mod inbound;
 mod leader;
 mod leadership;
 mod leases;
 mod members;
 mod proposer;
+mod quorum;
 mod read_index;
 mod requests;
 mod start;

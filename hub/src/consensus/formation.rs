@@ -41,7 +41,10 @@ impl Consensus {
                 ),
                 waiting if Some(waiting) == reported.as_ref() => {}
                 Admission::WaitFor(nodes) => {
-                    tracing::info!(?nodes, "this node is empty, and waits for these to confirm that its id is new; hint: if they are gone, list the present nodes in `members`");
+                    tracing::info!(
+                        ?nodes,
+                        "this node is empty, and waits for these to confirm that its id is new; hint: if they are gone, list the present nodes in `members`"
+                    );
                 }
                 Admission::WaitForUpgrade => tracing::warn!(
                     "this node is empty, and the others are too old to tell whether its id is new; hint: upgrade them, or, if it is new, leave it out of its own `members`"

@@ -20,7 +20,7 @@ use crate::metrics::Metrics;
 use crate::peer::{Peers, Transport};
 use crate::raft_types::Raft;
 use crate::storage::OpenedStorage;
-use crate::timing::Timing;
+use crate::timing::{Timing, millis};
 
 impl Consensus {
     /// Starts Raft on opened stores. The node answers messages from then on, and acts by itself in [`Self::run`].
@@ -81,7 +81,7 @@ impl Consensus {
     /// must end then.
     pub(crate) async fn run(self: &Arc<Self>) -> anyhow::Error {
         let mut tasks = JoinSet::new();
-        tasks.spawn(Arc::clone(self).send_heartbeats());
+        tasks.spawn(Arc::clone(self).watch_quorum());
         tasks.spawn(Arc::clone(self).probe_members());
         tasks.spawn(Arc::clone(self).stand_for_elections());
         tasks.spawn(Arc::clone(self).expire_leases());
@@ -111,14 +111,14 @@ impl Consensus {
 }
 
 fn raft_config(settings: &Settings, timing: Timing) -> anyhow::Result<Arc<openraft::Config>> {
-    let leader_lease = u64::try_from(timing.leader_lease().as_millis())?;
+    let leader_lease = millis(timing.leader_lease());
     let config = openraft::Config {
         enable_elect: false,
-        enable_heartbeat: false,
-        // Without those two, the longest election timeout is the leader's lease, and the other two times must be less.
+        // Without elections of its own, openraft uses the longest timeout only as the leader's lease.
         election_timeout_max: leader_lease,
         election_timeout_min: leader_lease - 1,
-        heartbeat_interval: leader_lease - 2,
+        // It sends one at every tick, which is one and a half of this.
+        heartbeat_interval: millis(timing.heartbeat_interval) * 2 / 3,
         max_payload_entries: 256,
         snapshot_policy: SnapshotPolicy::LogsSinceLast(settings.snapshot_every),
         max_in_snapshot_log_to_keep: (settings.snapshot_every / 5).max(1),

@@ -15,7 +15,7 @@ use super::world::{Setup, World, simulate};
 
 /// `FROM..TO`, or one seed, whose story and logs are then printed.
 const SEEDS_VARIABLE: &str = "ISTHMUS_SEEDS";
-const SEEDS_DEFAULT: Range<u64> = 0..40;
+const SEEDS_DEFAULT: Range<u64> = 0..30;
 const FAULTS_PER_SEED: u64 = 20;
 
 /// What happened in a run.

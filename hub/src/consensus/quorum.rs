@@ -1,4 +1,4 @@
-//! What a node does all the time: it probes the others, and as leader it sends heartbeats or, to be replaced, none.
+//! What a node does all the time: it probes the others, notices a lost quorum, and as leader falls silent to be replaced.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,19 +16,16 @@ use crate::timing::Timing;
 const YIELD_INTERVAL: Duration = Duration::from_secs(30);
 
 impl Consensus {
-    /// Also keeps track of whether this node has a quorum.
-    pub(super) async fn send_heartbeats(self: Arc<Self>) {
+    /// Keeps track of whether this node has a quorum, and whether as leader it is to be silent.
+    pub(super) async fn watch_quorum(self: Arc<Self>) {
         loop {
             let (timing, leads) = (self.timing(), leadership(&self.raft).is_some());
             let disk_full = self.environment.disk_full().is_some();
             self.peers.set_silent(leads && self.should_yield(disk_full));
             if !leads {
                 self.timers().yielded_at = None;
-            } else if !self.peers.is_silent() {
-                let _ = self.raft.trigger().heartbeat().await;
-                if self.leadership_confirmed_within(timing.election_timeout).is_some() {
-                    self.timers().in_quorum_at = Instant::now();
-                }
+            } else if !self.peers.is_silent() && self.leadership_confirmed_within(timing.election_timeout).is_some() {
+                self.timers().in_quorum_at = Instant::now();
             }
             let silence = self.timers().in_quorum_at.elapsed();
             self.report_quorum(silence < timing.quorum_timeout() || self.confirmed_leadership().is_some());
