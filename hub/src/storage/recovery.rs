@@ -28,10 +28,10 @@ const REPLACE: &str = "hint: `hubctl hub replace` puts a node with a new id in i
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum OpenError {
     /// A store cannot be read or written.
-    #[error("cannot use {}", path.display())]
+    #[error("cannot use {}{}", path.display(), disk_hint(source))]
     Store { path: PathBuf, source: StoreError },
     /// The log cannot be opened.
-    #[error("cannot open the log {}; {REPLACE}", path.display())]
+    #[error("cannot open the log {}; hint: if its disk is full, free space; if it is damaged, run `hubctl hub replace`", path.display())]
     Log { path: PathBuf, source: StoreError },
     /// Another process uses the same directory.
     #[error("another process holds {}; hint: a data directory belongs to one node; end the other process", path.display())]
@@ -44,6 +44,13 @@ pub(crate) enum OpenError {
         "the applied state cannot be rebuilt: the log begins after entry {purged} and no valid snapshot reaches that far; {REPLACE}"
     )]
     NotRebuildable { purged: u64 },
+}
+
+fn disk_hint(error: &StoreError) -> &'static str {
+    match error {
+        StoreError::Unreadable { .. } => "",
+        _ => "; hint: if its disk is full, free space and start the node again",
+    }
 }
 
 /// Stores that are ready for Raft.

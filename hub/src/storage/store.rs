@@ -46,7 +46,7 @@ pub(crate) enum StoreError {
     #[error("another process holds it")]
     Locked,
     /// The store was closed because the node stops, or after a write failed.
-    #[error("the store is closed")]
+    #[error("the store is closed, because the node stops or a write failed; hint: is the disk full?")]
     Closed,
 }
 
