@@ -135,7 +135,7 @@ impl BatchWriter {
                 Err(refusal) => self.answer(answer, Err(refusal)),
             }
         }
-        if commands.is_empty() || self.environment.disk_full().is_some() {
+        if commands.is_empty() || self.peers.is_yielding() || self.environment.disk_full().is_some() {
             return Some(());
         }
         self.metrics.batches.inc();

@@ -21,7 +21,7 @@ impl Consensus {
         loop {
             let (timing, leads) = (self.timing(), leadership(&self.raft).is_some());
             let disk_full = self.environment.disk_full().is_some();
-            self.peers.set_silent(leads && self.should_yield(disk_full));
+            self.peers.set_yielding(leads && self.should_yield(disk_full));
             if !leads {
                 self.timers().yielded_at = None;
             } else if !self.peers.is_silent() && self.leadership_confirmed_within(timing.election_timeout).is_some() {

@@ -28,6 +28,7 @@ pub(crate) struct Peers {
     /// As it is on disk.
     participation: watch::Sender<Participation>,
     saving_participation: tokio::sync::Mutex<()>,
+    yielding: AtomicBool,
     silent: AtomicBool,
 }
 
@@ -47,6 +48,7 @@ impl Peers {
             timing: watch::Sender::new(timing),
             participation: watch::Sender::new(participation),
             saving_participation: tokio::sync::Mutex::default(),
+            yielding: AtomicBool::new(false),
             silent: AtomicBool::new(false),
         })
     }
@@ -68,8 +70,15 @@ impl Peers {
         self.silent.load(Ordering::Relaxed)
     }
 
-    pub(crate) fn set_silent(&self, silent: bool) {
-        self.silent.store(silent, Ordering::Relaxed);
+    /// Whether the leader takes no more commands. With a longer log than the others it could not vote for any of them.
+    pub(crate) fn is_yielding(&self) -> bool {
+        self.yielding.load(Ordering::Relaxed)
+    }
+
+    /// Called once in a heartbeat interval. The silence begins one call later, when the last entry has been sent.
+    pub(crate) fn set_yielding(&self, yielding: bool) {
+        let was_yielding = self.yielding.swap(yielding, Ordering::Relaxed);
+        self.silent.store(was_yielding && yielding, Ordering::Relaxed);
     }
 
     pub(crate) fn participation(&self) -> watch::Ref<'_, Participation> {

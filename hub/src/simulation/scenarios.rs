@@ -272,6 +272,24 @@ fn no_change_of_members_costs_the_quorum() {
 }
 
 #[test]
+fn the_leader_of_two_is_removed_while_clients_write() {
+    scenario(Setup { voters: 2, ..THREE }, async |world, east| {
+        let operator = Operator::new(world);
+        let writes = async {
+            loop {
+                let _may_fail = east.write_at(2).await;
+                sleep(Duration::from_millis(50)).await;
+            }
+        };
+        tokio::select! {
+            removed = operator.try_change(2, 1, MemberChange::Remove) => removed.unwrap(),
+            () = writes => {}
+        }
+        world.retire(1);
+    });
+}
+
+#[test]
 fn a_second_join_with_another_trust_domain_is_refused_at_every_level() {
     for level in [FeatureLevel::INITIAL, FeatureLevel::LATEST] {
         scenario(Setup { level, ..THREE }, async |world, east| {
