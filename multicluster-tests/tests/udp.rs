@@ -1,7 +1,5 @@
 //! UDP across clusters, through the SOCKS5 proxy of a sidecar (UDP ASSOCIATE): an echo of datagrams and a DNS server.
 
-#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
-
 use std::net::Ipv4Addr;
 use std::time::Duration;
 

@@ -148,7 +148,7 @@ fn an_issued_key_and_its_certificate_belong_together() {
     let (one, two) = (KeyRequest::generate().unwrap(), KeyRequest::generate().unwrap());
     let chain = test.ca.issue(one.csr_der(), &id(WEB), HOUR, now).unwrap();
     let chain = chain.iter().map(|der| der.to_vec()).collect::<Vec<_>>();
-    assert!(matches!(two.complete(chain.clone()), Err(SvidError::KeyMismatch(_))));
+    assert!(matches!(two.complete(chain.clone()), Err(crate::SvidError::KeyMismatch(_))));
     let svid = one.complete(chain).unwrap();
     let again = Svid::from_pem(&svid.chain_pem(), &svid.private_key_pem()).unwrap();
     assert_eq!((again.id(), again.chain()), (svid.id(), svid.chain()));

@@ -21,14 +21,16 @@ use crate::kubernetes::manifests::{MANAGED_BY, PART_OF};
 
 pub(super) enum CaStore {
     Directory(PathBuf),
-    Secrets(Api<Secret>),
+    Secrets(Box<Api<Secret>>),
 }
 
 impl CaStore {
     pub(super) async fn open(own: &OwnCluster) -> Result<Self> {
         match (&own.data, &own.context) {
             (Some(directory), _) => Ok(Self::Directory(directory.clone())),
-            (None, Some(context)) => Ok(Self::Secrets(Api::namespaced(connect(context).await?, SYSTEM_NAMESPACE))),
+            (None, Some(context)) => {
+                Ok(Self::Secrets(Box::new(Api::namespaced(connect(context).await?, SYSTEM_NAMESPACE))))
+            }
             (None, None) => Err(Hint::error("your cluster is not named", "give --context or --data")),
         }
     }

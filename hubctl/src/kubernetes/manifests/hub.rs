@@ -217,12 +217,7 @@ members:
             };
             let items = Some(TLS_FILES.map(item).into());
             VolumeProjection {
-                secret: Some(SecretProjection {
-                    name: secret_name(pod),
-                    items,
-                    optional: Some(true),
-                    ..SecretProjection::default()
-                }),
+                secret: Some(SecretProjection { name: secret_name(pod), items, optional: Some(true) }),
                 ..VolumeProjection::default()
             }
         };
