@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use openraft::raft::VoteRequest;
 use tokio::time::Instant;
 
 use super::handle::Consensus;
@@ -29,6 +30,7 @@ impl Consensus {
     pub(super) async fn stand_for_elections(self: Arc<Self>) {
         let mut round = self.begin_round(0);
         loop {
+            self.step_down_if_outvoted().await;
             let vote = self.vote();
             if vote != round.vote {
                 let elections = round.elections + u64::from(vote.leader_id.term > round.vote.leader_id.term);
@@ -42,6 +44,14 @@ impl Consensus {
             }
             tokio::time::sleep(self.timing().heartbeat_interval).await;
         }
+    }
+
+    /// Makes Raft adopt the higher vote that a follower answered with. That elects nobody: the answer goes nowhere, and
+    /// a real request of that candidate still has its log compared.
+    async fn step_down_if_outvoted(&self) {
+        let Some(higher) = leadership(&self.raft).and_then(|own| self.peers.contacts().vote_above(own)) else { return };
+        let beyond_own_log = LogId::new(higher.leader_id, 0);
+        let _ = self.raft.vote(VoteRequest::new(Vote { committed: false, ..higher }, Some(beyond_own_log))).await;
     }
 
     fn vote(&self) -> Vote {

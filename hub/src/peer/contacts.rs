@@ -18,6 +18,8 @@ struct Contact {
     answered: Option<Instant>,
     /// The leadership that it last accepted an append of, and when that was sent.
     followed: Option<(Vote, Instant)>,
+    /// The vote for which it last refused this node as leader.
+    higher_vote: Option<Vote>,
     rtts: VecDeque<Duration>,
     disk_full: bool,
     /// When a heartbeat was last sent beside a long call.
@@ -34,6 +36,15 @@ impl Contacts {
         if *followed < Some((vote, sent)) {
             *followed = Some((vote, sent));
         }
+    }
+
+    pub(super) fn record_higher_vote(&mut self, node: NodeId, vote: Vote) {
+        self.0.entry(node).or_default().higher_vote = Some(vote);
+    }
+
+    /// A vote of another node that ends this leadership.
+    pub(crate) fn vote_above(&self, leadership: Vote) -> Option<Vote> {
+        self.0.values().filter_map(|contact| contact.higher_vote).find(|vote| vote.leader_id > leadership.leader_id)
     }
 
     pub(super) fn record_probe(&mut self, node: NodeId, rtt: Duration, disk_full: bool) {

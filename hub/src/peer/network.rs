@@ -59,10 +59,18 @@ impl Target {
         envelope.level = request.entries.iter().map(level_raised_by).fold(envelope.level, Ord::max);
         let sent = Instant::now();
         let response = self.call(PeerMessage::Append(envelope.wrap(&request))).await?;
-        if !matches!(response, AppendEntriesResponse::HigherVote(_)) {
-            self.peers.contacts().record_following(self.node, request.vote, sent);
+        if let AppendEntriesResponse::HigherVote(vote) = response {
+            return Err(self.outvoted(vote));
         }
+        self.peers.contacts().record_following(self.node, request.vote, sent);
         Ok(response)
+    }
+
+    /// A replication stream of openraft ends at a higher vote, and Raft stops for good if it hands that stream a
+    /// snapshot before it has heard why. So the stream sees a failure, and Raft learns the vote from `consensus`.
+    fn outvoted(&self, vote: Vote) -> Status {
+        self.peers.contacts().record_higher_vote(self.node, vote);
+        Status::unavailable(format!("node {} has the higher vote {vote}", self.node))
     }
 
     /// openraft has one call to a node under way. While that is a long one, these keep the node from standing for
@@ -97,7 +105,9 @@ impl Target {
     async fn send_snapshot(&self, vote: Vote, snapshot: Snapshot) -> Result<SnapshotResponse<NodeId>, Status> {
         self.check_leading(vote)?;
         let header = self.peers.envelope(self.node).wrap(&SnapshotHeader { vote, meta: snapshot.meta });
-        self.call(PeerMessage::InstallSnapshot { header, body: snapshot.snapshot.0 }).await
+        let response: SnapshotResponse<NodeId> =
+            self.call(PeerMessage::InstallSnapshot { header, body: snapshot.snapshot.0 }).await?;
+        if response.vote > vote { Err(self.outvoted(response.vote)) } else { Ok(response) }
     }
 }
 

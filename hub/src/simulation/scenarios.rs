@@ -220,6 +220,18 @@ fn a_node_that_returns_causes_no_election() {
 }
 
 #[test]
+fn a_leader_learns_of_a_higher_vote_from_its_follower() {
+    scenario(THREE, async |world, _| {
+        world.partition(&[3]);
+        world.node(3).unwrap().raft.trigger().elect().await.unwrap();
+        sleep(seconds(2)).await;
+        assert!(term(world, 3) > term(world, 1));
+        world.heal();
+        world.until("the old leader to step down", || term(world, 1) >= term(world, 3)).await;
+    });
+}
+
+#[test]
 fn a_leader_that_restarts_answers_no_read_from_before_its_last_write() {
     scenario(THREE, async |world, east| {
         for _ in 0..10 {
