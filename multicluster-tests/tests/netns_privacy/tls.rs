@@ -173,7 +173,9 @@ fn names(mut list: &[u8]) -> Option<Vec<Vec<u8>>> {
 fn hellos_with_and_without_a_name_and_what_is_no_tls() {
     identity::install_crypto();
     let hello_of = |sni: bool| {
-        let mut config = quinn::rustls::ClientConfig::builder()
+        let mut config = quinn::rustls::ClientConfig::builder_with_provider(identity::provider())
+            .with_safe_default_protocol_versions()
+            .unwrap()
             .with_root_certificates(quinn::rustls::RootCertStore::empty())
             .with_no_client_auth();
         config.enable_sni = sni;
