@@ -64,7 +64,10 @@ impl Disk {
     }
 
     pub(crate) fn free(&self) {
-        let _ = fs::remove_file(self.path().join("ballast"));
+        if fs::remove_file(self.path().join("ballast")).is_ok() {
+            // Otherwise a power cut brings it back.
+            let _ = File::open(self.path()).and_then(|directory| directory.sync_all());
+        }
     }
 
     /// Changes bytes of a file, or of each file of a directory.
