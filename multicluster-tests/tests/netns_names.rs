@@ -188,9 +188,9 @@ fn names_are_answered_as_on_kubernetes() {
         assert_eq!(dig(scenario, &[&format!("reviews.default.{ZONE}."), "SRV"]).await.data("SRV"), [target]);
         assert_eq!(dig(scenario, &["dns-version.clusterset.local.", "TXT"]).await.data("TXT"), ["\"1.0.0\""]);
         assert_eq!(dig(scenario, &["dns-version.cluster.local.", "TXT"]).await.data("TXT"), ["\"1.1.0\""]);
-        assert_eq!(dig(scenario, &["ratings-0.near", "A"]).await.data("A"), [pod.clone()]);
+        assert_eq!(dig(scenario, &["ratings-0.near", "A"]).await.data("A"), [pod.as_str()]);
         let dashed = format!("{}.default.pod.cluster.local.", pod.replace('.', "-"));
-        assert_eq!(dig(scenario, &[&dashed, "A"]).await.data("A"), [pod.clone()]);
+        assert_eq!(dig(scenario, &[&dashed, "A"]).await.data("A"), [pod.as_str()]);
         let alias = dig(scenario, &["alias", "A"]).await;
         assert_eq!(alias.data("CNAME"), ["ratings.default.svc.cluster.local."], "{alias:?}");
         assert_eq!(alias.data("A"), [four.to_string()], "{alias:?}");

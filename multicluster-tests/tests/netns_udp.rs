@@ -3,7 +3,7 @@
 //!
 //! `cargo test -p isthmus-multicluster-tests --test netns_udp`, as root.
 
-#![expect(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+#![expect(clippy::expect_used, clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::mpsc;

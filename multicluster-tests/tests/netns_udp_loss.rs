@@ -2,7 +2,7 @@
 //!
 //! `cargo test -p isthmus-multicluster-tests --test netns_udp_loss -- --nocapture`, as root; not in CI, for it measures.
 
-#![expect(clippy::expect_used, clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
 use std::net::SocketAddr;
 use std::time::Duration;

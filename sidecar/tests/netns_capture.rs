@@ -2,7 +2,7 @@
 //!
 //! Needs root, `ip`, `nft` and `curl`; `cargo test -p isthmus-sidecar --test netns_capture`.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "tests")]
+#![expect(clippy::unwrap_used, reason = "tests")]
 
 #[path = "netns_capture/ground.rs"]
 mod ground;

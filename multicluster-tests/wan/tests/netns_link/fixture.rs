@@ -143,7 +143,7 @@ fn start(names: &[String; 2], control: &std::path::Path, words: &str) -> Child {
 }
 
 fn run(program: &str, words: &[&str]) {
-    text(&Command::new(program).args(words).output().unwrap(), &words.join(" "));
+    text(&Command::new(program).args(words).output().unwrap(), words.join(" "));
 }
 
 fn text(output: &Output, words: impl Debug) -> String {

@@ -3,6 +3,8 @@
 //! `cargo test -p isthmus-wan --test netns_link`: needs root (or a user namespace that owns the network), `/dev/net/tun`, and
 //! `ip`, `ping` and `iperf3`; it fails where they are missing, and is no part of `cargo test --workspace`.
 
+#![expect(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+
 mod fixture;
 mod middlebox;
 mod numbers;
