@@ -98,6 +98,8 @@ fn quick_a_nat_rebinds() {
     run_exclusively(|| {
         with_netns_fleet(&file, async |scenario| {
             for what in ["port", "address"] {
+                // A path may begin on TCP, which survives no rebinding.
+                until_transport(scenario, "quic", secs(60)).await;
                 let traffic = Traffic::start(scenario, BackgroundTraffic::FlowsAndBulk).await;
                 let budget = Budget { failed_during: 0.0, avoided: None, requests: secs(5), flows: secs(5) };
                 fault(&format!("NAT of east changes its {what}"), budget, traffic, secs(0), |traffic, phase| {
