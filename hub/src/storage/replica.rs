@@ -19,8 +19,6 @@ pub(crate) struct Position {
     pub revision: u64,
     /// The index of the last applied log entry.
     pub index: u64,
-    /// Counts replacements of the whole state by a snapshot.
-    pub installs: u64,
     /// Grows whenever the bundle of a member may have changed.
     pub bundles: u64,
 }
@@ -44,8 +42,7 @@ struct Inner {
 impl Replica {
     pub(super) fn new(state: State, applied: Option<LogId>, membership: StoredMembership) -> Self {
         let history = History::new(HISTORY_CHANGES, state.revision());
-        let position =
-            Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), installs: 0, bundles: 0 };
+        let position = Position { revision: state.revision(), index: applied.map_or(0, |id| id.index), bundles: 0 };
         let inner = Inner { state, history, bundles: 0, applied, membership };
         Self { inner: Arc::new(RwLock::new(inner)), position: watch::Sender::new(position) }
     }
@@ -122,7 +119,6 @@ impl Replica {
         inner.history = History::new(HISTORY_CHANGES, state.revision());
         *inner = Inner { state, applied, membership, history: inner.history.clone(), bundles: inner.bundles + 1 };
         drop(inner);
-        self.position.send_modify(|position| position.installs += 1);
         self.publish();
     }
 
@@ -132,7 +128,7 @@ impl Replica {
         let bundles = inner.bundles;
         drop(inner);
         self.position.send_if_modified(|position| {
-            let next = Position { revision, index, installs: position.installs, bundles };
+            let next = Position { revision, index, bundles };
             std::mem::replace(position, next) != next
         });
     }
