@@ -21,13 +21,7 @@ fn main() -> ExitCode {
     telemetry::init_logging("agent");
     telemetry::raise_descriptor_limit();
     identity::install_crypto();
-    match serve(&arguments) {
-        Ok(()) => ExitCode::SUCCESS,
-        Err(error) => {
-            tracing::error!(error = format!("{error:#}"), "the agent ends");
-            ExitCode::FAILURE
-        }
-    }
+    telemetry::exit_code(serve(&arguments))
 }
 
 fn serve(arguments: &Arguments) -> Result<()> {

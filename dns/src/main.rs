@@ -1,6 +1,7 @@
 //! The DNS shim's process: `isthmus-dns --config dns.yaml`.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::Parser;
@@ -13,8 +14,11 @@ struct Arguments {
     config: PathBuf,
 }
 
-fn main() -> anyhow::Result<()> {
-    let arguments = Arguments::parse();
+fn main() -> ExitCode {
+    telemetry::exit_code(run(Arguments::parse()))
+}
+
+fn run(arguments: Arguments) -> anyhow::Result<()> {
     telemetry::init_logging("dns");
     telemetry::raise_descriptor_limit();
     identity::install_crypto();

@@ -1,6 +1,7 @@
 //! `isthmus-gateway --config gateway.yaml`: a gateway as a process.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use anyhow::Context;
 use clap::Parser;
@@ -17,8 +18,11 @@ struct Arguments {
     name: Option<String>,
 }
 
-fn main() -> anyhow::Result<()> {
-    let arguments = Arguments::parse();
+fn main() -> ExitCode {
+    telemetry::exit_code(run(Arguments::parse()))
+}
+
+fn run(arguments: Arguments) -> anyhow::Result<()> {
     telemetry::init_logging("gateway");
     telemetry::raise_descriptor_limit();
     identity::install_crypto();

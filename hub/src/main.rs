@@ -1,6 +1,7 @@
 //! The hub's process: `isthmus-hub --config hub.yaml`, and `isthmus-hub init …` for the files that a hub begins with.
 
 use std::path::PathBuf;
+use std::process::ExitCode;
 
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
@@ -32,8 +33,11 @@ enum Command {
     },
 }
 
-fn main() -> anyhow::Result<()> {
-    let arguments = Arguments::parse();
+fn main() -> ExitCode {
+    telemetry::exit_code(run(Arguments::parse()))
+}
+
+fn run(arguments: Arguments) -> anyhow::Result<()> {
     telemetry::init_logging("hub");
     telemetry::raise_descriptor_limit();
     identity::install_crypto();

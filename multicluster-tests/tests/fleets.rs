@@ -1,4 +1,4 @@
-//! `hubctl fleet up` where other fleets run, or ran.
+//! `hubctl fleet up` where other fleets run, or ran, and what it can show of a program that does not start.
 
 #![expect(clippy::expect_used, reason = "whatever fails here is a failed test")]
 
@@ -45,5 +45,18 @@ fn a_fleet_that_is_in_the_way_is_named_and_one_that_crashed_is_cleared() {
     user.check("fleet up -f f.yaml --dir two", true, "ready");
     for command in ["clusters", "check", "token list", "fleet status"] {
         user.check(command, false, "hint: choose one with --fleet");
+    }
+}
+
+#[test]
+fn the_reason_why_a_program_ends_is_its_last_output_also_with_backtraces() {
+    for program in ["isthmus-hub", "isthmus-agent", "isthmus-gateway", "isthmus-sidecar", "isthmus-dns"] {
+        let mut command = Command::new(binaries().join(program));
+        command.args(["--config", "/missing/file.yaml"]).env("RUST_BACKTRACE", "1").env("ISTHMUS_LOG", "off");
+        let output = command.output().expect("it runs");
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        assert_eq!(output.status.code(), Some(1), "{program}: {stderr}");
+        assert!(stderr.starts_with("error: ") && stderr.contains("/missing/file.yaml"), "{program}: {stderr}");
+        assert!(stderr.lines().count() <= 2, "the error and its hint; {program}: {stderr}");
     }
 }

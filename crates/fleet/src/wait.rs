@@ -97,15 +97,32 @@ pub async fn until_all_ready(layout: &Layout, processes: &[ProcessPlan], deadlin
 
 /// The last lines of a log, indented for an error message.
 pub fn tail(log: &Path) -> String {
-    let text = std::fs::read(log).unwrap_or_default();
-    let text = String::from_utf8_lossy(&text);
-    let lines: Vec<&str> = text.lines().rev().take(8).collect();
+    last_lines(&String::from_utf8_lossy(&std::fs::read(log).unwrap_or_default()))
+}
+
+/// Leaves out backtraces, which would hide the message that they follow.
+fn last_lines(text: &str) -> String {
+    let lines: Vec<&str> = text.lines().rev().filter(|line| !is_stack_frame(line)).take(8).collect();
     lines.iter().rev().map(|line| format!("\n  | {line}")).collect()
+}
+
+/// `  12: function`, or its location `      at file:line`.
+fn is_stack_frame(line: &str) -> bool {
+    let is_numbered = line.trim_start().split_once(": ").is_some_and(|(number, _)| number.parse::<u32>().is_ok());
+    line.starts_with(' ') && (is_numbered || line.trim_start().starts_with("at "))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_backtrace_does_not_hide_the_message() {
+        let frames: String =
+            (0..40).map(|at| format!("{at:4}: hub::run\n             at ./src/main.rs:7:5\n")).collect();
+        let log = format!("thread 'main' panicked\nstack backtrace:\n{frames}");
+        assert_eq!(last_lines(&log), "\n  | thread 'main' panicked\n  | stack backtrace:");
+    }
 
     #[test]
     fn missing_conditions_are_reported_as_text() {
