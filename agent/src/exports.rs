@@ -11,9 +11,10 @@ pub(crate) mod signed_exports;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::trust::{Export, Group, Pod, Port};
-use mesh::model::{ClusterName, Endpoint, ServiceName};
+use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
+use mesh::model::{ClusterName, Endpoint, HostPort, PortTransport, ServiceName};
 
+use config::local::Unmeshed;
 use config::{Inventory, LocalCluster, LocalService, LostObject};
 
 /// Groups of one export; the smallest are merged beyond.
@@ -49,6 +50,7 @@ pub fn plan_exports(
         let previous = signed.get(name);
         let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
         let groups = groups(&service.endpoints, labels);
+        let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
         let export = Export {
             cluster: cluster.to_string(),
             serial: 0,
@@ -63,6 +65,11 @@ pub fn plan_exports(
             session_affinity_seconds: service.session_affinity.unwrap_or(0),
             labels: requested.labels.clone(),
             annotations: requested.annotations.clone(),
+            node_local: service.node_local,
+            traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
+            sctp_ports: sctp_ports(service),
+            network: network.cloned().unwrap_or_default(),
+            unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
         };
         match previous.map(|previous| Export { serial: 0, ..previous.clone() }) {
             Some(previous) if previous == export => {}
@@ -129,6 +136,23 @@ fn pods(service: &LocalService, groups: &[Group]) -> Vec<Pod> {
     };
     let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready);
     ready.filter_map(pod).take(MAX_PODS).collect()
+}
+
+/// The ready pods without a sidecar. No gateway leads to a single one, so only clusters of the same network can use them.
+fn unmeshed_pods(service: &LocalService) -> Vec<UnmeshedPod> {
+    let pod = |endpoint: &Endpoint| {
+        let hostname = service.names.pods.get(&endpoint.name).and_then(|names| names.hostname.clone());
+        let of_family = |is_ipv4| endpoint.addresses().find(|address| address.is_ipv4() == is_ipv4);
+        let addresses = [true, false].into_iter().filter_map(of_family).map(|address| address.to_string());
+        UnmeshedPod { hostname: hostname.unwrap_or_default(), addresses: addresses.collect() }
+    };
+    let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready && endpoint.identity.is_none());
+    ready.map(pod).take(MAX_PODS).collect()
+}
+
+fn sctp_ports(service: &LocalService) -> Vec<Port> {
+    let port = |port: &HostPort| Port { name: port.name.clone(), number: port.number.into(), protocol: String::new() };
+    service.names.ports.iter().filter(|port| port.transport == PortTransport::Sctp).map(port).collect()
 }
 
 /// Reduces the groups to [`MAX_GROUPS`]: first localities are dropped, then labels; account and mesh membership never

@@ -5,6 +5,7 @@ pub(crate) mod imports;
 pub(crate) mod join;
 pub(crate) mod lease;
 pub(crate) mod probes;
+mod properties;
 pub(crate) mod proxy_config;
 pub(crate) mod replica;
 pub(crate) mod retries;

@@ -142,6 +142,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     let senders = ContentSenders { content: content_tx, local: local_tx };
     let trust_domain = ca.trust_domain().clone();
     if let Some(cluster) = &cluster {
+        cluster.start_properties(&config.cluster, &mesh_id, &stop);
         let (facts, local) = (facts.clone(), local.clone());
         let state = AgentState { snapshots, in_force: compiled, facts, signed_exports, local };
         let view = sendable(cluster.start(&config, &authority, state, metrics.clone(), &stop)).await;

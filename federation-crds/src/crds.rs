@@ -5,6 +5,7 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
 };
 use kube::CustomResourceExt as _;
 
+use crate::about::ClusterProperty;
 use crate::cluster_traffic_policy::ClusterTrafficPolicy;
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
@@ -15,7 +16,7 @@ use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
 
 /// The MCS API release that the schemas follow; implementations compare it before they replace a CRD.
-const MCS_RELEASE: &str = "v0.5.0";
+const MCS_RELEASE: &str = "v0.5.2";
 
 /// All CRDs with the names of their files under `crds/`.
 pub fn crds() -> Vec<(&'static str, CustomResourceDefinition)> {
@@ -44,6 +45,15 @@ pub fn istio_crds() -> Vec<CustomResourceDefinition> {
     kinds.into_iter().map(|(kind, crd)| istio(kind, crd)).collect()
 }
 
+/// The CRD of the About API.
+pub fn cluster_property_crd() -> CustomResourceDefinition {
+    let mut crd = with_v1alpha1(ClusterProperty::crd());
+    // The API server takes a group below k8s.io only with the place where it was approved.
+    let approval = ("api-approved.kubernetes.io", "https://github.com/kubernetes/enhancements/pull/3084");
+    crd.metadata.annotations = Some([(approval.0.to_owned(), approval.1.to_owned())].into());
+    crd
+}
+
 /// The text of a CRD's file.
 pub fn to_yaml(crd: &CustomResourceDefinition) -> Result<String, serde_saphyr::ser::Error> {
     let body = serde_saphyr::to_string(crd)?;
@@ -59,6 +69,11 @@ fn mcs(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
             .map(|(key, value)| (key.to_owned(), value.to_owned()))
             .into(),
     );
+    with_v1alpha1(crd)
+}
+
+/// Serves the same schema as v1alpha1 too.
+fn with_v1alpha1(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
     let older: Vec<_> = crd
         .spec
         .versions

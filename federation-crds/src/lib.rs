@@ -12,6 +12,7 @@
 //!
 //! Start reading at [`parse_manifests`], then [`Manifest`]; the kinds of the Multi-Cluster Services API are in [`mcs`].
 
+pub mod about;
 pub mod cluster_traffic_policy;
 pub mod crds;
 mod error;

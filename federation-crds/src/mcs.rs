@@ -228,6 +228,18 @@ pub struct ServiceImportStatus {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[x_kube(merge_strategy = ListMerge::Map(vec!["type".to_owned()]))]
     pub conditions: Vec<Condition>,
+    /// Whether the import has EndpointSlices.
+    #[serde(default, rename = "endpointSliceObjects", skip_serializing_if = "Option::is_none")]
+    pub endpoint_slice_objects: Option<EndpointSliceObjects>,
+}
+
+/// Whether an import has EndpointSlices.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
+pub enum EndpointSliceObjects {
+    /// They have the labels of the MCS API.
+    Present,
+    /// Endpoints are kept elsewhere.
+    Absent,
 }
 
 /// One exporting cluster.

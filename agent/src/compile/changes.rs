@@ -62,7 +62,7 @@ impl Changes {
             return None;
         }
         for (old, new) in old.values().zip(new.values()).filter(|(old, new)| !Arc::ptr_eq(old, new)) {
-            if !old.offered_to(own).map(|(name, _)| name).eq(new.offered_to(own).map(|(name, _)| name)) {
+            if !old.offered_to(own).map(as_configured).eq(new.offered_to(own).map(as_configured)) {
                 return None;
             }
             self.services.extend(changed_keys(&old.exports, &new.exports).into_iter().cloned());
@@ -82,4 +82,9 @@ fn memberships(endpoints: &[Endpoint]) -> BTreeMap<&str, Vec<Endpoint>> {
         all.entry(&endpoint.name).or_default().push(Endpoint { ready: true, ..endpoint.clone() });
     }
     all
+}
+
+/// What of an export the compiled configuration depends on.
+fn as_configured<'a>((name, export): (&'a ServiceName, &'a api::trust::Export)) -> (&'a ServiceName, u64, &'a str) {
+    (name, export.created_at, &export.traffic_distribution)
 }

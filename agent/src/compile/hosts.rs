@@ -1,5 +1,7 @@
 //! The host entries for DNS.
 
+use std::net::IpAddr;
+
 use config::local::names::PodNames;
 use mesh::model::{
     ClusterLocalHost, ClusterName, Group, HostEntry, HostPod, HostPort, ImportPod, PortTransport, Service, ServiceName,
@@ -28,6 +30,7 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
                 ports: Vec::new(),
             })
         }));
+        found.extend(service.imports.keys().flat_map(|cluster| unmeshed_pods(inputs, cluster, &service.name)));
     }
     // A shared service without an address yet has no clusterset name: an answer without addresses would be cached.
     let clusterset = shared && (service.headless || !service.clusterset_addresses.is_empty());
@@ -64,6 +67,32 @@ pub(super) fn remote_pods(
         })
     };
     export.pods.iter().filter_map(pod).collect()
+}
+
+/// The pods without a sidecar that a cluster of the same network exports, at their own addresses.
+fn unmeshed_pods(inputs: &Inputs<'_>, cluster: &ClusterName, service: &ServiceName) -> Vec<HostPod> {
+    let export = inputs.sources.accepted.members.get(cluster).and_then(|member| member.exports.get(service));
+    let network = inputs.sources.content.local.network.as_ref();
+    let Some(export) = export.map(|fact| &fact.value).filter(|export| network == Some(&export.network)) else {
+        return Vec::new();
+    };
+    let pod = |pod: &api::trust::UnmeshedPod| HostPod {
+        cluster: cluster.clone(),
+        hostname: Some(pod.hostname.clone()).filter(|name| !name.is_empty()),
+        addresses: pod.addresses.iter().filter_map(|address| address.parse().ok()).filter(is_of_other_host).collect(),
+        ports: Vec::new(),
+    };
+    export.unmeshed_pods.iter().map(pod).filter(|pod| !pod.addresses.is_empty()).collect()
+}
+
+/// Another cluster must not point clients at their own pod, or at a service of their node's link.
+fn is_of_other_host(address: &IpAddr) -> bool {
+    let address = address.to_canonical();
+    let is_link_local = match address {
+        IpAddr::V4(address) => address.is_link_local(),
+        IpAddr::V6(address) => address.is_unicast_link_local(),
+    };
+    !(is_link_local || address.is_loopback() || address.is_unspecified() || address.is_multicast())
 }
 
 fn local(known: &LocalService, cluster: &ClusterName) -> ClusterLocalHost {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::Compiled;
+use config::local::distribution::TrafficDistribution;
 use mesh::model::{ClusterExport, ClusterName, Group, Import, Protocol, ServiceName};
 
 use super::hosts;
@@ -19,9 +20,14 @@ pub(super) struct ClusterImport {
 /// The services that other clusters offer to this one.
 pub(super) fn imported(sources: &Sources) -> BTreeMap<ServiceName, config::ImportedService> {
     let mut all: BTreeMap<ServiceName, config::ImportedService> = BTreeMap::new();
+    let mut oldest: BTreeMap<&ServiceName, u64> = BTreeMap::new();
     for (cluster, member) in &sources.accepted.members {
         for (name, export) in member.offered_to(&sources.mesh.cluster) {
             let imported = all.entry(name.clone()).or_default();
+            if oldest.get(name).is_none_or(|created_at| export.created_at < *created_at) {
+                oldest.insert(name, export.created_at);
+                imported.nearest_first = TrafficDistribution::parse(&export.traffic_distribution).nearest_first();
+            }
             imported.ports.extend(export.ports.iter().filter_map(|port| u16::try_from(port.number).ok()));
             let groups = export.groups.iter().filter_map(|group| Group::try_from(group).ok());
             imported.groups.extend(groups.map(|Group { key, .. }| config::ImportedGroup {

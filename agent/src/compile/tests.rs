@@ -376,3 +376,30 @@ fn the_oldest_export_decides_ports_and_affinity() {
     // Both call their port `http`: the older one's number counts.
     assert_eq!(cart.ports.iter().map(|port| port.number).collect::<Vec<_>>(), [81]);
 }
+
+#[test]
+fn unmeshed_pods_of_another_cluster_have_names_only_on_the_same_network() {
+    let pod = |address: &str| api::trust::UnmeshedPod { hostname: String::new(), addresses: vec![address.into()] };
+    let unmeshed_pods = ["10.2.0.7", "127.0.0.1", "169.254.7.7", "::ffff:127.0.0.1"].map(pod).to_vec();
+    let store = Export { headless: true, network: "flat".into(), unmeshed_pods, ..export("store", 5432, 5, &[]) };
+    for (network, expected) in [(None, &[][..]), (Some("other"), &[]), (Some("flat"), &["10.2.0.7"])] {
+        let mut fixture = ClusterFixture::new();
+        fixture.local.network = network.map(str::to_owned);
+        fixture.import("west", vec![store.clone()]);
+        let pods = host(&fixture.compile(), "default/store").unwrap().pods;
+        let addresses: Vec<String> = pods.iter().flat_map(|pod| &pod.addresses).map(ToString::to_string).collect();
+        assert_eq!(addresses, expected, "{network:?}");
+    }
+}
+
+#[test]
+fn the_traffic_distribution_of_the_oldest_export_is_in_force() {
+    for (west_created_at, is_nearest_first) in [(1, true), (9, false)] {
+        let mut fixture = ClusterFixture::new();
+        let close = Export { traffic_distribution: "PreferClose".into(), ..export("cart", 80, west_created_at, &[]) };
+        fixture.import("west", vec![close]);
+        fixture.import("north", vec![Export { cluster: "north".into(), ..export("cart", 80, 5, &[]) }]);
+        let cart = service(&fixture.compile(), "default/cart").unwrap();
+        assert_eq!(!cart.config.destinations.is_empty(), is_nearest_first, "{west_created_at}");
+    }
+}

@@ -37,7 +37,8 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
         endpoints,
         session_affinity: None,
         visible_to: Default::default(),
-        nearest_first: false,
+        traffic_distribution: None,
+        node_local: false,
         export: exported.then(|| LocalExport {
             to_clusters: BTreeSet::new(),
             created_at: None,
@@ -171,4 +172,21 @@ fn the_labels_that_form_groups_are_the_clusters_choice() {
     assert_eq!((groups(&["app", "version"]).len(), groups(&["app"]).len()), (2, 1));
     assert!(groups(&["pod"]).iter().all(|group| group.labels.len() == 1));
     assert!(groups(&[])[0].labels.is_empty());
+}
+
+#[test]
+fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permission() {
+    use config::local::Unmeshed;
+    for (network, unmeshed, expected) in
+        [(None, Unmeshed::Allow(None), 0), (Some("flat"), Unmeshed::Deny, 0), (Some("flat"), Unmeshed::Allow(None), 1)]
+    {
+        let plain = |pod, ready| Endpoint { identity: None, ..endpoint(pod, "v1", ready) };
+        let mut local = local(vec![plain(1, true), plain(2, false), endpoint(3, "v1", true)], true);
+        local.network = network.map(str::to_owned);
+        let service = local.services.values_mut().next().unwrap();
+        (service.headless, service.export.as_mut().unwrap().unmeshed) = (true, unmeshed);
+        let steps = plan_exports(&"east".parse().unwrap(), &BTreeSet::new(), &local, &BTreeMap::new(), 0);
+        let [ExportChange::Publish { export, .. }] = &steps[..] else { panic!("{steps:?}") };
+        assert_eq!((export.unmeshed_pods.len(), export.pods.len()), (expected, 1), "{network:?}");
+    }
 }

@@ -1,5 +1,6 @@
 //! Decides whether a fact is accepted.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use api::hub::{Key, Kind, Resource};
@@ -7,7 +8,7 @@ use api::trust::{Bundle, Export, GatewaySet, Signed};
 use hub_client::SignedBundle;
 use hub_client::ca_rotation::is_acknowledgement;
 use identity::{SignedPayload, TrustBundle, verify_signed};
-use mesh::model::{ClusterName, Group, Namespace, ServiceName, ServicePort, TrustDomain};
+use mesh::model::{ClusterExport, ClusterName, Group, Namespace, ServiceName, TrustDomain};
 use prost::Message;
 
 use super::succession::{Lineage, fingerprints};
@@ -19,6 +20,8 @@ use crate::exports::{MAX_GROUPS, MAX_PODS};
 const MAX_PORTS: usize = 64;
 /// The longest session affinity, in seconds (Kubernetes: a day).
 const MAX_AFFINITY: u32 = 86_400;
+/// Bytes in the name of a network or of a traffic distribution.
+const MAX_NAME: usize = 63;
 /// Gateways of one cluster.
 const MAX_GATEWAYS: usize = 64;
 /// Roots in one bundle.
@@ -217,10 +220,10 @@ fn accept_export(
 
 /// The rules for the content of an export. Its own cluster applies them too, before it sends one.
 pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
-    if export.groups.len() > MAX_GROUPS || export.ports.len() > MAX_PORTS {
+    if export.groups.len() > MAX_GROUPS || export.ports.len().max(export.sctp_ports.len()) > MAX_PORTS {
         return Err(Reason::Malformed(format!("it has more than {MAX_GROUPS} groups or {MAX_PORTS} ports")));
     }
-    if export.pods.len() > MAX_PODS {
+    if export.pods.len().max(export.unmeshed_pods.len()) > MAX_PODS {
         return Err(Reason::Malformed(format!("it names more than {MAX_PODS} pods")));
     }
     federation_crds::mcs::check_exported_size(&export.labels, &export.annotations)
@@ -236,12 +239,22 @@ pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
             return Err(Reason::Malformed(format!("the pod {:?} has no group or no name", pod.name)));
         }
     }
-    export
-        .ports
-        .iter()
-        .try_for_each(|port| ServicePort::try_from(port).map(drop))
-        .map_err(|error| malformed(&error))?;
+    if let Some(pod) = export.unmeshed_pods.iter().find(|pod| !is_usable(pod)) {
+        return Err(Reason::Malformed(format!(
+            "the pod at {:?} has an invalid name or address",
+            pod.addresses.first()
+        )));
+    }
+    if export.traffic_distribution.len().max(export.network.len()) > MAX_NAME {
+        return Err(Reason::Malformed(format!("its traffic distribution or network has more than {MAX_NAME} bytes")));
+    }
+    ClusterExport::try_from(export).map_err(|error| malformed(&error))?;
     export.groups.iter().try_for_each(|group| Group::try_from(group).map(drop)).map_err(|error| malformed(&error))
+}
+
+fn is_usable(pod: &api::trust::UnmeshedPod) -> bool {
+    let has_label = pod.hostname.is_empty() || Namespace::new(pod.hostname.as_str()).is_ok();
+    has_label && (1..=2).contains(&pod.addresses.len()) && pod.addresses.iter().all(|it| it.parse::<IpAddr>().is_ok())
 }
 
 /// A different payload must have a higher serial.

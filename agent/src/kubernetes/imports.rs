@@ -36,7 +36,7 @@ use crate::facts::RemoteFacts;
 use crate::kubernetes::retries::Retries;
 use desired::{Inputs, desired, foreign_imports};
 use diff::{Change, diff};
-pub(crate) use objects::FIELD_MANAGER;
+pub(crate) use objects::{FIELD_MANAGER, MANAGED_BY, labels};
 use objects::{Part, PartKey};
 pub(crate) use observed::ClustersetAddresses;
 use observed::Observed;
@@ -82,6 +82,7 @@ pub(crate) async fn run(
         let mut events = watches(&client, &resources);
         let mut reconciler = Reconciler {
             import_version: resources.import_version(),
+            reports_slices: resources.reports_slices,
             writer: Writer::new(client.clone(), resources.clone()),
             sources,
             addresses,
@@ -169,6 +170,7 @@ impl AddressOutput {
 struct Reconciler {
     writer: Writer,
     import_version: String,
+    reports_slices: bool,
     sources: ImportSources,
     addresses: AddressOutput,
     observed: Observed,
@@ -223,6 +225,7 @@ impl Reconciler {
             clusterset,
             observed: &self.observed,
             import_version: &self.import_version,
+            reports_slices: self.reports_slices,
             now: Timestamp::now(),
         };
         let foreign = foreign_imports(&inputs);

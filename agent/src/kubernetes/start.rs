@@ -8,7 +8,7 @@ use config::{Inventory, LocalCluster};
 use discovery::server::Snapshot;
 use futures_util::FutureExt as _;
 use kube::Client;
-use mesh::model::TrustDomain;
+use mesh::model::{ClusterName, MeshId, TrustDomain};
 use telemetry::Shutdown;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -22,7 +22,7 @@ use super::status::{self, InForce, StatusSources};
 use super::token_review::TokenReviewer;
 use super::trust::TrustObjects;
 use super::watch::Objects;
-use super::{accepted, proxy_config, webhook};
+use super::{accepted, properties, proxy_config, webhook};
 use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::config::{Config, GatewayConfig};
 use crate::exports::signed_exports::SignedExports;
@@ -170,6 +170,13 @@ impl Cluster {
             () = stop.cancelled() => None,
             changed = view.changed() => changed.ok().map(|()| view),
         }
+    }
+
+    /// Has the agent that leads write the cluster's ClusterProperties.
+    pub(crate) fn start_properties(&self, cluster: &ClusterName, mesh: &MeshId, stop: &CancellationToken) {
+        let (client, cluster, mesh) = (self.client.clone(), cluster.clone(), mesh.clone());
+        let write = move || properties::write(client.clone(), cluster.clone(), mesh.clone()).boxed();
+        tokio::spawn(stop.clone().run_until_cancelled_owned(while_leading(self.replica.leads.clone(), write)));
     }
 
     /// Starts the webhook that adds sidecars to pods.

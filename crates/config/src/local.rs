@@ -26,6 +26,7 @@ use crate::auto_addresses::{AddressRange, allocate};
 use crate::inventory::Inventory;
 use crate::mesh_config::MeshConfig;
 use crate::object::service_name;
+use distribution::TrafficDistribution;
 use pods::Pods;
 use protocol::{is_supported_protocol, protocol_of};
 use touched::Touched;
@@ -47,7 +48,8 @@ pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster 
         }
     }
     let pods = Pods::read(&mut local, &inventory.pods, trust_domain);
-    let unmeshed_servers = MeshConfig::read(&inventory.manifests, &mut Vec::new()).unmeshed_servers;
+    let MeshConfig { unmeshed_servers, network, .. } = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    local.network = network;
     let mut slices = Vec::new();
     for manifest in manifests() {
         match manifest {
@@ -140,7 +142,10 @@ fn add_service(local: &mut LocalCluster, object: &Service) {
         endpoints: Vec::new(),
         session_affinity,
         visible_to: distribution::visible_to(object, name.namespace()),
-        nearest_first: distribution::traffic_distribution(object).is_some_and(|value| value.nearest_first()),
+        traffic_distribution: distribution::traffic_distribution(object)
+            .filter(|value| TrafficDistribution::parse(value).nearest_first())
+            .map(str::to_owned),
+        node_local: spec.internal_traffic_policy.as_deref() == Some("Local"),
         export: None,
         names,
     };

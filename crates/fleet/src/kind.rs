@@ -18,7 +18,7 @@ mod tool;
 pub use cluster::KindCluster;
 pub use containers::{signal, status, until_ready};
 pub(crate) use install::up;
-pub use install::{create_cluster, deploy, join};
+pub use install::{base_image, create_cluster, deploy, join};
 pub use network::isolate;
 pub(crate) use network::wan_end_args;
 pub(crate) use options::check_file;

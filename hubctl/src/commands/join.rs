@@ -141,6 +141,7 @@ async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()>
 /// Ours, those of the MCS API, and Istio's.
 pub(super) fn all_crds() -> Vec<CustomResourceDefinition> {
     let crds = crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds());
+    let crds = crds.chain([crds::cluster_property_crd()]);
     let (label, value) = MANAGED_BY;
     let ours = |mut crd: CustomResourceDefinition| {
         crd.metadata.labels.get_or_insert_default().insert(label.to_owned(), value.to_owned());

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use federation_crds::about::ClusterProperty;
 use fleet::Hint;
 use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
@@ -93,6 +94,8 @@ async fn remove_member(client: &Client) -> Result<()> {
     delete_everywhere::<EndpointSlice>(client, &of_agent).await?;
     delete_everywhere::<Service>(client, &of_agent).await?;
     delete_everywhere::<ConfigMap>(client, &of_agent).await?;
+    let properties = Api::<ClusterProperty>::all(client.clone());
+    deleted(properties.delete_collection(&DeleteParams::default(), &of_agent).await)?;
     delete_everywhere::<RoleBinding>(client, &ours).await?;
     delete_everywhere::<Role>(client, &ours).await
 }

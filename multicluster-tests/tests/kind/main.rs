@@ -2,6 +2,7 @@
 
 #![expect(clippy::expect_used, reason = "whatever fails here is a failed test")]
 
+mod conformance;
 mod everyday;
 mod faults;
 mod figures;

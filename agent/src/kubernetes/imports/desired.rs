@@ -7,21 +7,24 @@ use std::collections::BTreeMap;
 
 use federation_crds::ServiceImport;
 use federation_crds::mcs::{
-    ClientIpConfig, ClusterStatus, ImportPort, ImportType, IpFamily, ServiceImportSpec, SessionAffinityConfig,
+    ClientIpConfig, ClusterStatus, EndpointSliceObjects, ImportPort, ImportType, IpFamily, ServiceImportSpec,
+    SessionAffinityConfig,
 };
 use k8s_openapi::api::core::v1::{self as core, ServicePort as CorePort, ServiceSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, ObjectMeta, OwnerReference};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use k8s_openapi::jiff::Timestamp;
-use mesh::model::{ClusterName, MergedExport, Protocol, ServicePort};
+use mesh::model::{ClusterName, HostPort, MergedExport, Protocol, ServicePort};
 use serde_json::{Value, json};
 
 use super::objects::{DERIVED_SERVICE, Part, PartKey, SERVICE_NAME, derived_name, is_ours, labels};
 use super::observed::{Observed, cluster_ips, is_terminating};
 use super::services::{Clusterset, ClustersetService};
-use super::slices::{port_name, slices, transport};
+use super::slices::{headless_slices, port_name, slices, transport};
 use crate::exports::conditions::ConditionState;
 use crate::kubernetes::status::dated;
+
+const SCTP: &str = "SCTP";
 
 /// What the imports are made of.
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +37,8 @@ pub(crate) struct Inputs<'a> {
     pub(crate) observed: &'a Observed,
     /// The version in which it serves ServiceImports, such as `multicluster.x-k8s.io/v1beta1`.
     pub(crate) import_version: &'a str,
+    /// Whether its ServiceImports have `status.endpointSliceObjects`.
+    pub(crate) reports_slices: bool,
     /// For conditions that change.
     pub(crate) now: Timestamp,
 }
@@ -68,10 +73,6 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
     let (Some(known), Some(uid)) = (known, uid) else { return objects };
     let status = PartKey { part: Part::ImportStatus, ..key.clone() };
     objects.push((status, import_status(inputs, service, known, &ips)));
-    // Clients of a headless service dial its pods, which only sidecars reach.
-    if service.merged.headless {
-        return objects;
-    }
     let owner = OwnerReference {
         api_version: inputs.import_version.to_owned(),
         kind: "ServiceImport".to_owned(),
@@ -86,9 +87,17 @@ fn of_service(inputs: &Inputs<'_>, service: &ClustersetService) -> Vec<(PartKey,
         owner_references: Some(vec![owner.clone()]),
         ..ObjectMeta::default()
     };
-    for slice in slices(inputs.cluster, &inputs.clusterset.gateways, service, &ips, &metadata(&derived.name)) {
+    let slices = match service.merged.headless {
+        true => headless_slices(service, &metadata(&derived.name)),
+        false => slices(inputs.cluster, &inputs.clusterset.gateways, service, &ips, &metadata(&derived.name)),
+    };
+    for slice in slices {
         let name = slice.metadata.name.clone().unwrap_or_default();
         objects.push((PartKey::new(Part::EndpointSlice, &key.namespace, &name), value(&slice)));
+    }
+    // Clients of a headless service dial its pods.
+    if service.merged.headless {
+        return objects;
     }
     let service = core::Service {
         metadata: metadata(&derived.name),
@@ -103,17 +112,23 @@ fn import(inputs: &Inputs<'_>, service: &ClustersetService, ips: &[String]) -> V
     let merged = &service.merged;
     let family = |ip: &String| if ip.contains(':') { IpFamily::IPv6 } else { IpFamily::IPv4 };
     let (session_affinity, timeout) = affinity(merged);
+    let sctp = |port: &HostPort| ImportPort {
+        name: Some(port.name.clone()).filter(|name| !name.is_empty()),
+        protocol: Some(SCTP.to_owned()),
+        app_protocol: None,
+        port: port.number.into(),
+    };
     let spec = ServiceImportSpec {
-        ports: merged.ports.iter().map(import_port).collect(),
+        ports: merged.ports.iter().map(import_port).chain(merged.sctp_ports.iter().map(sctp)).collect(),
         type_: if merged.headless { ImportType::Headless } else { ImportType::ClusterSetIP },
         ips: ips.to_vec(),
-        ip_families: ips.iter().map(family).collect(),
+        ip_families: if merged.headless { families_of_pods(service) } else { ips.iter().map(family).collect() },
         session_affinity: Some(session_affinity),
         session_affinity_config: timeout.map(|seconds| SessionAffinityConfig {
             client_ip: Some(ClientIpConfig { timeout_seconds: Some(seconds) }),
         }),
-        internal_traffic_policy: None,
-        traffic_distribution: None,
+        internal_traffic_policy: Some(merged.internal_traffic_policy().to_owned()),
+        traffic_distribution: merged.traffic_distribution.clone(),
     };
     let mut import = ServiceImport::new(service.service.name.name(), spec);
     import.metadata.namespace = Some(service.service.name.namespace().to_string());
@@ -127,6 +142,11 @@ fn import(inputs: &Inputs<'_>, service: &ClustersetService, ips: &[String]) -> V
     import
 }
 
+fn families_of_pods(service: &ClustersetService) -> Vec<IpFamily> {
+    let has = |is_ipv4: bool| service.pods.iter().flat_map(|pod| &pod.addresses).any(|it| it.is_ipv4() == is_ipv4);
+    [has(true).then_some(IpFamily::IPv4), has(false).then_some(IpFamily::IPv6)].into_iter().flatten().collect()
+}
+
 fn import_status(inputs: &Inputs<'_>, service: &ClustersetService, known: &Value, ips: &[String]) -> Value {
     let ready = match service.merged.headless || !ips.is_empty() {
         true => ConditionState::new("Ready", true, "Ready", ""),
@@ -135,7 +155,7 @@ fn import_status(inputs: &Inputs<'_>, service: &ClustersetService, known: &Value
     let previous: Vec<Condition> = serde_json::from_value(known["status"]["conditions"].clone()).unwrap_or_default();
     let generation = known["metadata"]["generation"].as_i64();
     let clusters = service.clusters.iter().map(|cluster| ClusterStatus { cluster: cluster.to_string() });
-    json!({
+    let mut import = json!({
         "apiVersion": inputs.import_version,
         "kind": "ServiceImport",
         "metadata": {"namespace": known["metadata"]["namespace"], "name": known["metadata"]["name"]},
@@ -143,7 +163,11 @@ fn import_status(inputs: &Inputs<'_>, service: &ClustersetService, known: &Value
             "clusters": clusters.collect::<Vec<_>>(),
             "conditions": dated(&[ready], &previous, generation, inputs.now),
         },
-    })
+    });
+    if inputs.reports_slices {
+        import["status"]["endpointSliceObjects"] = json!(EndpointSliceObjects::Present);
+    }
+    import
 }
 
 /// `sessionAffinity`, and its timeout in seconds.
@@ -172,8 +196,16 @@ fn import_port(port: &ServicePort) -> ImportPort {
 fn derived_spec(merged: &MergedExport) -> ServiceSpec {
     let (session_affinity, timeout) = affinity(merged);
     let port = |port: &ServicePort| CorePort {
-        name: Some(port_name(&merged.ports, port)),
+        name: Some(port_name(merged, &port.name, transport(port), port.number)),
         protocol: Some(transport(port).to_owned()),
+        port: port.number.into(),
+        target_port: Some(IntOrString::Int(port.number.into())),
+        ..CorePort::default()
+    };
+    // They have no endpoints, so kube-proxy refuses clients at once.
+    let sctp = |port: &HostPort| CorePort {
+        name: Some(port_name(merged, &port.name, SCTP, port.number)),
+        protocol: Some(SCTP.to_owned()),
         port: port.number.into(),
         target_port: Some(IntOrString::Int(port.number.into())),
         ..CorePort::default()
@@ -181,7 +213,7 @@ fn derived_spec(merged: &MergedExport) -> ServiceSpec {
     ServiceSpec {
         type_: Some("ClusterIP".to_owned()),
         ip_family_policy: Some("PreferDualStack".to_owned()),
-        ports: Some(merged.ports.iter().map(port).collect()),
+        ports: Some(merged.ports.iter().map(port).chain(merged.sctp_ports.iter().map(sctp)).collect()),
         session_affinity: Some(session_affinity),
         session_affinity_config: timeout.map(|seconds| core::SessionAffinityConfig {
             client_ip: Some(core::ClientIPConfig { timeout_seconds: Some(seconds) }),

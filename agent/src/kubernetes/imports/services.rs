@@ -6,7 +6,9 @@ use std::net::IpAddr;
 use api::trust::Export;
 use discovery::Kind;
 use discovery::server::Snapshot;
-use mesh::model::{ClusterExport, ClusterName, LocalGateway, MergedExport, Service, ServiceName, merge_exports};
+use mesh::model::{
+    ClusterExport, ClusterName, HostEntry, HostPod, LocalGateway, MergedExport, Service, ServiceName, merge_exports,
+};
 use prost::Message;
 
 use crate::imports::AcceptedFacts;
@@ -20,6 +22,8 @@ pub(crate) struct ClustersetService {
     pub(crate) merged: MergedExport,
     /// Who exports it; this cluster, too.
     pub(crate) clusters: BTreeSet<ClusterName>,
+    /// The pods of a headless service, as DNS answers for them.
+    pub(crate) pods: Vec<HostPod>,
 }
 
 /// The clusterset, as one cluster sees it.
@@ -52,8 +56,14 @@ impl Clusterset {
             let exports = imported.chain(exported).filter_map(|export| ClusterExport::try_from(export).ok());
             let exports: Vec<ClusterExport> = exports.collect();
             let clusters = exports.iter().map(|export| export.cluster.clone()).collect();
-            Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service })
+            let pods = if service.headless { pods(snapshot, name).unwrap_or_default() } else { Vec::new() };
+            Some(ClustersetService { merged: merge_exports(&exports)?, clusters, service, pods })
         });
         Self { services: services.collect(), gateways: gateways.collect() }
     }
+}
+
+fn pods(snapshot: &Snapshot, service: &str) -> Option<Vec<HostPod>> {
+    let host = api::discovery::HostEntry::decode(snapshot.get(Kind::HostEntry, service)?.bytes.as_slice()).ok()?;
+    Some(HostEntry::try_from(&host).ok()?.pods)
 }

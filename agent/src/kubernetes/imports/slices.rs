@@ -1,14 +1,14 @@
 //! The EndpointSlices of a derived Service: where kube-proxy sends the connections of pods without a sidecar.
 //!
 //! As `mesh::model::virtual_ports` has it for other grounds: a port leads to the gateways, where policy allows unmeshed
-//! clients, else to the ready pods of this cluster.
+//! clients, else to the ready pods of this cluster. The slices of a headless service list its pods, for other software.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use k8s_openapi::api::discovery::v1::{Endpoint, EndpointConditions, EndpointPort, EndpointSlice};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use mesh::model::{ClusterName, ServicePort};
+use mesh::model::{ClusterName, HostPod, MergedExport, ServicePort};
 
 use super::objects::{FIELD_MANAGER, SOURCE_CLUSTER};
 use super::services::ClustersetService;
@@ -17,6 +17,8 @@ use super::services::ClustersetService;
 const KUBERNETES_SERVICE_NAME: &str = federation_crds::SERVICE_NAME_LABEL;
 /// The label that tells Kubernetes' own controller to keep its hands off.
 const SLICE_MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
+/// The label that tells kube-proxy to pass over a slice.
+const HEADLESS: &str = "service.kubernetes.io/headless";
 /// Endpoints of one slice (a limit of the API).
 const MAX_ENDPOINTS: usize = 1000;
 
@@ -28,10 +30,10 @@ struct Backends {
 
 /// The name of a port in the derived Service and its EndpointSlices. With several ports each needs one, and the union of
 /// exports may contain one that has none.
-pub(crate) fn port_name(ports: &[ServicePort], port: &ServicePort) -> String {
-    match port.name.is_empty() && ports.len() > 1 {
-        true => format!("{}-{}", transport(port).to_ascii_lowercase(), port.number),
-        false => port.name.clone(),
+pub(crate) fn port_name(merged: &MergedExport, name: &str, transport: &str, number: u16) -> String {
+    match name.is_empty() && merged.ports.len() + merged.sctp_ports.len() > 1 {
+        true => format!("{}-{number}", transport.to_ascii_lowercase()),
+        false => name.to_owned(),
     }
 }
 
@@ -74,18 +76,47 @@ pub(crate) fn slices(
         let mut slices = of_cluster(cluster, &backends, metadata);
         if slices.is_empty() {
             let family = if v6_only { Family::IPv6 } else { Family::IPv4 };
-            slices.push(slice(metadata, cluster, (family, 0), Vec::new(), &[]));
+            slices.push(slice(metadata, cluster, (family, 0), Vec::new(), Vec::new()));
         }
         slices
     });
     slices.collect()
 }
 
+/// The slices of a headless service: for each cluster that exports it, its pods with the addresses that DNS has for them.
+pub(crate) fn headless_slices(service: &ClustersetService, metadata: &ObjectMeta) -> Vec<EndpointSlice> {
+    let mut slices = Vec::new();
+    for cluster in &service.clusters {
+        let before = slices.len();
+        let pods: Vec<&HostPod> = service.pods.iter().filter(|pod| pod.cluster == *cluster).collect();
+        let ports: Vec<EndpointPort> =
+            service.merged.ports.iter().map(|port| endpoint_port(service, port, port.number)).collect();
+        for family in [Family::IPv4, Family::IPv6] {
+            let of_pod = |pod: &&HostPod| {
+                let address = pod.addresses.iter().find(|address| family.has(address))?;
+                Some(Endpoint { hostname: pod.hostname.clone(), ..endpoint(address) })
+            };
+            let endpoints: Vec<Endpoint> = pods.iter().filter_map(of_pod).collect();
+            for (number, endpoints) in endpoints.chunks(MAX_ENDPOINTS).enumerate() {
+                slices.push(slice(metadata, cluster, (family, number), ports.clone(), endpoints.to_vec()));
+            }
+        }
+        if slices.len() == before {
+            slices.push(slice(metadata, cluster, (Family::IPv4, 0), Vec::new(), Vec::new()));
+        }
+    }
+    for labels in slices.iter_mut().filter_map(|slice| slice.metadata.labels.as_mut()) {
+        labels.remove(KUBERNETES_SERVICE_NAME);
+        labels.insert(HEADLESS.to_owned(), String::new());
+    }
+    slices
+}
+
 /// The ready pods of this cluster, by the ports that they serve.
 fn local_backends(service: &ClustersetService, wanted: impl Fn(&ServicePort) -> bool) -> Vec<Backends> {
     let wanted: Vec<&ServicePort> = service.merged.ports.iter().filter(|port| wanted(port)).collect();
     let mut backends: BTreeMap<Vec<(usize, u16)>, BTreeSet<IpAddr>> = BTreeMap::new();
-    for endpoint in service.service.endpoints.iter().filter(|endpoint| endpoint.ready) {
+    for endpoint in service.service.clusterset_endpoints().iter().filter(|endpoint| endpoint.ready) {
         let served = |(index, port): (usize, &&ServicePort)| Some((index, *endpoint.ports.get(&port.number)?));
         let served: Vec<(usize, u16)> = wanted.iter().enumerate().filter_map(served).collect();
         if !served.is_empty() {
@@ -107,15 +138,20 @@ enum Family {
     IPv6,
 }
 
+impl Family {
+    fn has(self, address: &IpAddr) -> bool {
+        address.is_ipv4() == (self == Self::IPv4)
+    }
+}
+
 fn of_cluster(cluster: &ClusterName, backends: &[Backends], metadata: &ObjectMeta) -> Vec<EndpointSlice> {
     let mut slices = Vec::new();
     for family in [Family::IPv4, Family::IPv6] {
-        let of_family = |address: &&IpAddr| address.is_ipv4() == (family == Family::IPv4);
         let mut number = 0;
         for Backends { ports, addresses } in backends {
-            let addresses: Vec<&IpAddr> = addresses.iter().filter(of_family).collect();
-            for addresses in addresses.chunks(MAX_ENDPOINTS) {
-                slices.push(slice(metadata, cluster, (family, number), ports.clone(), addresses));
+            let endpoints: Vec<Endpoint> = addresses.iter().filter(|it| family.has(it)).map(endpoint).collect();
+            for endpoints in endpoints.chunks(MAX_ENDPOINTS) {
+                slices.push(slice(metadata, cluster, (family, number), ports.clone(), endpoints.to_vec()));
                 number += 1;
             }
         }
@@ -129,7 +165,7 @@ fn slice(
     cluster: &ClusterName,
     (family, number): (Family, usize),
     ports: Vec<EndpointPort>,
-    addresses: &[&IpAddr],
+    endpoints: Vec<Endpoint>,
 ) -> EndpointSlice {
     let service = metadata.name.clone().unwrap_or_default();
     let address_type = if family == Family::IPv4 { "IPv4" } else { "IPv6" };
@@ -139,11 +175,6 @@ fn slice(
         (SOURCE_CLUSTER, cluster.as_str()),
     ];
     let own_labels = own_labels.map(|(key, value)| (key.to_owned(), value.to_owned()));
-    let endpoint = |address: &&IpAddr| Endpoint {
-        addresses: vec![address.to_string()],
-        conditions: Some(EndpointConditions { ready: Some(true), ..EndpointConditions::default() }),
-        ..Endpoint::default()
-    };
     EndpointSlice {
         metadata: ObjectMeta {
             name: Some(format!("{service}-{cluster}-{}-{number}", address_type.to_ascii_lowercase())),
@@ -151,14 +182,22 @@ fn slice(
             ..metadata.clone()
         },
         address_type: address_type.to_owned(),
-        endpoints: Some(addresses.iter().map(endpoint).collect()),
+        endpoints: Some(endpoints),
         ports: Some(ports),
+    }
+}
+
+fn endpoint(address: &IpAddr) -> Endpoint {
+    Endpoint {
+        addresses: vec![address.to_string()],
+        conditions: Some(EndpointConditions { ready: Some(true), ..EndpointConditions::default() }),
+        ..Endpoint::default()
     }
 }
 
 fn endpoint_port(service: &ClustersetService, port: &ServicePort, number: u16) -> EndpointPort {
     EndpointPort {
-        name: Some(port_name(&service.merged.ports, port)),
+        name: Some(port_name(&service.merged, &port.name, transport(port), port.number)),
         port: Some(number.into()),
         protocol: Some(transport(port).to_owned()),
         ..EndpointPort::default()

@@ -9,7 +9,8 @@ use std::sync::Arc;
 use kube::api::DynamicObject;
 use kube::runtime::watcher::Event;
 use mesh::model::{
-    ClusterExport, Endpoint, Import, Labels, Protocol, Service, ServiceName, ServicePort, merge_exports,
+    ClusterExport, Endpoint, HostPod, HostPort, Import, Labels, PortTransport, Protocol, Service, ServiceName,
+    ServicePort, merge_exports,
 };
 use serde_json::{Value, json};
 
@@ -36,6 +37,9 @@ fn export(name: &str, ports: Vec<ServicePort>) -> ClusterExport {
         created_at: 0,
         headless: false,
         ports,
+        sctp_ports: Vec::new(),
+        node_local: false,
+        traffic_distribution: None,
         session_affinity: None,
         labels: Labels::new(),
         annotations: Labels::new(),
@@ -61,7 +65,8 @@ fn reviews(exports: &[ClusterExport]) -> ClustersetService {
         imports: imported.map(|export| (export.cluster.clone(), import(export))).collect(),
         config: Arc::default(),
     };
-    ClustersetService { service, clusters: exports.iter().map(|export| export.cluster.clone()).collect(), merged }
+    let clusters = exports.iter().map(|export| export.cluster.clone()).collect();
+    ClustersetService { service, clusters, merged, pods: Vec::new() }
 }
 
 fn pod(name: &str, address: &str, ready: bool, ports: &[(u16, u16)]) -> Endpoint {
@@ -103,6 +108,7 @@ fn changes(clusterset: &Clusterset, observed: &Observed) -> Vec<(PartKey, Change
         clusterset,
         observed,
         import_version: "multicluster.x-k8s.io/v1beta1",
+        reports_slices: true,
         now: Timestamp::UNIX_EPOCH,
     };
     diff(&desired(&inputs), observed)
@@ -184,9 +190,11 @@ fn an_import_gets_a_service_and_its_address() {
         "ips": ["10.96.0.7", "fd00::7"],
         "ipFamilies": ["IPv4", "IPv6"],
         "sessionAffinity": "None",
+        "internalTrafficPolicy": "Cluster",
     });
     assert_eq!((&import["spec"], &import["apiVersion"]), (&spec, &json!("multicluster.x-k8s.io/v1beta1")));
     assert_eq!(import["metadata"]["annotations"], json!({"multicluster.kubernetes.io/derived-service": derived}));
+    assert_eq!(import["status"]["endpointSliceObjects"], "Present");
     assert_eq!(import["status"]["clusters"], json!([{"cluster": "west"}]));
     assert_eq!(
         (&import["status"]["conditions"][0]["type"], &import["status"]["conditions"][0]["status"]),
@@ -277,6 +285,9 @@ fn what_exports_say_about_a_service_arrives_in_the_import() {
     let text = |key: &str, value: &str| Labels::from([(key.to_owned(), value.to_owned())]);
     let service = reviews(&[ClusterExport {
         session_affinity: Some(60),
+        sctp_ports: vec![HostPort { name: String::new(), number: 81, transport: PortTransport::Sctp }],
+        node_local: true,
+        traffic_distribution: Some("PreferClose".into()),
         labels: text("team", "books").into_iter().chain(text(objects::MANAGED_BY, "evil")).collect(),
         annotations: text("note", "yes"),
         ..export("west", ports)
@@ -288,7 +299,12 @@ fn what_exports_say_about_a_service_arrives_in_the_import() {
         {"name": "web", "protocol": "TCP", "appProtocol": "http", "port": 80},
         {"protocol": "TCP", "port": 81},
         {"name": "grpc", "protocol": "TCP", "port": 82},
+        {"protocol": "SCTP", "port": 81},
     ]);
+    assert_eq!(
+        [&import["spec"]["internalTrafficPolicy"], &import["spec"]["trafficDistribution"]],
+        ["Local", "PreferClose"]
+    );
     assert_eq!(import["spec"]["ports"], ports);
     let labels = &import["metadata"]["labels"];
     assert_eq!((&labels["team"], &labels[objects::MANAGED_BY]), (&json!("books"), &json!("isthmus-agent")));
@@ -296,7 +312,7 @@ fn what_exports_say_about_a_service_arrives_in_the_import() {
 
     let derived = object(&observed, Part::Service, &derived());
     let names = derived["spec"]["ports"].as_array().expect("ports").iter().map(|port| port["name"].clone());
-    assert_eq!(names.collect::<Vec<_>>(), ["web", "tcp-81", "grpc"]);
+    assert_eq!(names.collect::<Vec<_>>(), ["web", "tcp-81", "grpc", "sctp-81"]);
     assert_eq!(derived["metadata"]["labels"].get("team"), None);
     for spec in [&import["spec"], &derived["spec"]] {
         let timeout = &spec["sessionAffinityConfig"]["clientIP"]["timeoutSeconds"];
@@ -306,14 +322,22 @@ fn what_exports_say_about_a_service_arrives_in_the_import() {
 
 #[test]
 fn a_headless_service_is_imported_without_an_address() {
-    let headless = reviews(&[ClusterExport { headless: true, ..export("west", http()) }]);
+    let mut headless = reviews(&[ClusterExport { headless: true, ..export("west", http()) }]);
+    let addresses = vec!["242.0.0.1".parse().expect("an address")];
+    headless.pods.push(HostPod { cluster: cluster("west"), hostname: Some("db-0".into()), addresses, ports: vec![] });
     let mut observed = empty();
     settle(&clusterset(reviews(&[export("west", http())])), &mut observed);
     let rounds = settle(&clusterset(headless), &mut observed);
     assert!(rounds[0].contains(&format!("delete Service default/{}", derived())), "{rounds:#?}");
     let left: Vec<String> = observed.ours().map(|(key, _)| key.to_string()).collect();
-    assert_eq!(left, ["ServiceImport default/reviews"]);
+    let slice = format!("{}-west-ipv4-0", derived());
+    assert_eq!(left, ["ServiceImport default/reviews".to_owned(), format!("EndpointSlice default/{slice}")]);
+    let slice = object(&observed, Part::EndpointSlice, &slice);
+    let endpoint = json!({"addresses": ["242.0.0.1"], "hostname": "db-0", "conditions": {"ready": true}});
+    assert_eq!(slice["endpoints"], json!([endpoint]));
+    assert_eq!(slice["metadata"]["labels"].get("kubernetes.io/service-name"), None, "kube-proxy has nothing to do");
     let import = object(&observed, Part::Import, "reviews");
+    assert_eq!(import["spec"]["ipFamilies"], json!(["IPv4"]));
     assert_eq!((&import["spec"]["type"], import["spec"].get("ips")), (&json!("Headless"), None));
     assert_eq!(import["status"]["conditions"][0]["status"], "True");
 }

@@ -5,6 +5,7 @@ use futures_util::stream::{BoxStream, select_all};
 use futures_util::{Stream, StreamExt};
 use k8s_openapi::api::core::v1::{Namespace, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, PartialObjectMeta, Patch, PatchParams, Preconditions};
 use kube::runtime::WatchStreamExt;
@@ -22,14 +23,17 @@ pub(crate) struct Resources {
     import: ApiResource,
     service: ApiResource,
     slice: ApiResource,
+    /// Whether ServiceImports have `status.endpointSliceObjects`. With an older CRD the whole status would be refused.
+    pub(crate) reports_slices: bool,
 }
 
 impl Resources {
     /// Asks the API server. `None` if it serves no ServiceImports in a version that the agent knows.
     pub(crate) async fn discover(client: &Client) -> Result<Option<Self>, kube::Error> {
-        let import = served_import(client).await?;
+        let Some(import) = served_import(client).await? else { return Ok(None) };
+        let reports_slices = reports_slices(client, &import).await?;
         let (service, slice) = (ApiResource::erase::<Service>(&()), ApiResource::erase::<EndpointSlice>(&()));
-        Ok(import.map(|import| Self { import, service, slice }))
+        Ok(Some(Self { import, service, slice, reports_slices }))
     }
 
     /// `apiVersion` of ServiceImports.
@@ -60,6 +64,17 @@ async fn served_import(client: &Client) -> Result<Option<ApiResource>, kube::Err
         }
     }
     Ok(None)
+}
+
+async fn reports_slices(client: &Client, import: &ApiResource) -> Result<bool, kube::Error> {
+    let definitions = Api::<CustomResourceDefinition>::all(client.clone());
+    let Some(crd) = definitions.get_opt(&format!("{}.{}", import.plural, import.group)).await? else {
+        return Ok(false);
+    };
+    let version = crd.spec.versions.into_iter().find(|version| version.name == import.version);
+    let status =
+        version.and_then(|version| version.schema?.open_api_v3_schema?.properties?.remove("status")?.properties);
+    Ok(status.is_some_and(|fields| fields.contains_key("endpointSliceObjects")))
 }
 
 /// An event of one of the watches.

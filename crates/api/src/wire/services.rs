@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use mesh::model::{
-    ClusterExport, ClusterName, Endpoint, ExportPolicy, Group, Import, ImportPod, Service, ServiceConfig, SpiffeId,
+    ClusterExport, ClusterName, Endpoint, ExportPolicy, Group, HostPort, Import, ImportPod, PortTransport, Service,
+    ServiceConfig, SpiffeId,
 };
 
 use super::{WireError, convert_all, document, error, parse, parse_all, port_number, service_name, texts, to_document};
@@ -17,11 +18,19 @@ impl TryFrom<&trust::Export> for ClusterExport {
             created_at: export.created_at,
             headless: export.headless,
             ports: convert_all(&export.ports)?,
+            sctp_ports: export.sctp_ports.iter().map(sctp_port).collect::<Result<_, _>>()?,
+            node_local: export.node_local,
+            traffic_distribution: Some(export.traffic_distribution.clone()).filter(|name| !name.is_empty()),
             session_affinity: Some(export.session_affinity_seconds).filter(|seconds| *seconds > 0),
             labels: export.labels.clone(),
             annotations: export.annotations.clone(),
         })
     }
+}
+
+fn sctp_port(port: &trust::Port) -> Result<HostPort, WireError> {
+    let number = port_number("sctp_ports", port.number)?;
+    Ok(HostPort { name: port.name.clone(), number, transport: PortTransport::Sctp })
 }
 
 impl TryFrom<&discovery::Endpoint> for Endpoint {

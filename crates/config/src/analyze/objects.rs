@@ -75,7 +75,7 @@ fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findi
     }
     let annotation = format!("metadata.annotations[{TRAFFIC_DISTRIBUTION_ANNOTATION:?}]");
     let path = if spec.traffic_distribution.is_some() { "spec.trafficDistribution" } else { annotation.as_str() };
-    let message = match distribution::traffic_distribution(service) {
+    let message = match distribution::traffic_distribution(service).map(TrafficDistribution::parse) {
         Some(TrafficDistribution::Node) => "nodes are not known: it is taken for PreferSameZone",
         Some(TrafficDistribution::Unknown) => "is no distribution that has an effect",
         Some(TrafficDistribution::Zone) | None => return,

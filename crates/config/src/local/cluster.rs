@@ -18,6 +18,8 @@ pub struct LocalCluster {
     pub invalid_exports: BTreeMap<ServiceName, InvalidExport>,
     /// Unmeshed pods of exported services that gateways serve to remote clusters, by `<namespace>/<pod>`.
     pub unmeshed_workloads: BTreeMap<String, UnmeshedWorkload>,
+    /// MeshConfig's `isthmus.network`.
+    pub network: Option<String>,
     /// Objects that were left out, with the reason; part of `/debug/source`.
     pub problems: Vec<String>,
 }
@@ -39,8 +41,11 @@ pub struct LocalService {
     pub session_affinity: Option<u32>,
     /// The namespaces that see it (annotation `networking.istio.io/exportTo`).
     pub visible_to: Visibility,
-    /// `trafficDistribution`: locality failover, nearest locality first, unless a DestinationRule configures localities.
-    pub nearest_first: bool,
+    /// `trafficDistribution` as it is written, if it is known. It means locality failover, nearest locality first,
+    /// unless a DestinationRule configures localities.
+    pub traffic_distribution: Option<String>,
+    /// `internalTrafficPolicy: Local`.
+    pub node_local: bool,
     /// Set when the service is exported.
     pub export: Option<LocalExport>,
     /// Data for DNS only.

@@ -17,6 +17,18 @@ pub enum TrafficDistribution {
 }
 
 impl TrafficDistribution {
+    /// Reads a value of the field.
+    pub fn parse(value: &str) -> Self {
+        let is = |known: &&str| known.eq_ignore_ascii_case(value);
+        if ["PreferClose", "PreferSameZone"].iter().any(is) {
+            Self::Zone
+        } else if is(&"PreferSameNode") {
+            Self::Node
+        } else {
+            Self::Unknown
+        }
+    }
+
     /// Whether the nearest locality comes first.
     pub fn nearest_first(self) -> bool {
         matches!(self, Self::Zone | Self::Node)
@@ -24,18 +36,9 @@ impl TrafficDistribution {
 }
 
 /// The setting of a Service: its field takes precedence over Istio's annotation.
-pub fn traffic_distribution(service: &Service) -> Option<TrafficDistribution> {
+pub fn traffic_distribution(service: &Service) -> Option<&str> {
     let field = service.spec.as_ref().and_then(|spec| spec.traffic_distribution.as_deref());
-    let annotation = || service.metadata.annotations.as_ref()?.get(TRAFFIC_DISTRIBUTION_ANNOTATION).map(String::as_str);
-    let value = field.or_else(annotation)?;
-    let is = |known: &&str| known.eq_ignore_ascii_case(value);
-    Some(if ["PreferClose", "PreferSameZone"].iter().any(is) {
-        TrafficDistribution::Zone
-    } else if is(&"PreferSameNode") {
-        TrafficDistribution::Node
-    } else {
-        TrafficDistribution::Unknown
-    })
+    field.or_else(|| service.metadata.annotations.as_ref()?.get(TRAFFIC_DISTRIBUTION_ANNOTATION).map(String::as_str))
 }
 
 /// The annotation `networking.istio.io/exportTo`; absent or empty, every namespace.

@@ -5,8 +5,7 @@ use serde_json::Value;
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-const FIELDS: &str =
-    "possible are unmeshedClients, unmeshedServers, accessLogKeys, federatedTrustDomains, bundleEndpoint";
+const FIELDS: &str = "possible are unmeshedClients, unmeshedServers, clustersetEndpoints, network, accessLogKeys, federatedTrustDomains, bundleEndpoint";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -17,6 +16,14 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
         let (setting, on, off) = match name.as_str() {
             "unmeshedClients" => (&mut config.unmeshed_clients, "allow", "deny"),
             "unmeshedServers" => (&mut config.unmeshed_servers, "allow", "deny"),
+            "clustersetEndpoints" => (&mut config.exported_only, "exported", "all"),
+            "network" => {
+                config.network = value.as_str().filter(|name| is_network_name(name)).map(str::to_owned);
+                if config.network.is_none() {
+                    reader.invalid(&path, &format!("{value} is no name"), "write up to 63 letters, digits, - _ and .");
+                }
+                continue;
+            }
             "accessLogKeys" => (&mut config.istio_access_log, "istio", "isthmus"),
             "federatedTrustDomains" => {
                 super::trust_domains::read_spire(&mut config.federation, value, &path, reader);
@@ -36,4 +43,9 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             reader.invalid(&path, &format!("{value} is not known, so {off} applies"), &format!("write {on} or {off}"));
         }
     }
+}
+
+/// As the value of Istio's label `topology.istio.io/network`.
+fn is_network_name(name: &str) -> bool {
+    (1..=63).contains(&name.len()) && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
 }

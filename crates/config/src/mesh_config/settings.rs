@@ -34,6 +34,10 @@ pub struct MeshConfig {
     pub unmeshed_clients: bool,
     /// `isthmus.unmeshedServers`: allowed where the ServiceExport does not say.
     pub unmeshed_servers: bool,
+    /// `isthmus.clustersetEndpoints` is `exported`.
+    pub exported_only: bool,
+    /// `isthmus.network`: clusters with the same name here reach each other's pods at their own addresses.
+    pub network: Option<String>,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
     /// Trust domains outside the mesh.
@@ -53,6 +57,8 @@ impl Default for MeshConfig {
             paths: PathNormalization::default(),
             unmeshed_clients: false,
             unmeshed_servers: false,
+            exported_only: false,
+            network: None,
             istio_access_log: false,
             federation: Federation::default(),
         }

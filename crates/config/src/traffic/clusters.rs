@@ -25,9 +25,10 @@ enum Scope {
 
 pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
     let mut policies = read(input, mesh_config, &mut compiled.findings);
-    if mesh_config.unmeshed_clients {
-        let allowed = ClusterTraffic { unmeshed_clients: true, ..ClusterTraffic::default() };
-        policies.entry(Scope::Mesh).or_insert_with(|| Arc::new(allowed));
+    let MeshConfig { unmeshed_clients, exported_only, .. } = *mesh_config;
+    if unmeshed_clients || exported_only {
+        let of_mesh = ClusterTraffic { unmeshed_clients, exported_only, ..ClusterTraffic::default() };
+        policies.entry(Scope::Mesh).or_insert_with(|| Arc::new(of_mesh));
     }
     if policies.is_empty() {
         return;
@@ -131,6 +132,7 @@ fn rules(
         max_share_percent: count(cap.and_then(|it| it.max_share_percent), default.max_share_percent)?,
         max_requests: max_requests.map_err(|error| error.to_string())?,
         unmeshed_clients: spec.unmeshed_clients.as_deref().map_or(mesh_config.unmeshed_clients, |word| word == "allow"),
+        exported_only: mesh_config.exported_only,
     })
 }
 

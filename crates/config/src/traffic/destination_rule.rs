@@ -121,7 +121,8 @@ impl<'a> RuleGroup<'a> {
         let owner = self.policy.as_ref().map_or(&self.object, |(owner, _)| owner);
         let mut notes = Notes { object: Arc::clone(&owner.reference), findings: &mut compiled.findings };
         let policy = policies(&outer, &mut secrets, &mut notes);
-        let needed = input.local.services.values().any(|service| service.nearest_first);
+        let needed = input.local.services.values().any(|service| service.traffic_distribution.is_some())
+            || input.imported.values().any(|service| service.nearest_first);
         let nearest = |policy: &PortPolicies, levels: &[PolicyLevel<'_>]| needed.then(|| nearest_first(policy, levels));
         let mut nearest_subsets = BTreeMap::new();
         let mut subsets = BTreeMap::new();

@@ -65,6 +65,11 @@ impl KindCluster {
         run(self.kind(&["export", "logs"]).arg(directory.join(&self.name)), "").await.map(drop)
     }
 
+    /// Copies images from docker to the node.
+    pub async fn load_images(&self, images: &[&str]) -> Result<()> {
+        run(self.kind(&["load", "docker-image"]).args(images), "").await.map(drop)
+    }
+
     /// Deletes the cluster, if it exists.
     pub async fn delete(&self) -> Result<()> {
         run(&mut self.kind(&["delete", "cluster"]), "").await.map(drop)
@@ -80,7 +85,7 @@ impl KindCluster {
         });
         let mut create = self.kind(&["create", "cluster", "--config", "-"]);
         run(create.args(node_image.map(|image| format!("--image={image}"))), &config.to_string()).await?;
-        run(&mut self.kind(&["load", "docker-image", IMAGE]), "").await?;
+        self.load_images(&[IMAGE]).await?;
         self.add_context(&run(&mut self.kind(&["get", "kubeconfig"]), "").await?)
     }
 

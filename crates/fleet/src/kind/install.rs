@@ -61,10 +61,15 @@ async fn build_image(fleet: &Fleet, options: &KindOptions) -> Result<()> {
     let script = fleet.layout.root().join("image.sh");
     write_atomic(&script, include_bytes!("../../../../deploy/image.sh"))?;
     write_atomic(&script.with_file_name("Dockerfile"), include_bytes!("../../../../deploy/Dockerfile"))?;
+    let base = base_image(options).unwrap_or_default();
+    run(Command::new("bash").arg(script).arg(IMAGE).arg(&fleet.state.binaries).env("BASE", base), "").await.map(drop)
+}
+
+/// The base of images; `None`: the public one of the Dockerfile.
+pub fn base_image(options: &KindOptions) -> Option<String> {
     // A machine that makes its own node image cannot pull a base either.
     let local = options.node_image.as_ref().is_some_and(|image| image.starts_with("localhost/"));
-    let base = std::env::var(ENV_BASE_IMAGE).unwrap_or_else(|_| if local { "localhost/base" } else { "" }.to_owned());
-    run(Command::new("bash").arg(script).arg(IMAGE).arg(&fleet.state.binaries).env("BASE", base), "").await.map(drop)
+    std::env::var(ENV_BASE_IMAGE).ok().or_else(|| local.then(|| "localhost/base".to_owned()))
 }
 
 /// Makes an empty cluster with the image of the programs, in the place of one of the same name.

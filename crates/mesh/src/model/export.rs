@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 
-use crate::model::{ClusterName, Labels, ServicePort};
+use crate::model::{ClusterName, HostPort, Labels, PortTransport, ServicePort};
 
 /// One cluster's export of the service.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -17,6 +17,12 @@ pub struct ClusterExport {
     pub headless: bool,
     /// Its ports there.
     pub ports: Vec<ServicePort>,
+    /// Its SCTP ports, which the mesh lists but does not carry.
+    pub sctp_ports: Vec<HostPort>,
+    /// `internalTrafficPolicy: Local` there.
+    pub node_local: bool,
+    /// `trafficDistribution` there.
+    pub traffic_distribution: Option<String>,
     /// `sessionAffinity: ClientIP` there: seconds without a request after which a client may get another endpoint.
     pub session_affinity: Option<u32>,
     /// `spec.exportedLabels` of the ServiceExport.
@@ -40,6 +46,12 @@ pub enum Conflict {
     /// All have session affinity, with different timeouts.
     #[serde(rename = "SessionAffinityConfigConflict")]
     SessionAffinityConfig,
+    /// Not all have the same `internalTrafficPolicy`.
+    #[serde(rename = "InternalTrafficPolicyConflict")]
+    InternalTrafficPolicy,
+    /// Not all have the same `trafficDistribution`.
+    #[serde(rename = "TrafficDistributionConflict")]
+    TrafficDistribution,
     /// Not all export the same labels.
     #[serde(rename = "LabelsConflict")]
     Labels,
@@ -56,6 +68,8 @@ impl Conflict {
             Self::Type => "TypeConflict",
             Self::SessionAffinity => "SessionAffinityConflict",
             Self::SessionAffinityConfig => "SessionAffinityConfigConflict",
+            Self::InternalTrafficPolicy => "InternalTrafficPolicyConflict",
+            Self::TrafficDistribution => "TrafficDistributionConflict",
             Self::Labels => "LabelsConflict",
             Self::Annotations => "AnnotationsConflict",
         }
@@ -71,6 +85,12 @@ pub struct MergedExport {
     pub headless: bool,
     /// The union: of two ports with the same name, or the same TCP or UDP number, the older export's.
     pub ports: Vec<ServicePort>,
+    /// The union of the SCTP ports whose names and numbers are free.
+    pub sctp_ports: Vec<HostPort>,
+    /// From the oldest export.
+    pub node_local: bool,
+    /// From the oldest export.
+    pub traffic_distribution: Option<String>,
     /// From the oldest export; `None` for a headless service, whose clients choose endpoints themselves.
     pub session_affinity: Option<u32>,
     /// From the oldest export.
@@ -87,6 +107,11 @@ impl MergedExport {
     /// `spec.type` of the ServiceImport.
     pub fn kind(&self) -> &'static str {
         if self.headless { "Headless" } else { "ClusterSetIP" }
+    }
+
+    /// `spec.internalTrafficPolicy` of the ServiceImport.
+    pub fn internal_traffic_policy(&self) -> &'static str {
+        if self.node_local { "Local" } else { "Cluster" }
     }
 
     /// `reason` of the condition `Conflict`.
@@ -107,6 +132,13 @@ impl MergedExport {
                 Conflict::SessionAffinityConfig => {
                     format!("Conflicting session affinity config. Using {} s", self.session_affinity.unwrap_or(0))
                 }
+                Conflict::InternalTrafficPolicy => {
+                    format!("Conflicting internal traffic policy. Using \"{}\"", self.internal_traffic_policy())
+                }
+                Conflict::TrafficDistribution => {
+                    let distribution = self.traffic_distribution.as_deref().unwrap_or_default();
+                    format!("Conflicting traffic distribution. Using \"{distribution}\"")
+                }
                 Conflict::Labels => "Conflicting exported labels. Using those".to_owned(),
                 Conflict::Annotations => "Conflicting exported annotations. Using those".to_owned(),
             };
@@ -124,19 +156,12 @@ pub fn merge_exports(exports: &[ClusterExport]) -> Option<MergedExport> {
     let mut by_age: Vec<&ClusterExport> = exports.iter().collect();
     by_age.sort_by_key(|export| (export.created_at, export.cluster.clone()));
     let oldest = *by_age.first()?;
-    let mut ports: Vec<ServicePort> = Vec::new();
-    for port in by_age.iter().flat_map(|export| &export.ports) {
-        // A TCP and a UDP port of the same number are two ports, as with DNS.
-        let same_number =
-            |known: &ServicePort| known.number == port.number && known.protocol.is_udp() == port.protocol.is_udp();
-        let clashes = |known: &ServicePort| same_number(known) || (!port.name.is_empty() && known.name == port.name);
-        if !ports.iter().any(clashes) {
-            ports.push(port.clone());
-        }
-    }
-    ports.sort_by_key(|port| (port.number, port.protocol.is_udp()));
+    let (ports, sctp_ports) = unite_ports(&by_age);
     let set = |export: &ClusterExport| {
-        export.ports.iter().map(|port| (port.number, port.name.clone(), port.protocol)).collect::<BTreeSet<_>>()
+        let carried = export.ports.iter().map(|port| (port.number, port.name.clone(), Some(port.protocol)));
+        carried
+            .chain(export.sctp_ports.iter().map(|port| (port.number, port.name.clone(), None)))
+            .collect::<BTreeSet<_>>()
     };
     let differing = |differs: &dyn Fn(&ClusterExport) -> bool| by_age.iter().filter(|export| differs(export)).count();
     // Session affinity has no effect on a headless Service: only those with an address can differ.
@@ -153,6 +178,11 @@ pub fn merge_exports(exports: &[ClusterExport]) -> Option<MergedExport> {
             Conflict::SessionAffinityConfig,
             differing(&|export| affinity(export).zip(affinity(oldest)).is_some_and(|(one, other)| one != other)),
         ),
+        (Conflict::InternalTrafficPolicy, differing(&|export| export.node_local != oldest.node_local)),
+        (
+            Conflict::TrafficDistribution,
+            differing(&|export| export.traffic_distribution != oldest.traffic_distribution),
+        ),
         (Conflict::Labels, differing(&|export| export.labels != oldest.labels)),
         (Conflict::Annotations, differing(&|export| export.annotations != oldest.annotations)),
     ];
@@ -160,12 +190,41 @@ pub fn merge_exports(exports: &[ClusterExport]) -> Option<MergedExport> {
         oldest: oldest.cluster.clone(),
         headless: oldest.headless,
         ports,
+        sctp_ports,
+        node_local: oldest.node_local,
+        traffic_distribution: oldest.traffic_distribution.clone(),
         session_affinity: affinity(oldest),
         labels: oldest.labels.clone(),
         annotations: oldest.annotations.clone(),
         conflicts: counts.into_iter().filter(|(_, count)| *count > 0).collect(),
         clusters: exports.len(),
     })
+}
+
+/// Of two ports with one name, or with one number and transport protocol, the older export's stays.
+fn unite_ports<'a>(by_age: &[&'a ClusterExport]) -> (Vec<ServicePort>, Vec<HostPort>) {
+    let (mut names, mut numbers) = (BTreeSet::new(), BTreeSet::new());
+    let mut claim = |name: &'a str, number: (u16, PortTransport)| {
+        let is_free = !numbers.contains(&number) && (name.is_empty() || !names.contains(name));
+        if is_free {
+            names.insert(name);
+            numbers.insert(number);
+        }
+        is_free
+    };
+    let (mut ports, mut sctp_ports) = (Vec::new(), Vec::new());
+    for export in by_age {
+        for port in &export.ports {
+            let transport = if port.protocol.is_udp() { PortTransport::Udp } else { PortTransport::Tcp };
+            ports.extend(claim(&port.name, (port.number, transport)).then(|| port.clone()));
+        }
+        for port in &export.sctp_ports {
+            sctp_ports.extend(claim(&port.name, (port.number, port.transport)).then(|| port.clone()));
+        }
+    }
+    ports.sort_by_key(|port| (port.number, port.protocol.is_udp()));
+    sctp_ports.sort_by_key(|port| port.number);
+    (ports, sctp_ports)
 }
 
 #[cfg(test)]
@@ -185,6 +244,9 @@ mod tests {
             created_at,
             headless,
             ports: ports.iter().map(port).collect(),
+            sctp_ports: Vec::new(),
+            node_local: false,
+            traffic_distribution: None,
             session_affinity: None,
             labels: Labels::new(),
             annotations: Labels::new(),
@@ -223,6 +285,20 @@ mod tests {
                 base("b", 2),
                 "AnnotationsConflict",
                 "Conflicting exported annotations. Using those from oldest service export in \"a\". 1/2 clusters disagree.",
+            ),
+            (
+                "internal traffic policy",
+                ClusterExport { node_local: true, ..base("a", 1) },
+                base("b", 2),
+                "InternalTrafficPolicyConflict",
+                "Conflicting internal traffic policy. Using \"Local\" from oldest service export in \"a\". 1/2 clusters disagree.",
+            ),
+            (
+                "traffic distribution",
+                ClusterExport { traffic_distribution: Some("PreferClose".into()), ..base("a", 1) },
+                base("b", 2),
+                "TrafficDistributionConflict",
+                "Conflicting traffic distribution. Using \"PreferClose\" from oldest service export in \"a\". 1/2 clusters disagree.",
             ),
             (
                 "affinity of a headless one does not count",
@@ -318,6 +394,19 @@ mod tests {
         let found: Vec<(&str, bool)> =
             merged.ports.iter().map(|port| (port.name.as_str(), port.protocol.is_udp())).collect();
         assert_eq!((found, merged.reason().as_str()), (vec![("dns-tcp", false), ("dns", true)], "PortConflict"));
+    }
+
+    #[test]
+    fn sctp_ports_are_united_and_share_the_names() {
+        let sctp = |name: &str, number| HostPort { name: name.into(), number, transport: PortTransport::Sctp };
+        let older = ClusterExport { sctp_ports: vec![sctp("signal", 80)], ..export("a", 1, false, &[("http", 80)]) };
+        let newer = ClusterExport {
+            sctp_ports: vec![sctp("http", 81), sctp("other", 80), sctp("more", 82)],
+            ..export("b", 2, false, &[("http", 80), ("signal", 83)])
+        };
+        let merged = merge_exports(&[newer, older.clone()]).unwrap();
+        assert_eq!((&merged.ports, merged.reason().as_str()), (&older.ports, "PortConflict"));
+        assert_eq!(merged.sctp_ports, [sctp("signal", 80), sctp("more", 82)]);
     }
 
     #[test]

@@ -130,6 +130,12 @@ impl Service {
     pub fn port_over(&self, number: u16, udp: bool) -> Option<&ServicePort> {
         find_port(&self.ports, number, udp)
     }
+
+    /// The local endpoints that its clusterset name and address lead to.
+    pub fn clusterset_endpoints(&self) -> &[Endpoint] {
+        let exported_only = self.config.clusters.as_ref().is_some_and(|rules| rules.exported_only);
+        if exported_only && self.export.is_none() { &[] } else { &self.endpoints }
+    }
 }
 
 impl Import {

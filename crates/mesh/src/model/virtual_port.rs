@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use serde::Serialize;
 
-use crate::model::Service;
+use crate::model::{Endpoint, Service};
 
 /// One address and TCP port of a service, and its backends.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -31,8 +31,8 @@ pub fn virtual_ports(service: &Service, gateways: &BTreeSet<IpAddr>) -> Vec<Virt
     if service.headless {
         return Vec::new();
     }
-    let own = |port: u16| -> BTreeSet<SocketAddr> {
-        let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready);
+    let own = |endpoints: &[Endpoint], port: u16| -> BTreeSet<SocketAddr> {
+        let ready = endpoints.iter().filter(|endpoint| endpoint.ready);
         let led = ready.filter_map(|endpoint| Some((endpoint, *endpoint.ports.get(&port)?)));
         led.flat_map(|(endpoint, port)| endpoint.addresses().map(move |ip| SocketAddr::new(ip, port))).collect()
     };
@@ -45,8 +45,8 @@ pub fn virtual_ports(service: &Service, gateways: &BTreeSet<IpAddr>) -> Vec<Virt
     let tcp = service.ports.iter().filter(|port| !port.protocol.is_udp());
     for port in tcp.map(|port| port.number) {
         let elsewhere = if service.global { listeners(port) } else { BTreeSet::new() };
-        let cluster = first(own(port), elsewhere);
-        let clusterset = first(listeners(port), own(port));
+        let cluster = first(own(&service.endpoints, port), elsewhere);
+        let clusterset = first(listeners(port), own(service.clusterset_endpoints(), port));
         let at = |backends: BTreeSet<SocketAddr>| {
             move |address: &IpAddr| {
                 let family = backends.iter().filter(|backend| backend.is_ipv4() == address.is_ipv4());

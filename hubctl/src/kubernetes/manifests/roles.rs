@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use federation_crds::about::{CLUSTER_ID, CLUSTERSET_ID};
 use federation_crds::crds;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
 use mesh::model::SYSTEM_NAMESPACE;
@@ -78,6 +79,9 @@ fn cluster_rules() -> Vec<PolicyRule> {
         rule("multicluster.x-k8s.io", &["serviceimports"], WRITE),
         // Derived objects name the import as their owner, and go with it.
         rule("multicluster.x-k8s.io", &["serviceimports/finalizers"], &["update"]),
+        // The names of the cluster and of its mesh, for other software.
+        named("about.k8s.io", &["clusterproperties"], &[CLUSTER_ID, CLUSTERSET_ID], &["get", "update"]),
+        rule("about.k8s.io", &["clusterproperties"], &["create"]),
     ];
     for (group, kinds) in custom_kinds() {
         let names: Vec<&str> = kinds.iter().map(String::as_str).collect();

@@ -40,7 +40,7 @@ pub(super) fn bind(
     let of_mesh = of_mesh(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
     for service in &registry.services {
         let found = of_hosts(&[cluster_host(service), service.clusterset_host()]);
-        let nearest_first = input.local.services.get(service).is_some_and(|service| service.nearest_first);
+        let nearest_first = input.nearest_first(service);
         let mut rules =
             in_precedence(mesh_config, service, found, ServiceRequirements { subject_alt_names: &[], nearest_first });
         match nearest_first {

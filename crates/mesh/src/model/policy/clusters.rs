@@ -38,6 +38,9 @@ pub struct ClusterTraffic {
     /// Whether the local cluster's gateways accept connections of unmeshed clients to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub unmeshed_clients: bool,
+    /// Whether the clusterset name leads to local endpoints only if the local cluster exports the service (KEP-1645).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub exported_only: bool,
 }
 
 impl Default for ClusterTraffic {
@@ -53,6 +56,7 @@ impl Default for ClusterTraffic {
             max_share_percent: 100,
             max_requests: None,
             unmeshed_clients: false,
+            exported_only: false,
         }
     }
 }

@@ -63,7 +63,14 @@ fn compute_tiers(
 ) -> Vec<Tier> {
     let service = resolved.service;
     let own = context.view.cluster();
-    let mut local = local_candidates(service, filter, own, decision);
+    // A pod that is dialled by its address is meant whatever the name.
+    let by_clusterset = resolved.clusterset && filter.address.is_none();
+    let endpoints = if by_clusterset { service.clusterset_endpoints() } else { &service.endpoints };
+    if endpoints.len() < service.endpoints.len() {
+        let text = "the local Service is not exported, and MeshConfig has clustersetEndpoints: exported".to_owned();
+        decision.reasons.push(Reason::Note { text });
+    }
+    let mut local = local_candidates(endpoints, filter, own, decision);
     local.extend(dns_candidates(context, resolved, filter, decision.port));
     decision.reasons.push(match local.len() {
         0 => Reason::NoLocalEndpoint,
@@ -83,20 +90,20 @@ fn compute_tiers(
             decision.reasons.push(Reason::ExportedElsewhere { host: service.name.clusterset_host() });
         }
     }
-    let local_endpoints = local.len().max(count_local_endpoints(service, filter, own, decision.port));
+    let local_endpoints = local.len().max(count_local_endpoints(endpoints, filter, own, decision.port));
     clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, decision)
 }
 
 /// Local endpoints that match, ready or not.
 fn count_local_endpoints(
-    service: &Service,
+    endpoints: &[Endpoint],
     filter: &EndpointFilter<'_>,
     own: Option<&ClusterName>,
     port: u16,
 ) -> usize {
     let would_do =
         |endpoint: &&Endpoint| endpoint.ports.contains_key(&port) && topology_labels(endpoint, own).has(filter.labels);
-    service.endpoints.iter().filter(would_do).count()
+    endpoints.iter().filter(would_do).count()
 }
 
 fn topology_labels<'a>(endpoint: &'a Endpoint, cluster: Option<&'a ClusterName>) -> TopologyLabels<'a> {
@@ -104,14 +111,14 @@ fn topology_labels<'a>(endpoint: &'a Endpoint, cluster: Option<&'a ClusterName>)
 }
 
 fn local_candidates<'a>(
-    service: &'a Service,
+    endpoints: &'a [Endpoint],
     filter: &EndpointFilter<'_>,
     own: Option<&ClusterName>,
     decision: &mut RouteDecision,
 ) -> Vec<TargetCandidate<'a>> {
     let mut without_sidecar = 0_usize;
     let mut candidates = Vec::new();
-    for endpoint in &service.endpoints {
+    for endpoint in endpoints {
         let Some(port) =
             endpoint.ports.get(&decision.port).copied().filter(|_| endpoint.ready || filter.address.is_some())
         else {

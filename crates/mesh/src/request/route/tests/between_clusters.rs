@@ -125,3 +125,19 @@ fn what_may_spill_over_is_reported() {
     assert_eq!(part(mesh().clusters("reviews", rules(ClusterMode::Weighted, "east west"))), None);
     assert_eq!(across(Mesh::east().local("reviews", 2)), None, "nowhere to go");
 }
+
+#[test]
+fn the_clusterset_name_leaves_out_an_unexported_local_service_if_the_mesh_says_so() {
+    for (is_exported, exported_only, expected) in
+        [(false, false, "east | west"), (false, true, "west"), (true, true, "east | west")]
+    {
+        let mesh = if is_exported { Mesh::east().local("reviews", 2) } else { Mesh::east().private("reviews", 2) };
+        let mut view = mesh.import("reviews", "west", 3).view();
+        let service = std::sync::Arc::make_mut(view.services.values_mut().next().unwrap());
+        let rules = ClusterTraffic { exported_only, ..ClusterTraffic::default() };
+        std::sync::Arc::make_mut(&mut service.config).clusters = Some(rules.into());
+        assert_eq!(describe(&decide(&view, 0)), expected);
+        let local_name = Host::parse("reviews", &Namespace::new("default").unwrap());
+        assert_eq!(describe(&route(&view, &RouteRequest::to(&local_name, 9080))), "east");
+    }
+}

@@ -1,0 +1,27 @@
+//! The About API (KEP-2149): what a cluster says of itself. The agent writes these objects and reads none.
+
+use kube::{CustomResource, KubeSchema};
+use serde::{Deserialize, Serialize};
+
+/// The property with the cluster's name in its clusterset.
+pub const CLUSTER_ID: &str = "cluster.clusterset.k8s.io";
+/// The property with the name of the clusterset.
+pub const CLUSTERSET_ID: &str = "clusterset.k8s.io";
+
+/// One fact about the cluster; the name of the object says which.
+#[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[kube(
+    group = "about.k8s.io",
+    version = "v1beta1",
+    kind = "ClusterProperty",
+    plural = "clusterproperties",
+    category = "multicluster",
+    doc = "ClusterProperty is one fact about this cluster, such as its name in a ClusterSet.",
+    printcolumn = r#"{"name": "Value", "type": "string", "jsonPath": ".spec.value"}"#,
+    printcolumn = r#"{"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}"#
+)]
+pub struct ClusterPropertySpec {
+    /// The fact.
+    #[schemars(length(min = 1))]
+    pub value: String,
+}
