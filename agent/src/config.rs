@@ -1,6 +1,6 @@
 //! The agent's configuration file.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -33,6 +33,8 @@ pub struct Config {
     pub acceptance: Acceptance,
     /// Labels that tell groups of exported endpoints apart.
     pub group_labels: BTreeSet<String>,
+    /// Of the sidecars that the webhook adds.
+    pub sidecar_resources: injection::Resources,
 }
 
 /// Where the objects of a cluster come from.
@@ -120,6 +122,28 @@ struct RawConfig {
     /// different groups.
     #[serde(default = "default_group_labels")]
     group_labels: Vec<String>,
+    /// Resources of the sidecars that the webhook adds, where the pod has no annotation for them. Without it those of
+    /// docs/injection.md.
+    sidecar_resources: Option<RawResources>,
+}
+
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct RawResources {
+    /// Quantities by resource, such as `{cpu: 100m}`.
+    requests: BTreeMap<String, String>,
+    /// Quantities by resource, such as `{memory: 1Gi}`.
+    limits: BTreeMap<String, String>,
+}
+
+fn sidecar_resources(raw: Option<RawResources>) -> Result<injection::Resources, InvalidField> {
+    let resources = raw.map(|RawResources { requests, limits }| injection::Resources { requests, limits });
+    let resources = resources.unwrap_or_default();
+    let refuse = |why: injection::ResourcesError| {
+        InvalidField::new("sidecar_resources", why.to_string(), injection::Resources::HINT)
+    };
+    resources.check().map_err(refuse)?;
+    Ok(resources)
 }
 
 fn default_group_labels() -> Vec<String> {
@@ -222,6 +246,7 @@ impl Config {
             svid_ttl: Duration::from_secs(ttl),
             acceptance: raw.acceptance,
             group_labels: group_labels(raw.group_labels)?,
+            sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
         })
     }
 

@@ -204,7 +204,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     tokio::spawn(stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
-        cluster.start_webhook(webhook, &authority, &stop);
+        cluster.start_webhook(webhook, &config, &authority, &stop);
     }
     let authority = CaService::new(authority, &config.data_dir, config.svid_ttl, named).with_revocations(trust.clone());
     let authority = match &cluster {

@@ -56,9 +56,8 @@ pub(crate) enum Command {
     /// A whole mesh as processes on this machine
     #[command(subcommand)]
     Fleet(FleetCommand),
-    /// Put the hub on a Kubernetes cluster
-    #[command(subcommand)]
-    Install(InstallCommand),
+    /// Bring a Kubernetes cluster to a profile, showing first what differs; or put the hub on one
+    Install(Install),
     /// Take Isthmus off a Kubernetes cluster
     Uninstall(Uninstall),
     /// Check that everything on a Kubernetes cluster is in place and ready

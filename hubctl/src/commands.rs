@@ -12,6 +12,7 @@ mod fleet;
 mod hub;
 mod inject;
 mod install;
+mod install_profile;
 mod join;
 mod mesh;
 mod peer_trust;
@@ -27,7 +28,7 @@ mod version;
 
 use anyhow::Result;
 
-use crate::cli::{Cli, ClusterCommand, Command, InstallCommand};
+use crate::cli::{Cli, ClusterCommand, Command, Install, InstallCommand};
 use crate::{credential, demo, reexec};
 
 /// Runs a command, and then sees to the operator's credential if the command used it.
@@ -46,7 +47,10 @@ async fn dispatch(cli: Cli) -> Result<u8> {
     match cli.command {
         Command::Demo(options) => demo::run(options).await,
         Command::Fleet(command) => fleet::run(context, command).await,
-        Command::Install(InstallCommand::Hub(options)) => install::hub(context, options).await,
+        Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
+            install::hub(context, options).await
+        }
+        Command::Install(Install { command: None, profile }) => Box::pin(install_profile::run(context, profile)).await,
         Command::Uninstall(options) => uninstall::run(options).await,
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
         Command::BugReport(options) => bug_report::run(options).await,

@@ -4,6 +4,7 @@
 //! The rest are thin shells around the API server.
 
 pub(crate) mod apply;
+pub(crate) mod changes;
 pub(crate) mod client;
 pub(crate) mod cluster_dns;
 pub(crate) mod corefile;
@@ -16,4 +17,5 @@ pub(crate) mod hub_pods;
 pub(crate) mod hub_restore;
 pub(crate) mod manifests;
 pub(crate) mod object;
+pub(crate) mod profile;
 pub(crate) mod wait;

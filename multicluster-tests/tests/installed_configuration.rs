@@ -29,5 +29,6 @@ fn every_program_reads_the_configuration_that_it_gets() {
     check("hub.yaml", "hub", hub::Config::load);
     check("member.yaml", "agent", agent::Config::load);
     check("member.yaml", "gateway", gateway::Config::load);
+    check("member.yaml", "istio-ingressgateway", gateway::Config::load);
     check("member.yaml", "dns", dns::Config::load);
 }

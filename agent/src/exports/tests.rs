@@ -180,8 +180,8 @@ fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permi
     for (network, unmeshed, expected) in
         [(None, Unmeshed::Allow(None), 0), (Some("flat"), Unmeshed::Deny, 0), (Some("flat"), Unmeshed::Allow(None), 1)]
     {
-        let plain = |pod, ready| Endpoint { identity: None, ..endpoint(pod, "v1", ready) };
-        let mut local = local(vec![plain(1, true), plain(2, false), endpoint(3, "v1", true)], true);
+        let plain = |pod, ready| Endpoint { identity: None, ..endpoint(pod, "web", "v1", ready) };
+        let mut local = local(vec![plain(1, true), plain(2, false), endpoint(3, "web", "v1", true)], true);
         local.network = network.map(str::to_owned);
         let service = local.services.values_mut().next().unwrap();
         (service.headless, service.export.as_mut().unwrap().unmeshed) = (true, unmeshed);

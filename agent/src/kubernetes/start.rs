@@ -180,11 +180,17 @@ impl Cluster {
     }
 
     /// Starts the webhook that adds sidecars to pods.
-    pub(crate) fn start_webhook(&self, listener: TcpListener, authority: &LiveAuthority, stop: &CancellationToken) {
+    pub(crate) fn start_webhook(
+        &self,
+        listener: TcpListener,
+        config: &Config,
+        authority: &LiveAuthority,
+        stop: &CancellationToken,
+    ) {
         let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
-        let leads = self.replica.leads.clone();
+        let (leads, resources) = (self.replica.leads.clone(), config.sidecar_resources.clone());
         tokio::spawn(async move {
-            if let Err(error) = webhook::run(client, listener, authority, leads, stop).await {
+            if let Err(error) = webhook::run(client, (listener, resources), authority, leads, stop).await {
                 tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
             }
         });

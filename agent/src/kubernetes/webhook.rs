@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use backoff::Backoff;
 use futures_util::FutureExt as _;
 use identity::{ClusterCa, Credentials, IssueError, Svid, TrustBundles};
-use injection::{Options, WEBHOOK_HOST};
+use injection::{Options, Resources, WEBHOOK_HOST};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, Client};
 use mesh::model::{SYSTEM_NAMESPACE, SpiffeId};
@@ -46,7 +46,7 @@ pub(crate) enum WebhookError {
 /// Answers the API server until shutdown. Only the agent that `leads` writes the root.
 pub(crate) async fn run(
     client: Client,
-    listener: TcpListener,
+    (listener, resources): (TcpListener, Resources),
     authority: LiveAuthority,
     leads: watch::Receiver<bool>,
     shutdown: CancellationToken,
@@ -58,7 +58,10 @@ pub(crate) async fn run(
     let tls = credentials.server_config_without_client_cert(&[]).map_err(WebhookError::Tls)?;
     let keep = |current: &Authority| ca_bundle::keep(client.clone(), current.roots_pem().into_bytes()).boxed();
     let work = async {
-        let serving = async { serve::serve(listener, tls, Arc::new(options(&client).await), shutdown.clone()).await };
+        let serving = async {
+            let options = Options { resources, ..options(&client).await };
+            serve::serve(listener, tls, Arc::new(options), shutdown.clone()).await;
+        };
         let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());
         tokio::join!(serving, own_svid::renew(authority.clone(), svid_tx, issue).boxed(), keeping);
     };
@@ -104,9 +107,9 @@ fn options_like(own: &Pod, major: &str, minor: &str) -> Option<Options> {
     let number = |text: &str| text.trim_end_matches(|end: char| !end.is_ascii_digit()).parse().unwrap_or(0);
     let container = own.spec.as_ref()?.containers.first()?;
     Some(Options {
-        image: container.image.clone()?,
         image_pull_policy: container.image_pull_policy.clone(),
         native_sidecar: (number(major), number(minor)) >= (1, NATIVE_SIDECARS),
+        ..Options::new(container.image.clone()?)
     })
 }
 

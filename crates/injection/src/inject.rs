@@ -55,7 +55,7 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         return Err(Refusal::ProxyUser { field });
     }
     let ProxyConfig { hold_application, mut warnings } = ProxyConfig::read(annotations)?;
-    let resources = resources(annotations)?;
+    let resources = resources(annotations, &options.resources)?;
     let native = boolean(annotations, ISTIO_NATIVE_SIDECAR)?.unwrap_or(options.native_sidecar);
     let kind = if native { SidecarKind::Native } else { SidecarKind::Ordinary };
 
@@ -157,7 +157,7 @@ mod tests {
     fn injected(annotations: &Value, group: i64, native_sidecar: bool) -> Result<(Value, Vec<String>), String> {
         let spec = json!({"securityContext": {"runAsGroup": group}, "containers": [{"name": "web"}]});
         let mut pod = json!({"metadata": {"annotations": annotations}, "spec": spec});
-        let options = Options { image: "isthmus".to_owned(), image_pull_policy: None, native_sidecar };
+        let options = Options { native_sidecar, ..Options::new("isthmus") };
         let injection = plan(&serde_json::from_value(pod.clone()).unwrap(), &options).map_err(|why| why.to_string())?;
         json_patch::patch(&mut pod, &injection.patch).unwrap();
         Ok((pod["spec"].take(), injection.warnings))

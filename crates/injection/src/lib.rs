@@ -34,4 +34,5 @@ pub use object::{ObjectOutcome, inject_object};
 pub use options::{Options, PROXY_USER};
 pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason};
 pub use refusal::Refusal;
+pub use resources::{Resources, ResourcesError};
 pub use webhook::{WEBHOOK_CONFIGURATION, WEBHOOK_HOST, webhook_configuration};

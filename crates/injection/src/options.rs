@@ -1,5 +1,7 @@
 //! What the injector is told.
 
+use crate::resources::Resources;
+
 /// User and group of the sidecar. The kernel does not capture connections of this user.
 pub const PROXY_USER: i64 = 1337;
 
@@ -12,4 +14,13 @@ pub struct Options {
     pub image_pull_policy: Option<String>,
     /// Whether the cluster has native sidecars: Kubernetes 1.29 and later. A pod's annotation can choose otherwise.
     pub native_sidecar: bool,
+    /// For pods whose annotations name none.
+    pub resources: Resources,
+}
+
+impl Options {
+    /// Native sidecars with the default resources.
+    pub fn new(image: impl Into<String>) -> Self {
+        Self { image: image.into(), image_pull_policy: None, native_sidecar: true, resources: Resources::default() }
+    }
 }

@@ -1,4 +1,4 @@
-//! The resources of the added containers, from Istio's annotations.
+//! The resources of the added containers: the installation's, and those of Istio's annotations.
 
 use std::collections::BTreeMap;
 
@@ -6,41 +6,90 @@ use serde_json::{Value, json};
 
 use crate::refusal::Refusal;
 
-/// A resource, its annotations for request and limit, and both defaults. An idle sidecar needs less than the request; the
-/// limits are Istio's, because quotas of a namespace may demand some.
-const RESOURCES: [(&str, [&str; 2], [&str; 2]); 2] = [
-    ("cpu", ["sidecar.istio.io/proxyCPU", "sidecar.istio.io/proxyCPULimit"], ["50m", "2"]),
-    ("memory", ["sidecar.istio.io/proxyMemory", "sidecar.istio.io/proxyMemoryLimit"], ["40Mi", "1Gi"]),
+/// A resource, and its annotations for request and limit.
+const ANNOTATIONS: [(&str, [&str; 2]); 2] = [
+    ("cpu", ["sidecar.istio.io/proxyCPU", "sidecar.istio.io/proxyCPULimit"]),
+    ("memory", ["sidecar.istio.io/proxyMemory", "sidecar.istio.io/proxyMemoryLimit"]),
 ];
+
+/// Quantities by the name of the resource, as in a container's `resources`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Resources {
+    /// What the scheduler sets aside.
+    pub requests: BTreeMap<String, String>,
+    /// What may be used at most.
+    pub limits: BTreeMap<String, String>,
+}
+
+/// An idle sidecar needs less than the requests; the limits are Istio's, because quotas of a namespace may demand some.
+impl Default for Resources {
+    fn default() -> Self {
+        let of = |cpu: &str, memory: &str| [("cpu".into(), cpu.into()), ("memory".into(), memory.into())].into();
+        Self { requests: of("50m", "40Mi"), limits: of("2", "1Gi") }
+    }
+}
+
+/// Why the API server would refuse every pod with these resources.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub enum ResourcesError {
+    /// A value is no quantity.
+    #[error("{0:?} is no quantity")]
+    Quantity(String),
+    /// A request is above its limit.
+    #[error("the request of {0} is above its limit")]
+    AboveLimit(String),
+}
+
+impl Resources {
+    /// What to write instead of resources that [`Self::check`] refuses.
+    pub const HINT: &str = "write quantities such as 100m or 128Mi, and limits that are at least the requests";
+
+    /// Whether a container can have them.
+    pub fn check(&self) -> Result<(), ResourcesError> {
+        if let Some(value) = self.requests.values().chain(self.limits.values()).find(|it| quantity(it).is_none()) {
+            return Err(ResourcesError::Quantity(value.clone()));
+        }
+        let is_above = |(name, request): &(&String, &String)| {
+            self.limits.get(*name).is_some_and(|limit| quantity(request) > quantity(limit))
+        };
+        self.requests.iter().find(is_above).map_or(Ok(()), |(name, _)| Err(ResourcesError::AboveLimit(name.clone())))
+    }
+}
 
 /// Requests and limits. An annotation replaces both defaults of its resource, so that a request never exceeds a default
 /// limit, nor a default request the limit.
-pub(crate) fn resources(annotations: &BTreeMap<String, String>) -> Result<Value, Refusal> {
-    let mut resources = json!({"requests": {}, "limits": {}});
-    for (resource, names, defaults) in RESOURCES {
-        let chosen = names.map(|name| annotations.get(name).map(String::as_str));
-        for (name, value) in names.into_iter().zip(chosen) {
-            if let Some(value) = value.filter(|value| !is_quantity(value)) {
-                return Err(Refusal::Quantity { annotation: name, value: value.to_owned() });
-            }
+pub(crate) fn resources(annotations: &BTreeMap<String, String>, defaults: &Resources) -> Result<Value, Refusal> {
+    let Resources { mut requests, mut limits } = defaults.clone();
+    for (resource, names) in ANNOTATIONS {
+        if !names.iter().any(|name| annotations.contains_key(*name)) {
+            continue;
         }
-        let values = if chosen == [None, None] { defaults.map(Some) } else { chosen };
-        for (kind, value) in ["requests", "limits"].into_iter().zip(values) {
-            if let Some(value) = value {
-                resources[kind][resource] = json!(value);
-            }
+        for (name, quantities) in names.into_iter().zip([&mut requests, &mut limits]) {
+            match annotations.get(name) {
+                Some(value) if quantity(value).is_some() => quantities.insert(resource.to_owned(), value.clone()),
+                Some(value) => return Err(Refusal::Quantity { annotation: name, value: value.clone() }),
+                None => quantities.remove(resource),
+            };
         }
     }
-    Ok(resources)
+    Ok(json!({"requests": requests, "limits": limits}))
 }
 
-/// Whether Kubernetes reads it as a quantity: a number with a suffix or an exponent.
-fn is_quantity(text: &str) -> bool {
-    const SUFFIXES: [&str; 16] = ["", "n", "u", "m", "k", "M", "G", "T", "P", "E", "Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
+/// The value of what Kubernetes reads as a quantity: a number with a suffix or an exponent.
+fn quantity(text: &str) -> Option<f64> {
+    const DECIMAL: [&str; 10] = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
+    const BINARY: [&str; 6] = ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
     let end = text.find(|character: char| !character.is_ascii_digit() && character != '.').unwrap_or(text.len());
     let (number, suffix) = text.split_at(end);
-    let exponent = suffix.strip_prefix(['e', 'E']).is_some_and(|exponent| exponent.parse::<i8>().is_ok());
-    number.parse::<f64>().is_ok() && (exponent || SUFFIXES.contains(&suffix))
+    let decimal = (-3..).zip(DECIMAL).find(|(_, known)| *known == suffix).map(|(power, _)| 3 * power);
+    match decimal.or_else(|| suffix.strip_prefix(['e', 'E'])?.parse::<i8>().ok().map(i32::from)) {
+        // Parsed as a whole, so that 100m equals 0.1.
+        Some(exponent) => format!("{number}e{exponent}").parse().ok(),
+        None => {
+            let (power, _) = (1..).zip(BINARY).find(|(_, known)| *known == suffix)?;
+            Some(number.parse::<f64>().ok()? * 1024_f64.powi(power))
+        }
+    }
 }
 
 #[cfg(test)]
@@ -48,7 +97,7 @@ mod tests {
     use super::*;
 
     fn annotated(annotations: &str) -> Result<Value, Refusal> {
-        resources(&serde_saphyr::from_str(annotations).unwrap())
+        resources(&serde_saphyr::from_str(annotations).unwrap(), &Resources::default())
     }
 
     #[test]
@@ -62,12 +111,20 @@ mod tests {
     }
 
     #[test]
+    fn a_request_may_reach_its_limit_in_any_unit() {
+        for (request, limit, is_valid) in [("100m", "0.1", true), ("1G", "1Gi", true), ("1025Mi", "1Gi", false)] {
+            let [requests, limits] = [request, limit].map(|value| [("memory".to_owned(), value.to_owned())].into());
+            assert_eq!(Resources { requests, limits }.check().is_ok(), is_valid, "{request} {limit}");
+        }
+    }
+
+    #[test]
     fn what_is_no_quantity_is_refused_by_name() {
-        for quantity in ["1", "0.5", "100m", "1e3", "2E6", "1E", "64Mi", "1.5G"] {
-            assert!(is_quantity(quantity), "{quantity}");
+        for text in ["1", "0.5", "100m", "1e3", "2E6", "1E", "64Mi", "1.5G"] {
+            assert!(quantity(text).is_some(), "{text}");
         }
         for other in ["", "m", "much", "-1", "1 Gi", "64MB", "1ee3", "."] {
-            assert!(!is_quantity(other), "{other}");
+            assert_eq!(quantity(other), None, "{other}");
         }
         let refused = annotated("{sidecar.istio.io/proxyMemory: 64MB}").unwrap_err().to_string();
         assert!(refused.starts_with("metadata.annotations[sidecar.istio.io/proxyMemory]: \"64MB\""), "{refused}");

@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
 
 fn options() -> Options {
-    Options { image: "isthmus:test".to_owned(), image_pull_policy: None, native_sidecar: true }
+    Options::new("isthmus:test")
 }
 
 fn file(name: &str) -> PathBuf {

@@ -18,6 +18,8 @@ pub(super) const EXAMPLES: &[&str] = &[
     "fleet wan show east west",
     "fleet wan set east west delay=40ms loss=1%",
     "fleet wan rebind east west port",
+    "install --set profile=demo",
+    "install --context kind-east -f operator.yaml --dry-run",
     "install hub --context kind-east --voters 3",
     "uninstall --context kind-west",
     "verify-install --context kind-east",

@@ -6,7 +6,38 @@ use super::duration::parse_duration;
 use crate::kubernetes::manifests::ServiceType;
 
 /// The image that holds all programs of this version.
-const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
+pub(crate) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
+
+#[derive(Debug, Args)]
+#[command(args_conflicts_with_subcommands = true)]
+pub(crate) struct Install {
+    #[command(subcommand)]
+    pub(crate) command: Option<InstallCommand>,
+    #[command(flatten)]
+    pub(crate) profile: InstallProfile,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InstallProfile {
+    /// A file with Istio's IstioOperator; `-` is standard input. Later files lie over earlier ones
+    #[arg(short = 'f', long = "filename", value_name = "FILE")]
+    pub(crate) files: Vec<std::path::PathBuf>,
+    /// One field of its spec, over the files, such as profile=demo. The profiles are minimal, default and demo
+    #[arg(short = 's', long = "set", value_name = "PATH=VALUE", value_parser = parse_pair)]
+    pub(crate) settings: Vec<(String, String)>,
+    /// The image with all programs [default: the one that is installed, else that of this version]
+    #[arg(long)]
+    pub(crate) image: Option<String>,
+    /// Show what differs, and change nothing
+    #[arg(long)]
+    pub(crate) dry_run: bool,
+    /// Do not ask on a terminal
+    #[arg(short = 'y', long)]
+    pub(crate) skip_confirmation: bool,
+    /// How long to wait until everything is ready, such as 5m
+    #[arg(long, default_value = "5m", value_parser = parse_duration)]
+    pub(crate) timeout: u64,
+}
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum InstallCommand {
@@ -20,7 +51,7 @@ pub(crate) struct InstallHub {
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
     /// Id of the mesh
-    #[arg(long, default_value = "mesh")]
+    #[arg(long, default_value = InstallHub::MESH_ID)]
     pub(crate) mesh_id: String,
     /// Nodes of the hub: with 3, one may be lost, with 5 two [default: 1, or as many as are installed]
     #[arg(long, value_parser = ["1", "3", "5"])]
@@ -39,10 +70,15 @@ pub(crate) struct InstallHub {
     pub(crate) install: InstallOptions,
 }
 
+impl InstallHub {
+    /// Unless the operator names one.
+    pub(crate) const MESH_ID: &str = "mesh";
+}
+
 #[derive(Debug, Args)]
 pub(crate) struct GatewayOptions {
     /// East-west gateways, each with an address of its own
-    #[arg(long = "gateways", value_name = "N", default_value_t = 2)]
+    #[arg(long = "gateways", value_name = "N", default_value_t = GatewayOptions::default().replicas)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=64))]
     pub(crate) replicas: u16,
     /// The kind of Service that leads to each gateway [default: load-balancer on known clouds, else node-port, from 31443 on]
@@ -52,11 +88,17 @@ pub(crate) struct GatewayOptions {
     #[arg(long = "gateway-address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
     /// An annotation for the Services of the gateways, such as one that chooses the kind of load balancer
-    #[arg(long = "gateway-annotation", value_name = "KEY=VALUE", value_parser = parse_annotation)]
+    #[arg(long = "gateway-annotation", value_name = "KEY=VALUE", value_parser = parse_pair)]
     pub(crate) annotations: Vec<(String, String)>,
 }
 
-fn parse_annotation(text: &str) -> Result<(String, String), &'static str> {
+impl Default for GatewayOptions {
+    fn default() -> Self {
+        Self { replicas: 2, service_type: None, addresses: Vec::new(), annotations: Vec::new() }
+    }
+}
+
+fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or("write KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))
 }

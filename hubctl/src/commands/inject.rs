@@ -11,7 +11,7 @@ use crate::output::{self, note};
 
 /// Prints all documents of the files. Those without pods stay as they are, byte for byte.
 pub(super) fn run(options: Inject) -> Result<u8> {
-    let injected = Options { image: options.image, image_pull_policy: None, native_sidecar: true };
+    let injected = Options::new(options.image);
     let mut printed = String::new();
     for text in manifests::read(&options.files)? {
         let (result, outcomes) = inject_text(&text.text, &injected).map_err(|why| {
@@ -126,7 +126,7 @@ spec: {unknown: 0x10}
     const POD: &str = "{apiVersion: v1, kind: Pod, metadata: {name: shop}, spec: {containers: [{name: shop}]}}\n";
 
     fn inject(text: &str) -> Result<(String, Vec<ObjectOutcome>), String> {
-        inject_text(text, &Options { image: "isthmus:1".into(), image_pull_policy: None, native_sidecar: true })
+        inject_text(text, &Options::new("isthmus:1"))
     }
 
     #[test]

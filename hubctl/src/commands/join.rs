@@ -18,9 +18,9 @@ use crate::cli::{GatewayOptions, JoinCluster};
 use crate::context::Context;
 use crate::installation::recorded;
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::manifests::{Gateways, JoinSecret, MANAGED_BY, Member, ServiceType};
-use crate::kubernetes::object::{Object, to_yaml};
-use crate::kubernetes::{apply, cluster_dns, gateway_address, hub_address, wait};
+use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, MANAGED_BY, Member, ServiceType};
+use crate::kubernetes::object::to_yaml;
+use crate::kubernetes::{apply, changes, cluster_dns, gateway_address, hub_address, wait};
 use crate::output::{self, note};
 
 pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
@@ -58,7 +58,7 @@ async fn with_directory(context: &Context, options: JoinCluster, directory: Path
 }
 
 /// Installs everything that a member needs. The agent joins, from inside the cluster.
-async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -> Result<u8> {
+pub(super) async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
     refuse_other_name(client, &cluster).await?;
     let join = JoinSecret {
@@ -68,17 +68,16 @@ async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -
         trust_domain: options.trust_domain.map(TrustDomain::new).transpose()?,
     };
     let gateways = gateways(client, options.gateways).await?;
-    let member = Member {
-        cluster: cluster.clone(),
-        image: options.install.image,
-        gateways,
-        secrets_in: options.secrets_in,
-        join,
-    };
-    let crds = apply::absent_crds(client, all_crds()).await?;
+    let profile = recorded_member(client).await?.map(|member| member.profile).unwrap_or_default();
+    let member = Member { cluster: cluster.clone(), image: options.install.image, gateways, profile };
+    let grants = Grants { secrets_in: options.secrets_in, join };
+    let crds = apply::own_crds(client, all_crds()).await?;
+    let control_plane = member.control_plane(Some(&grants))?;
+    let mut proxies = member.proxies()?;
+    // They follow the image.
+    proxies.extend(changes::of_applying(client, &member.profile_objects()?).await?.into_iter().map(|it| it.object));
     if options.install.dry_run {
-        let crds = crds.iter().map(Object::new).collect::<Result<Vec<_>>>()?;
-        output::text(&to_yaml(&[crds, member.control_plane()?, member.proxies()?].concat())?)?;
+        output::text(&to_yaml(&[crds, control_plane, proxies].concat())?)?;
         note("nothing was applied");
         if !options.no_dns {
             note(&format!("not among it: the cluster's DNS has to forward {CLUSTERSET_ZONE} to the Service dns"));
@@ -86,15 +85,16 @@ async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -
         return Ok(0);
     }
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
-    apply::create_crds(client, &crds).await?;
-    apply::apply(client, &member.control_plane()?).await?;
+    apply::apply(client, &crds).await?;
+    apply::until_served(client, &crds).await?;
+    apply::apply(client, &control_plane).await?;
     if !options.no_dns {
         // CoreDNS takes its time to load it, so that goes on beside the rest.
         cluster_dns::point_at_shim(client).await?;
     }
     wait::until_ready(client, &["agent"], deadline).await?;
-    apply::apply(client, &member.proxies()?).await?;
-    wait::until_ready(client, &["gateway", "dns"], deadline).await?;
+    apply::apply(client, &proxies).await?;
+    until_proxies_are_ready(client, &member, deadline).await?;
     gateway_address::until_assigned(client, member.gateways.replicas, deadline).await?;
     gateway_address::remove_surplus(client, member.gateways.replicas).await?;
     if !options.no_dns {
@@ -106,8 +106,26 @@ async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -
     Ok(0)
 }
 
+pub(super) async fn until_proxies_are_ready(client: &Client, member: &Member, deadline: Instant) -> Result<()> {
+    let edges = member.edge_components();
+    let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(edges.iter().map(String::as_str)).collect();
+    wait::until_ready(client, &components, deadline).await
+}
+
+/// What was installed last; `None` on a cluster that is no member.
+pub(super) async fn recorded_member(client: &Client) -> Result<Option<Member>> {
+    let (name, key) = Member::RECORD;
+    let record = Api::<ConfigMap>::namespaced(client.clone(), SYSTEM_NAMESPACE).get_opt(name).await.map_err(explain)?;
+    let member = record.and_then(|record| record.data?.remove(key)).map(|text| serde_json::from_str(&text));
+    member.transpose().map_err(|error| {
+        let hint =
+            "use the hubctl that wrote it, or delete it and run `hubctl join-cluster` and `hubctl install` again";
+        Hint::error(format!("the ConfigMap {SYSTEM_NAMESPACE}/{name} cannot be read: {error}"), hint)
+    })
+}
+
 /// The kind of Service is chosen as for the hub.
-async fn gateways(client: &Client, options: GatewayOptions) -> Result<Gateways> {
+pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result<Gateways> {
     let GatewayOptions { replicas, service_type, addresses, annotations } = options;
     let service_type = match service_type {
         Some(wanted) => wanted,

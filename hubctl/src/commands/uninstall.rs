@@ -1,4 +1,4 @@
-//! `hubctl uninstall`: takes back what `install hub`, `join-cluster` and the agent wrote, and nothing of others.
+//! `hubctl uninstall`: takes back what `install`, `join-cluster` and the agent wrote, and nothing of others.
 
 use std::time::Duration;
 
@@ -24,7 +24,7 @@ use crate::installation::recorded;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::Home;
 use crate::kubernetes::manifests::{HUB_NAMESPACE, MANAGED_BY, PART_OF};
-use crate::kubernetes::{cluster_dns, wait};
+use crate::kubernetes::{changes, cluster_dns, wait};
 use crate::output::note;
 
 /// What the agent wrote.
@@ -43,6 +43,7 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     if cluster_dns::restore(&client).await? {
         note("the cluster's DNS is as it was");
     }
+    changes::execute(&client, &changes::of_pruning(&client, &[]).await?).await?;
     Box::pin(remove_member(&client)).await?;
     delete_all::<ClusterRoleBinding>(&client, &ours).await?;
     delete_all::<ClusterRole>(&client, &ours).await?;

@@ -33,7 +33,7 @@ impl Installation {
         let named = reference.split_once('/');
         let named = named.and_then(|(cluster, name)| Some((self.clusters.iter().find(|it| it.name == cluster)?, name)));
         let Some((cluster, name)) = named else { return Err(self.unknown(reference)) };
-        if let Some(edge) = cluster.edges.iter().find(|edge| edge.process.name == name) {
+        if let Some(edge) = cluster.edges.iter().find(|edge| edge.process.name == name || edge.workload == name) {
             let identity = cluster.identity(&edge.namespace, &edge.service_account);
             return Ok(Proxy { cluster, admin: &edge.process.admin, edge: true, identity });
         }

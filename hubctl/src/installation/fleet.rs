@@ -43,6 +43,7 @@ fn edge(plan: &EdgePlan) -> EdgeGateway {
             node: format!("sidecar~{EDGE_NAMESPACE}/{}", plan.name),
             admin: Listener::Socket(at(plan.ip, port::ADMIN)),
         },
+        workload: plan.name.clone(),
         role: match plan.role {
             EdgeRole::Ingress => "ingress",
             EdgeRole::Egress => "egress",

@@ -105,6 +105,7 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
     let account = view["workload"]["service_account"].as_str().unwrap_or("default");
     let edge = |role| EdgeGateway {
         process: process("sidecar"),
+        workload: name.to_owned(),
         role,
         namespace: namespace.to_owned(),
         service_account: account.to_owned(),

@@ -41,6 +41,8 @@ pub(crate) struct Process {
 #[derive(Debug, Clone)]
 pub(crate) struct EdgeGateway {
     pub(crate) process: Process,
+    /// What it belongs to, such as a Deployment.
+    pub(crate) workload: String,
     /// `ingress` or `egress`.
     pub(crate) role: &'static str,
     pub(crate) namespace: String,

@@ -2,11 +2,12 @@
 
 use anyhow::{Context as _, Result};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::api::{Api, DynamicObject, Patch, PatchParams, PostParams};
+use kube::api::{Api, DynamicObject, Patch, PatchParams};
 use kube::runtime::{conditions, wait::await_condition};
 use kube::{Client, ResourceExt as _};
 
 use super::client::explain;
+use super::manifests::MANAGED_BY;
 use super::object::Object;
 
 /// The field manager of everything that `hubctl` applies.
@@ -33,8 +34,7 @@ pub(crate) async fn apply(client: &Client, objects: &[Object]) -> Result<()> {
     Ok(())
 }
 
-/// Those CRDs that the cluster lacks. One that is there stays as it is, whoever installed it: it may be newer, and others
-/// may rely on it.
+/// Those CRDs that the cluster lacks.
 pub(crate) async fn absent_crds(
     client: &Client,
     crds: Vec<CustomResourceDefinition>,
@@ -49,22 +49,25 @@ pub(crate) async fn absent_crds(
     Ok(absent)
 }
 
-/// Creates CRDs and waits until the API server serves them.
-pub(crate) async fn create_crds(client: &Client, crds: &[CustomResourceDefinition]) -> Result<()> {
+/// Those CRDs that the cluster lacks, and those that `hubctl` installed. Those of others stay as they are: they may be
+/// newer.
+pub(crate) async fn own_crds(client: &Client, crds: Vec<CustomResourceDefinition>) -> Result<Vec<Object>> {
     let api: Api<CustomResourceDefinition> = Api::all(client.clone());
+    let mut own = Vec::new();
     for crd in crds {
-        let name = crd.name_any();
-        match api.create(&PostParams::default(), crd).await {
-            // Somebody else was faster.
-            Err(kube::Error::Api(status)) if status.code == 409 => {}
-            created => {
-                created.map_err(explain).with_context(|| format!("the CRD {name} could not be created"))?;
-            }
+        let installed = api.get_metadata_opt(&crd.name_any()).await.map_err(explain)?;
+        if installed.is_none_or(|crd| crd.labels().get(MANAGED_BY.0).is_some_and(|it| it == MANAGED_BY.1)) {
+            own.push(Object::new(&crd)?);
         }
     }
-    for crd in crds {
-        let name = crd.name_any();
-        await_condition(api.clone(), &name, conditions::is_crd_established())
+    Ok(own)
+}
+
+/// Waits until the API server serves CRDs.
+pub(crate) async fn until_served(client: &Client, crds: &[Object]) -> Result<()> {
+    let api: Api<CustomResourceDefinition> = Api::all(client.clone());
+    for Object { name, .. } in crds {
+        await_condition(api.clone(), name, conditions::is_crd_established())
             .await
             .with_context(|| format!("the CRD {name} is not served"))?;
     }

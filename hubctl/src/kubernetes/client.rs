@@ -30,6 +30,13 @@ pub(crate) fn contexts() -> Vec<String> {
     read_kubeconfig().map(|kubeconfig| names(&kubeconfig)).unwrap_or_default()
 }
 
+/// The context that `kubectl` would use.
+pub(crate) fn current_context() -> Result<String> {
+    let hint = "name one with --context, or choose one with `kubectl config use-context`";
+    let current = read_kubeconfig()?.current_context.filter(|name| !name.is_empty());
+    current.ok_or_else(|| Hint::error("the kubeconfig has no current context", hint))
+}
+
 fn read_kubeconfig() -> Result<Kubeconfig> {
     Kubeconfig::read().map_err(|error| {
         let hint =

@@ -23,7 +23,10 @@ impl From<&Deployment> for Workload {
     fn from(deployment: &Deployment) -> Self {
         let status = deployment.status.clone().unwrap_or_default();
         let seen = status.observed_generation >= deployment.metadata.generation;
-        let ready = status.ready_replicas.unwrap_or_default().min(status.updated_replicas.unwrap_or_default());
+        let updated = status.updated_replicas.unwrap_or_default();
+        // Pods of an older form may be among those that are ready.
+        let older = (status.replicas.unwrap_or_default() - updated).max(0);
+        let ready = (status.ready_replicas.unwrap_or_default() - older).clamp(0, updated);
         Self {
             name: deployment.metadata.name.clone().unwrap_or_default(),
             wanted: deployment.spec.replicas.unwrap_or(1),
@@ -124,10 +127,11 @@ fn exit(state: Option<&ContainerState>) -> Option<String> {
 
 /// Why the controller of a component creates no pod: a quota, Pod Security, a webhook.
 pub(crate) fn creation_failure(component: &str, events: &[Event]) -> Option<String> {
+    // A ReplicaSet has a hash behind the name of its Deployment.
+    let is_of = |name: &str| name == component || name.rsplit_once('-').is_some_and(|(name, _)| name == component);
     let of_component = |event: &&Event| {
-        // A ReplicaSet has a hash behind the name of its Deployment.
         let name = event.involved_object.name.as_deref().unwrap_or_default();
-        event.reason.as_deref() == Some("FailedCreate") && name.split('-').next() == Some(component)
+        event.reason.as_deref() == Some("FailedCreate") && is_of(name)
     };
     newest_message(events.iter().filter(of_component))
 }
@@ -150,10 +154,13 @@ fn newest_message<'a>(events: impl Iterator<Item = &'a Event>) -> Option<String>
     events.max_by_key(time)?.message.clone()
 }
 
-/// What the newest line says that reports a failure, in a log of ours; the last line of one that ends with other words, such
-/// as those of a panic.
+/// Why a program of ours ended, else what the newest line says that reports a failure; the last line of a log that ends with
+/// other words, such as those of a panic.
 pub(crate) fn last_words(log: &str) -> Option<String> {
     let lines: Vec<&str> = log.lines().filter(|line| !line.trim().is_empty()).collect();
+    if let Some(start) = lines.iter().rposition(|line| line.starts_with("error: ")) {
+        return Some(lines[start..].join("; "));
+    }
     let failure = lines.iter().rev().find_map(|line| {
         let entry: Value = serde_json::from_str(line).ok()?;
         matches!(entry["level"].as_str(), Some("ERROR" | "WARN")).then(|| sentence(&entry))
@@ -173,6 +180,12 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn the_reason_for_an_end_counts_more_than_a_warning_before_it() {
+        let log = "{\"level\":\"WARN\",\"message\":\"slow\"}\nerror: the node is empty\nhint: replace it\n";
+        assert_eq!(last_words(log).unwrap(), "error: the node is empty; hint: replace it");
+    }
 
     fn pod(status: Value) -> Pod {
         serde_json::from_value(json!({"metadata": {"name": "agent-1"}, "status": status})).unwrap()
@@ -241,6 +254,7 @@ mod tests {
             (json!({}), false),
             (json!({"observedGeneration": 2, "readyReplicas": 2, "updatedReplicas": 2}), false),
             (json!({"observedGeneration": 3, "readyReplicas": 2, "updatedReplicas": 1}), false),
+            (json!({"observedGeneration": 3, "replicas": 3, "readyReplicas": 2, "updatedReplicas": 2}), false),
             (json!({"observedGeneration": 3, "readyReplicas": 2, "updatedReplicas": 2}), true),
         ];
         for (status, ready) in cases {

@@ -2,6 +2,7 @@
 
 mod agent;
 mod dns;
+mod edge;
 mod gateway;
 mod hub;
 mod hub_restore;
@@ -11,39 +12,60 @@ mod roles;
 mod rollout;
 mod secret_reader;
 
+use std::collections::BTreeSet;
+
 use anyhow::Result;
+use config::mesh_config::ROOT_NAMESPACE;
+use k8s_openapi::api::core::v1::ConfigMap;
+use mesh::model::{ClusterName, Namespace};
+use serde::{Deserialize, Serialize};
 
 use super::object::Object;
+use super::profile::Profile;
 
 pub(crate) use agent::JoinSecret;
+pub(crate) use edge::ROLE_LABEL as EDGE_ROLE_LABEL;
 pub(crate) use gateway::Gateways;
 pub(crate) use hub::{API_PORT, Hub, JOIN_PORT, ServiceType, Voter, node_port, voter_services};
 pub(crate) use hub::{
     PODS_MAX as HUB_PODS_MAX, claim_name as hub_claim_name, pod_host as hub_pod_host, pod_name as hub_pod_name,
     secret_name as hub_secret_name,
 };
-pub(crate) use parts::{HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, PART_OF, namespace, namespace_of};
+pub(crate) use parts::{HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, OF_PROFILE, PART_OF, namespace, namespace_of};
 
-/// What a member cluster gets.
-#[derive(Debug, Clone)]
+/// What a member cluster gets. It is recorded there, so that `join-cluster` and `install` each keep what the other chose.
+#[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) struct Member {
-    pub(crate) cluster: mesh::model::ClusterName,
+    pub(crate) cluster: ClusterName,
     pub(crate) image: String,
     pub(crate) gateways: Gateways,
+    pub(crate) profile: Profile,
+}
+
+/// What only `join-cluster` applies: the operator may delete these objects, and nothing brings them back.
+#[derive(Debug, Clone)]
+pub(crate) struct Grants {
     /// Namespaces of others whose Secrets the agent may read.
-    pub(crate) secrets_in: Vec<mesh::model::Namespace>,
+    pub(crate) secrets_in: Vec<Namespace>,
     pub(crate) join: JoinSecret,
 }
 
 impl Member {
+    /// The ConfigMap with the record, and its key.
+    pub(crate) const RECORD: (&str, &str) = ("installation", "member.json");
+
     /// What the cluster needs to join, in the order in which it is applied. CRDs come before.
-    pub(crate) fn control_plane(&self) -> Result<Vec<Object>> {
+    pub(crate) fn control_plane(&self, grants: Option<&Grants>) -> Result<Vec<Object>> {
         let mut objects = vec![Object::new(&namespace(mesh::model::SYSTEM_NAMESPACE))?];
+        objects.push(Object::new(&parts::config_map(Self::RECORD.0, Self::RECORD.1, &serde_json::to_string(self)?))?);
         objects.extend(roles::objects()?);
-        for namespace in &self.secrets_in {
-            objects.extend(secret_reader::objects(namespace)?);
+        if let Some(Grants { secrets_in, join }) = grants {
+            for namespace in secrets_in {
+                objects.extend(secret_reader::granted(namespace)?);
+            }
+            objects.push(Object::new(&agent::join_secret(join)?)?);
         }
-        objects.extend(agent::objects(&self.cluster, &self.image, &self.join)?);
+        objects.extend(agent::objects(&self.cluster, &self.image, &self.profile)?);
         // Without `caBundle`: the agent owns that field.
         objects.push(Object::new(&injection::webhook_configuration(None))?);
         // Its address is known before anything answers there.
@@ -54,6 +76,29 @@ impl Member {
     /// What starts once the cluster is a member: the agent writes the credentials that these pods mount.
     pub(crate) fn proxies(&self) -> Result<Vec<Object>> {
         Ok([self.gateways.objects(&self.image)?, dns::objects(&self.image)?].concat())
+    }
+
+    /// MeshConfig, and ingress and egress gateways. They lie in namespaces that belong to the operator.
+    pub(crate) fn profile_objects(&self) -> Result<Vec<Object>> {
+        let Profile { mesh_config, edge_gateways, .. } = &self.profile;
+        let mut objects = Vec::new();
+        if !mesh_config.is_empty() {
+            let data = Some([("mesh".to_owned(), serde_saphyr::to_string(mesh_config)?)].into());
+            let metadata = parts::profile_metadata("agent", ROOT_NAMESPACE, "istio");
+            objects.push(Object::new(&ConfigMap { metadata, data, ..ConfigMap::default() })?);
+        }
+        for namespace in BTreeSet::from_iter(edge_gateways.iter().map(|gateway| &gateway.namespace)) {
+            objects.extend(secret_reader::for_gateways(namespace)?);
+        }
+        for gateway in edge_gateways {
+            objects.extend(edge::objects(gateway, &self.image)?);
+        }
+        Ok(objects)
+    }
+
+    /// The ingress and egress gateways, as [`super::wait`] names them.
+    pub(crate) fn edge_components(&self) -> Vec<String> {
+        self.profile.edge_gateways.iter().map(|gateway| format!("{}/{}", gateway.namespace, gateway.name)).collect()
     }
 }
 

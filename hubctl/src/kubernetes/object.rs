@@ -33,6 +33,14 @@ impl Object {
     pub(crate) fn title(&self) -> String {
         format!("{} {}", self.resource.kind, self.name)
     }
+
+    /// `Deployment isthmus-system/agent`.
+    pub(crate) fn full_name(&self) -> String {
+        match &self.namespace {
+            Some(namespace) => format!("{} {namespace}/{}", self.resource.kind, self.name),
+            None => self.title(),
+        }
+    }
 }
 
 /// All objects as one text of YAML documents, which `kubectl apply -f -` reads.

@@ -27,7 +27,7 @@ const POD_END: Duration = Duration::from_secs(180);
 /// Lines at the end of a log in which a reason is looked for.
 const LOG_LINES: i64 = 50;
 
-/// Waits until all these components are ready.
+/// Waits until all these components are ready. One outside the namespaces of Isthmus is `<namespace>/<name>`.
 pub(crate) async fn until_ready(client: &Client, components: &[&str], deadline: Instant) -> Result<()> {
     let mut interval = tokio::time::interval(INTERVAL);
     let mut progress: BTreeMap<String, Progress> = BTreeMap::new();
@@ -52,7 +52,7 @@ pub(crate) async fn until_ready(client: &Client, components: &[&str], deadline: 
             }
         }
         if is_late {
-            let namespace = namespace_of(components.first().copied().unwrap_or_default());
+            let (namespace, _) = locate(components.first().copied().unwrap_or_default());
             let hint = format!("the same command again goes on waiting; `kubectl -n {namespace} get pods` shows more");
             return Err(Hint::error(format!("this is not ready in time:\n  {}", missing.join("\n  ")), hint));
         }
@@ -116,15 +116,19 @@ impl std::fmt::Display for ComponentState {
 /// The present states of components, in their order.
 pub(crate) async fn states(client: &Client, components: &[&str]) -> Result<Vec<ComponentState>> {
     let (mut workloads, everything) = (Vec::new(), ListParams::default());
-    let namespaces: BTreeSet<&str> = components.iter().map(|component| namespace_of(component)).collect();
+    let namespaces: BTreeSet<&str> = components.iter().map(|component| locate(component).0).collect();
     for namespace in namespaces {
         let deployments: Api<Deployment> = Api::namespaced(client.clone(), namespace);
         let sets: Api<StatefulSet> = Api::namespaced(client.clone(), namespace);
-        workloads.extend(deployments.list(&everything).await.map_err(explain)?.iter().map(Workload::from));
-        workloads.extend(sets.list(&everything).await.map_err(explain)?.iter().map(Workload::from));
+        let (deployments, sets) = (deployments.list(&everything).await, sets.list(&everything).await);
+        let (deployments, sets) = (deployments.map_err(explain)?, sets.map_err(explain)?);
+        let found = deployments.iter().map(Workload::from).chain(sets.iter().map(Workload::from));
+        workloads.extend(found.map(|workload| (namespace, workload)));
     }
     let state = |component: &&str| {
-        let workload = workloads.iter().find(|workload| workload.name == *component);
+        let workload =
+            workloads.iter().find(|(namespace, workload)| (*namespace, workload.name.as_str()) == locate(component));
+        let workload = workload.map(|(_, workload)| workload);
         let detail = match workload {
             None => "is not installed".to_owned(),
             Some(workload) if workload.is_ready() => "ready".to_owned(),
@@ -137,8 +141,9 @@ pub(crate) async fn states(client: &Client, components: &[&str]) -> Result<Vec<C
 
 /// `; <pod> <why>` for each pod that is not ready.
 pub(crate) async fn reasons(client: &Client, component: &str) -> Result<String> {
-    let pods: Api<Pod> = Api::namespaced(client.clone(), namespace_of(component));
-    let events: Api<Event> = Api::namespaced(client.clone(), namespace_of(component));
+    let (namespace, component) = locate(component);
+    let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
+    let events: Api<Event> = Api::namespaced(client.clone(), namespace);
     let of_component = ListParams::default().labels(&format!("{NAME_LABEL}=isthmus-{component}"));
     let warnings = ListParams::default().fields("type=Warning");
     let events = events.list(&warnings).await.map_err(explain)?.items;
@@ -154,6 +159,11 @@ pub(crate) async fn reasons(client: &Client, component: &str) -> Result<String> 
         text = format!("; {why}");
     }
     Ok(text)
+}
+
+/// Its namespace and name.
+fn locate(component: &str) -> (&str, &str) {
+    component.split_once('/').unwrap_or((namespace_of(component), component))
 }
 
 /// What the pod's log says about it, if there is one.

@@ -36,7 +36,7 @@ impl World {
         let (address, shutdown) = (listener.local_addr().expect("an address"), CancellationToken::new());
         let credentials = Credentials::fixed(issue(&ca).expect("a certificate"), TrustBundles::new());
         let tls = credentials.server_config_without_client_cert(&[]).expect("TLS");
-        let options = Options { image: "isthmus:1".to_owned(), image_pull_policy: None, native_sidecar: true };
+        let options = Options::new("isthmus:1");
         tokio::spawn(serve::serve(listener, tls, Arc::new(options), shutdown.clone()));
         tokio::spawn(ca_bundle::keep(api_server.client(), identity::files::certs_to_pem([ca.root_der()]).into_bytes()));
         Self { api_server, address, roots, bundle, shutdown, _directory: directory }

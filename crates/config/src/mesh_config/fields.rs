@@ -109,6 +109,9 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
             "isthmus" => super::isthmus::read(config, value, &path, reader),
+            // That is what every proxy does.
+            "accessLogFile" if value == "/dev/stdout" => {}
+            "accessLogEncoding" if value == "JSON" => {}
             _ => unsupported(name, &path, reader),
         }
     }

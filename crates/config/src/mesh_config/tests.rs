@@ -74,7 +74,7 @@ fn authorizers_have_istios_defaults() {
 #[test]
 fn every_other_field_is_found() {
     let cases = [
-        ("accessLogFile: /dev/stdout", "data.mesh.accessLogFile", "ISM0001"),
+        ("accessLogFile: /var/log/access", "data.mesh.accessLogFile", "ISM0001"),
         ("trustDomain: east.demo", "data.mesh.trustDomain", "ISM0001"),
         ("defaultConfig: {concurrency: 2}", "data.mesh.defaultConfig.concurrency", "ISM0001"),
         ("trustDomainAlias: [a]", "data.mesh.trustDomainAlias", "ISM0007"),

@@ -9,7 +9,8 @@ use mesh::model::SYSTEM_NAMESPACE;
 
 use crate::installation::forward::{ForwardedPort, Forwarder};
 use crate::installation::listener::Listener;
-use crate::installation::model::{Cluster, Pod as MeshPod, Process, Sidecar};
+use crate::installation::model::{Cluster, EdgeGateway, Pod as MeshPod, Process, Sidecar};
+use crate::kubernetes::manifests::EDGE_ROLE_LABEL;
 
 /// Selects the pods of Isthmus itself, in its namespace.
 pub(super) const OF_ISTHMUS: &str = "app.kubernetes.io/part-of=isthmus";
@@ -49,6 +50,8 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>) -> Cluster {
         let missing = || Process { name: role.to_owned(), node: String::new(), admin: missing(component) };
         if found.is_empty() { vec![missing()] } else { found }
     };
+    let (edges, workloads): (Vec<&Pod>, Vec<&Pod>) =
+        in_use(pods.meshed.iter()).into_iter().partition(|pod| label(pod, EDGE_ROLE_LABEL).is_some());
     Cluster {
         name: String::new(),
         mesh_id: String::new(),
@@ -56,10 +59,10 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>) -> Cluster {
         agent: system("isthmus-agent").first().map_or_else(|| missing("isthmus-agent"), |pod| listener(pod, ADMIN)),
         agents: processes("agent", "isthmus-agent"),
         gateways: processes("gateway", "isthmus-gateway"),
-        edges: Vec::new(),
+        edges: edges.into_iter().map(|pod| edge(pod, &listener)).collect(),
         dns: processes("dns", "isthmus-dns"),
         resolver: system("isthmus-dns").first().map_or_else(|| missing("isthmus-dns"), |pod| listener(pod, DNS)),
-        pods: in_use(pods.meshed.iter()).into_iter().map(|pod| meshed(pod, &listener)).collect(),
+        pods: workloads.into_iter().map(|pod| meshed(pod, &listener)).collect(),
         namespaces: BTreeSet::new(),
     }
 }
@@ -74,6 +77,13 @@ fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> MeshPod {
         labels: pod.metadata.labels.clone().unwrap_or_default(),
         sidecar: Some(Sidecar { admin: listener(pod, ADMIN), outbound: listener(pod, EXPLICIT) }),
     }
+}
+
+fn edge(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> EdgeGateway {
+    let MeshPod { name, workload, namespace, service_account, .. } = meshed(pod, listener);
+    let role = if label(pod, EDGE_ROLE_LABEL) == Some("egress") { "egress" } else { "ingress" };
+    let process = Process { node: format!("sidecar~{namespace}/{name}"), name, admin: listener(pod, ADMIN) };
+    EdgeGateway { process, workload, role, namespace, service_account }
 }
 
 /// What a user calls the pod's workload: its Deployment, StatefulSet, …

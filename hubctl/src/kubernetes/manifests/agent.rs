@@ -4,16 +4,16 @@ use std::fmt;
 
 use anyhow::Result;
 use k8s_openapi::ByteString;
-use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec, DeploymentStrategy, RollingUpdateDeployment};
+use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
 use k8s_openapi::api::core::v1::{ConfigMapVolumeSource, Secret, SecretVolumeSource, Volume};
-use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::{ClusterName, TrustDomain};
 use serde::Serialize;
 
 use super::parts::{config_map, metadata, selector, service, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, mounted, port, scratch};
-use super::rollout::{disruption_budget, replaceable};
+use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::{PodOptions, Profile};
 
 const NAME: &str = "agent";
 const DISCOVERY: u16 = 15010;
@@ -42,8 +42,11 @@ impl fmt::Debug for JoinSecret {
     }
 }
 
-pub(super) fn objects(cluster: &ClusterName, image: &str, join: &JoinSecret) -> Result<Vec<Object>> {
-    let config = config(cluster);
+pub(super) fn objects(cluster: &ClusterName, image: &str, profile: &Profile) -> Result<Vec<Object>> {
+    let mut config = config(cluster);
+    if let Some(resources) = &profile.sidecar_resources {
+        config.push_str(&format!("sidecar_resources: {}\n", serde_json::to_string(resources)?));
+    }
     let ports = vec![
         service_port("discovery", DISCOVERY, DISCOVERY, "TCP"),
         service_port("ca", CA, CA, "TCP"),
@@ -51,10 +54,9 @@ pub(super) fn objects(cluster: &ClusterName, image: &str, join: &JoinSecret) -> 
     ];
     Ok(vec![
         Object::new(&config_map(NAME, "agent.yaml", &config))?,
-        Object::new(&join_secret(join)?)?,
         Object::new(&service(NAME, ports))?,
         Object::new(&disruption_budget(NAME))?,
-        Object::new(&deployment(image, &config))?,
+        Object::new(&deployment(image, &config, &profile.agent))?,
     ])
 }
 
@@ -74,12 +76,12 @@ listen:
     )
 }
 
-fn join_secret(join: &JoinSecret) -> Result<Secret> {
+pub(super) fn join_secret(join: &JoinSecret) -> Result<Secret> {
     let data = Some([("join.json".to_owned(), ByteString(serde_json::to_vec(join)?))].into());
     Ok(Secret { metadata: metadata(NAME, "join"), data, ..Secret::default() })
 }
 
-fn deployment(image: &str, config: &str) -> Deployment {
+fn deployment(image: &str, config: &str, options: &PodOptions) -> Deployment {
     let config_map = ConfigMapVolumeSource { name: NAME.to_owned(), ..ConfigMapVolumeSource::default() };
     let config_volume = Volume { name: "config".to_owned(), config_map: Some(config_map), ..Volume::default() };
     // Optional, for it can be deleted once the cluster is a member.
@@ -101,17 +103,12 @@ fn deployment(image: &str, config: &str) -> Deployment {
         grace_seconds: 10,
         calls_api_server: true,
     };
-    let new_pod_first =
-        RollingUpdateDeployment { max_surge: Some(IntOrString::Int(1)), max_unavailable: Some(IntOrString::Int(0)) };
     let spec = DeploymentSpec {
         // Without an agent no pod with a sidecar can be created.
-        replicas: Some(2),
+        replicas: Some(options.replicas.unwrap_or(2).into()),
         selector: selector(NAME),
-        strategy: Some(DeploymentStrategy {
-            type_: Some("RollingUpdate".to_owned()),
-            rolling_update: Some(new_pod_first),
-        }),
-        template: replaceable(NAME, pod.template()),
+        strategy: Some(strategy(1, 0)),
+        template: placed(replaceable(NAME, pod.template()), options),
         ..DeploymentSpec::default()
     };
     Deployment { metadata: metadata(NAME, NAME), spec, ..Deployment::default() }

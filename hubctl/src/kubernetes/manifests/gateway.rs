@@ -26,7 +26,8 @@ const FIRST_NODE_PORT: u16 = 31443;
 const DRAIN_SECONDS: i64 = 20;
 
 /// What the operator chose.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) struct Gateways {
     pub(crate) replicas: u16,
     pub(crate) service_type: ServiceType,

@@ -14,6 +14,9 @@ pub(crate) const MANAGED_BY: (&str, &str) = ("app.kubernetes.io/managed-by", "hu
 /// The label of everything of Isthmus.
 pub(crate) const PART_OF: (&str, &str) = ("app.kubernetes.io/part-of", "isthmus");
 
+/// The label of what belongs to a profile, and is deleted when the profile no longer has it.
+pub(crate) const OF_PROFILE: (&str, &str) = ("app.kubernetes.io/component", "isthmus-profile");
+
 /// The hub has a namespace of its own, because the agent may read all Secrets of its namespace.
 pub(crate) const HUB_NAMESPACE: &str = "isthmus-hub";
 
@@ -35,7 +38,14 @@ pub(super) fn metadata(component: &str, name: &str) -> ObjectMeta {
     ObjectMeta { namespace: Some(namespace_of(component).to_owned()), ..cluster_metadata(component, name) }
 }
 
-/// The same for kinds without a namespace.
+/// The metadata of an object of a profile.
+pub(super) fn profile_metadata(component: &str, namespace: &str, name: &str) -> ObjectMeta {
+    let mut metadata = ObjectMeta { namespace: Some(namespace.to_owned()), ..cluster_metadata(component, name) };
+    metadata.labels.get_or_insert_default().extend(to_map([OF_PROFILE]));
+    metadata
+}
+
+/// The metadata of a component's object of a kind without a namespace.
 pub(super) fn cluster_metadata(component: &str, name: &str) -> ObjectMeta {
     let mut labels = to_map([PART_OF, MANAGED_BY]);
     labels.extend(name_label(component));

@@ -1,10 +1,12 @@
 //! What keeps a component in service while its pods are replaced or its nodes are drained.
 
+use k8s_openapi::api::apps::v1::{DeploymentStrategy, RollingUpdateDeployment};
 use k8s_openapi::api::core::v1::{ExecAction, Lifecycle, LifecycleHandler, PodTemplateSpec, TopologySpreadConstraint};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::parts::{metadata, selector};
+use crate::kubernetes::profile::PodOptions;
 
 /// The time in which kube-proxy, sidecars and other clusters learn that a pod has come or is going.
 pub(super) const PROPAGATION_SECONDS: i32 = 5;
@@ -33,6 +35,30 @@ pub(super) fn replaceable(component: &str, template: PodTemplateSpec) -> PodTemp
         container.lifecycle = Some(Lifecycle { pre_stop, ..Lifecycle::default() });
     }
     template
+}
+
+/// The pods with the resources and on the nodes that the operator chose.
+pub(super) fn placed(mut template: PodTemplateSpec, options: &PodOptions) -> PodTemplateSpec {
+    let annotations = template.metadata.get_or_insert_default().annotations.get_or_insert_default();
+    *annotations = options.annotations.clone().into_iter().chain(std::mem::take(annotations)).collect();
+    let pod = template.spec.get_or_insert_default();
+    pod.node_selector.clone_from(&options.node_selector);
+    pod.tolerations.clone_from(&options.tolerations);
+    pod.affinity.clone_from(&options.affinity);
+    pod.priority_class_name.clone_from(&options.priority_class_name);
+    for (container, chosen) in pod.containers.iter_mut().zip(&options.resources) {
+        let resources = container.resources.get_or_insert_default();
+        resources.requests.get_or_insert_default().extend(chosen.requests.clone().into_iter().flatten());
+        resources.limits = chosen.limits.clone().filter(|limits| !limits.is_empty());
+    }
+    template
+}
+
+/// A rolling update with so many pods more, and so many fewer, at a time.
+pub(super) fn strategy(surge: i32, unavailable: i32) -> DeploymentStrategy {
+    let (max_surge, max_unavailable) = (Some(IntOrString::Int(surge)), Some(IntOrString::Int(unavailable)));
+    let rolling_update = Some(RollingUpdateDeployment { max_surge, max_unavailable });
+    DeploymentStrategy { type_: Some("RollingUpdate".to_owned()), rolling_update }
 }
 
 /// Evictions take one pod of a component at a time.

@@ -1,6 +1,7 @@
 use super::*;
 use crate::kubernetes::home::Address;
 use crate::kubernetes::object::to_yaml;
+use crate::kubernetes::profile;
 
 /// Compares with the stored manifests, or writes them again.
 fn golden(name: &str, objects: &[Object]) {
@@ -47,8 +48,11 @@ fn member() -> Vec<Object> {
     let gateways =
         Gateways { replicas: 2, service_type: ServiceType::NodePort, addresses: Vec::new(), annotations: [].into() };
     let secrets_in = vec!["ingress".parse().unwrap()];
-    let member = Member { cluster: "east".parse().unwrap(), image: "isthmus:1".to_owned(), gateways, secrets_in, join };
-    [member.control_plane().unwrap(), member.proxies().unwrap()].concat()
+    let profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+    let member = Member { cluster: "east".parse().unwrap(), image: "isthmus:1".to_owned(), gateways, profile };
+    let recorded: Member = serde_json::from_str(&serde_json::to_string(&member).unwrap()).unwrap();
+    let control_plane = recorded.control_plane(Some(&Grants { secrets_in, join })).unwrap();
+    [control_plane, recorded.proxies().unwrap(), recorded.profile_objects().unwrap()].concat()
 }
 
 #[test]
@@ -111,6 +115,6 @@ fn the_samples_run_in_the_image_of_this_version_and_not_as_the_sidecars_user() {
 fn the_agent_reads_secrets_only_where_the_hub_has_none() {
     let grants_secrets = |role: &&Object| role.content["rules"].to_string().contains("\"secrets\"");
     let granted: Vec<_> = member().iter().filter(grants_secrets).map(|role| role.namespace.clone()).collect();
-    assert_eq!(granted, ["isthmus-system", "ingress"].map(|name| Some(name.to_owned())));
+    assert_eq!(granted, ["isthmus-system", "ingress", "istio-system"].map(|name| Some(name.to_owned())));
     assert!(hub(3).objects().unwrap().iter().all(|object| !granted.contains(&object.namespace)));
 }

@@ -1,0 +1,230 @@
+//! `hubctl install`: brings a cluster to what a profile, IstioOperator files and `--set` describe.
+
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
+use std::time::Duration;
+
+use anyhow::Result;
+use api::hub::CreateTokenRequest;
+use config::mesh_config::ROOT_NAMESPACE;
+use fleet::Hint;
+use hub_client::OperatorCredential;
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Client;
+use kube::api::{Api, ObjectMeta};
+use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
+use tokio::time::Instant;
+
+use super::join::{self, all_crds, recorded_member};
+use crate::cli::{GatewayOptions, IMAGE, InstallHub, InstallOptions, InstallProfile, JoinCluster};
+use crate::context::Context;
+use crate::kubernetes::changes::{self, Action, Change};
+use crate::kubernetes::client::{connect, current_context, explain};
+use crate::kubernetes::home::{self, Home};
+use crate::kubernetes::manifests::Member;
+use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::{self, Request};
+use crate::kubernetes::{apply, wait};
+use crate::manifests;
+use crate::output::{self, Format, note};
+
+/// The token is redeemed as soon as the agent runs.
+const TOKEN_TTL_SECONDS: u64 = 3600;
+
+pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8> {
+    let files = if options.files.is_empty() { Vec::new() } else { manifests::read(&options.files)? };
+    let request = profile::read(&files, &options.settings)?;
+    for (path, hint) in &request.without_effect {
+        note(&format!("warning: {path} has no effect here\n  hint: {hint}"));
+    }
+    let name = match context.contexts.as_slice() {
+        [] => current_context()?,
+        [one] => one.clone(),
+        _ => return Err(Hint::error("--context names several clusters", "install one at a time")),
+    };
+    let client = connect(&name).await?;
+    let recorded = recorded_member(&client).await?;
+    let is_new = recorded.is_none();
+    let mut member = match recorded {
+        Some(member) => member,
+        None => new_member(&client, &name, &request).await?,
+    };
+    refuse_other_names(&member, &request, is_new)?;
+    member.profile = request.profile.clone();
+    member.image = options.image.clone().unwrap_or(member.image);
+
+    let mut plan = Plan::of(&client, &member, is_new).await?;
+    plan.show(context.output, &member, is_new.then_some(&name))?;
+    if options.dry_run {
+        note("nothing was applied");
+        return Ok(0);
+    }
+    if (is_new || plan.shown().next().is_some()) && !options.skip_confirmation && !is_confirmed(&name)? {
+        return Err(Hint::error("nothing was applied", "answer y, or give --skip-confirmation"));
+    }
+    if is_new {
+        Box::pin(start_mesh(context, (&client, &name), &member, &request, options.timeout)).await?;
+        plan = Plan::of(&client, &member, false).await?;
+    }
+    plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
+    note(&format!("{} is as described", member.cluster));
+    Ok(0)
+}
+
+/// What differs, in the order in which it is changed.
+struct Plan {
+    crds: Vec<Change>,
+    control_plane: Vec<Change>,
+    /// They need an agent that is ready.
+    proxies: Vec<Change>,
+}
+
+impl Plan {
+    /// Of a cluster that `is_new`, only what the profile adds.
+    async fn of(client: &Client, member: &Member, is_new: bool) -> Result<Self> {
+        let mut plan = Self { crds: Vec::new(), control_plane: Vec::new(), proxies: Vec::new() };
+        if !is_new {
+            plan.crds = changes::of_applying(client, &apply::own_crds(client, all_crds()).await?).await?;
+            plan.control_plane = changes::of_applying(client, &member.control_plane(None)?).await?;
+            plan.proxies = changes::of_applying(client, &member.proxies()?).await?;
+        }
+        let objects = member.profile_objects()?;
+        plan.proxies.extend(missing_namespaces(client, &objects).await?);
+        plan.proxies.extend(changes::of_applying(client, &objects).await?);
+        plan.proxies.extend(changes::of_pruning(client, &objects).await?);
+        Ok(plan)
+    }
+
+    /// The record only repeats the others.
+    fn shown(&self) -> impl Iterator<Item = &Change> {
+        let control_plane = self.control_plane.iter().filter(|change| change.object.name != Member::RECORD.0);
+        self.crds.iter().chain(control_plane).chain(&self.proxies)
+    }
+
+    fn show(&self, format: Format, member: &Member, new_in: Option<&String>) -> Result<()> {
+        if let Some(context) = new_in {
+            let cluster = &member.cluster;
+            note(&format!(
+                "{context} is in no mesh: it joins as {cluster} a hub on itself, which is installed if need be"
+            ));
+        }
+        if format.is_document() {
+            return output::document(format, &self.shown().collect::<Vec<_>>());
+        }
+        if self.shown().next().is_none() && new_in.is_none() {
+            note("nothing differs");
+        }
+        output::text(&self.shown().map(|change| format!("{change}\n")).collect::<String>())
+    }
+
+    async fn execute(&self, client: &Client, member: &Member, deadline: Instant) -> Result<()> {
+        changes::execute(client, &self.crds).await?;
+        apply::until_served(client, &self.crds.iter().map(|change| change.object.clone()).collect::<Vec<_>>()).await?;
+        changes::execute(client, &self.control_plane).await?;
+        wait::until_ready(client, &["agent"], deadline).await?;
+        changes::execute(client, &self.proxies).await?;
+        join::until_proxies_are_ready(client, member, deadline).await
+    }
+}
+
+/// They are the operator's: made once, never changed or deleted. Mesh-wide policies lie in the root namespace.
+async fn missing_namespaces(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
+    let names = objects.iter().filter_map(|object| object.namespace.as_deref()).chain([ROOT_NAMESPACE]);
+    let mut missing = Vec::new();
+    for name in BTreeSet::from_iter(names) {
+        if Api::<Namespace>::all(client.clone()).get_opt(name).await.map_err(explain)?.is_none() {
+            let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
+            missing.push(Change::new(Action::Create, Object::new(&Namespace { metadata, ..Namespace::default() })?));
+        }
+    }
+    Ok(missing)
+}
+
+fn is_confirmed(context: &str) -> Result<bool> {
+    if !std::io::stdin().is_terminal() {
+        return Ok(true);
+    }
+    note(&format!("apply this to {context}? (y/N)"));
+    let mut answer = String::new();
+    std::io::stdin().read_line(&mut answer)?;
+    Ok(["y", "yes"].contains(&answer.trim().to_ascii_lowercase().as_str()))
+}
+
+fn refuse_other_names(member: &Member, request: &Request, is_new: bool) -> Result<()> {
+    if let Some(wanted) = request.cluster.as_ref().filter(|wanted| **wanted != member.cluster) {
+        let what = format!("spec.values.global.multiCluster.clusterName: this is {}, not {wanted}", member.cluster);
+        return Err(Hint::error(what, "a member keeps its name; is --context the right one?"));
+    }
+    if request.mesh_id.is_some() && !is_new {
+        note("warning: spec.values.global.meshID has no effect on a member\n  hint: the mesh has the id of its hub");
+    }
+    Ok(())
+}
+
+/// What `join-cluster` would install without options.
+async fn new_member(client: &Client, context: &str, request: &Request) -> Result<Member> {
+    if Api::<Deployment>::namespaced(client.clone(), SYSTEM_NAMESPACE)
+        .get_opt("agent")
+        .await
+        .map_err(explain)?
+        .is_some()
+    {
+        let hint = "run its `hubctl join-cluster` command once more, with the same options";
+        return Err(Hint::error("the cluster has an agent, but no record of how it was installed", hint));
+    }
+    let of_context = || ClusterName::new(context.strip_prefix("kind-").unwrap_or(context)).ok();
+    let cluster = request.cluster.clone().or_else(of_context).ok_or_else(|| {
+        let hint = "give it one: --set values.global.multiCluster.clusterName=NAME";
+        Hint::error(format!("the cluster cannot have the name of its context, {context:?}"), hint)
+    })?;
+    // Whether a cluster joins a mesh or begins one is not for a default to decide.
+    if Home::of_context(context)?.installation()?.is_none() && !matches!(home::operator(), Ok(None)) {
+        let hint = format!(
+            "first join it with `hubctl token create --cluster {cluster} | sh`, or begin another mesh with `hubctl install hub`"
+        );
+        return Err(Hint::error("the cluster is in no mesh, and a hub runs on another one", hint));
+    }
+    let gateways = join::gateways(client, GatewayOptions::default()).await?;
+    Ok(Member { cluster, image: IMAGE.to_owned(), gateways, profile: Default::default() })
+}
+
+/// `install hub`, `token create` and `join-cluster`, all for one cluster.
+async fn start_mesh(
+    context: &Context,
+    (client, name): (&Client, &str),
+    member: &Member,
+    request: &Request,
+    timeout: u64,
+) -> Result<()> {
+    let install = || InstallOptions { image: member.image.clone(), dry_run: false, timeout };
+    let home = Home::of_context(name)?;
+    let mesh_id = request.mesh_id.clone().or(home.installation()?.map(|hub| hub.mesh_id));
+    let hub = InstallHub {
+        context: name.to_owned(),
+        mesh_id: mesh_id.map_or_else(|| InstallHub::MESH_ID.to_owned(), |id| id.to_string()),
+        voters: None,
+        addresses: Vec::new(),
+        service_type: None,
+        storage_class: None,
+        install: install(),
+    };
+    Box::pin(super::install::hub(&Context { output: Format::Table, ..context.clone() }, hub)).await?;
+    let cluster = member.cluster.to_string();
+    let token = CreateTokenRequest { cluster: cluster.clone(), ttl_seconds: TOKEN_TTL_SECONDS, ..Default::default() };
+    let token = OperatorCredential::load(&home.operator())?.client()?.create_token(token).await?;
+    let join = JoinCluster {
+        name: cluster,
+        hub: token.join_addresses,
+        token: token.token,
+        ca_hash: token.hub_ca_hash,
+        trust_domain: None,
+        data: None,
+        context: Some(name.to_owned()),
+        gateways: GatewayOptions::default(),
+        secrets_in: Vec::new(),
+        no_dns: false,
+        install: install(),
+    };
+    Box::pin(join::on_kubernetes(client, name.to_owned(), join)).await.map(drop)
+}

@@ -1,0 +1,185 @@
+//! What applying objects would change in a cluster. The API server works that out, by a dry run of server-side apply.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use anyhow::{Context as _, Result};
+use fleet::Hint;
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
+use k8s_openapi::api::core::v1::{ConfigMap, Service, ServiceAccount};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
+use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::{Client, ResourceExt as _};
+use serde::Serialize;
+use serde_json::Value;
+
+use super::apply::{FIELD_MANAGER, api};
+use super::client::explain;
+use super::manifests::{MANAGED_BY, OF_PROFILE};
+use super::object::Object;
+
+/// What the API server keeps for itself.
+const BOOKKEEPING: [&str; 4] = ["status", "metadata.managedFields", "metadata.generation", "metadata.resourceVersion"];
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(crate) enum Action {
+    Create,
+    Update,
+    Delete,
+}
+
+/// An object that differs.
+#[derive(Debug, Clone, Serialize)]
+pub(crate) struct Change {
+    pub(crate) action: Action,
+    #[serde(serialize_with = "by_name")]
+    pub(crate) object: Object,
+    /// Of an update: one line for each field.
+    pub(crate) differences: Vec<String>,
+}
+
+fn by_name<S: serde::Serializer>(object: &Object, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_str(&object.full_name())
+}
+
+impl Change {
+    pub(crate) fn new(action: Action, object: Object) -> Self {
+        Self { action, object, differences: Vec::new() }
+    }
+}
+
+impl fmt::Display for Change {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let sign = match self.action {
+            Action::Create => '+',
+            Action::Update => '~',
+            Action::Delete => '-',
+        };
+        write!(f, "{sign} {}", self.object.full_name())?;
+        self.differences.iter().try_for_each(|line| write!(f, "\n    {line}"))
+    }
+}
+
+/// The objects that are missing or differ. Fails if the API server would refuse one, or if one is somebody else's.
+pub(crate) async fn of_applying(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
+    let mut changes = Vec::new();
+    for object in objects {
+        changes.extend(
+            compare(client, object).await.with_context(|| format!("{} cannot be applied", object.full_name()))?,
+        );
+    }
+    Ok(changes)
+}
+
+async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
+    let api = api(client, object);
+    let live = api.get_opt(&object.name).await.map_err(explain)?;
+    let is_ours = |live: &DynamicObject| live.labels().get(MANAGED_BY.0).is_some_and(|it| it == MANAGED_BY.1);
+    // Only these lie in namespaces that others use too, such as Istio.
+    let is_of_profile = object.content["metadata"]["labels"][OF_PROFILE.0] == OF_PROFILE.1;
+    if is_of_profile && live.as_ref().is_some_and(|live| !is_ours(live)) {
+        let hint = format!(
+            "give a gateway another name or namespace, or leave meshConfig out; the label {}={} hands the object over",
+            MANAGED_BY.0, MANAGED_BY.1
+        );
+        return Err(Hint::error("it exists, and was not installed by hubctl", hint));
+    }
+    let dry_run = PatchParams::apply(FIELD_MANAGER).force().dry_run();
+    let applied = match api.patch(&object.name, &dry_run, &Patch::Apply(&object.content)).await {
+        // Its namespace is still to be made.
+        Err(kube::Error::Api(status)) if status.code == 404 => None,
+        applied => Some(applied.map_err(explain)?),
+    };
+    let Some((live, applied)) = live.zip(applied) else { return Ok(Some(Change::new(Action::Create, object.clone()))) };
+    let mut differences = Vec::new();
+    add_differences("", &serde_json::to_value(live)?, &serde_json::to_value(applied)?, &mut differences);
+    Ok((!differences.is_empty()).then(|| Change { action: Action::Update, object: object.clone(), differences }))
+}
+
+fn add_differences(path: &str, old: &Value, new: &Value, lines: &mut Vec<String>) {
+    if old == new || BOOKKEEPING.contains(&path) {
+        return;
+    }
+    match (old, new) {
+        (Value::Object(before), Value::Object(after)) => {
+            for key in before.keys().chain(after.keys()).collect::<BTreeSet<_>>() {
+                add_differences(format!("{path}.{key}").trim_start_matches('.'), &old[key], &new[key], lines);
+            }
+        }
+        (Value::Array(before), Value::Array(after)) => {
+            for index in 0..before.len().max(after.len()) {
+                add_differences(&format!("{path}[{index}]"), &old[index], &new[index], lines);
+            }
+        }
+        (Value::String(before), Value::String(after)) if before.contains('\n') => {
+            let (before, after): (Vec<_>, Vec<_>) = (before.lines().collect(), after.lines().collect());
+            lines.push(format!("{path}:"));
+            lines.extend(before.iter().filter(|line| !after.contains(line)).map(|line| format!("  - {line}")));
+            lines.extend(after.iter().filter(|line| !before.contains(line)).map(|line| format!("  + {line}")));
+        }
+        _ => lines.push(format!("{path}: {old} -> {new}")),
+    }
+}
+
+/// The objects of an earlier profile that are not among these.
+pub(crate) async fn of_pruning(client: &Client, wanted: &[Object]) -> Result<Vec<Change>> {
+    let kinds = [
+        ApiResource::erase::<HorizontalPodAutoscaler>(&()),
+        ApiResource::erase::<Deployment>(&()),
+        ApiResource::erase::<PodDisruptionBudget>(&()),
+        ApiResource::erase::<Service>(&()),
+        ApiResource::erase::<ConfigMap>(&()),
+        ApiResource::erase::<ServiceAccount>(&()),
+        ApiResource::erase::<RoleBinding>(&()),
+        ApiResource::erase::<Role>(&()),
+    ];
+    let ours =
+        ListParams::default().labels(&format!("{}={},{}={}", MANAGED_BY.0, MANAGED_BY.1, OF_PROFILE.0, OF_PROFILE.1));
+    let wanted: BTreeSet<String> = wanted.iter().map(Object::full_name).collect();
+    let mut changes = Vec::new();
+    for resource in kinds {
+        for live in Api::<DynamicObject>::all_with(client.clone(), &resource).list(&ours).await.map_err(explain)? {
+            let (name, namespace) = (live.name_any(), live.namespace());
+            let object = Object { resource: resource.clone(), name, namespace, content: Value::Null };
+            if !wanted.contains(&object.full_name()) && live.metadata.deletion_timestamp.is_none() {
+                changes.push(Change::new(Action::Delete, object));
+            }
+        }
+    }
+    Ok(changes)
+}
+
+/// Makes the changes in their order.
+pub(crate) async fn execute(client: &Client, changes: &[Change]) -> Result<()> {
+    for Change { action, object, .. } in changes {
+        if *action != Action::Delete {
+            super::apply::apply(client, std::slice::from_ref(object)).await?;
+            continue;
+        }
+        match api(client, object).delete(&object.name, &DeleteParams::default()).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => {}
+            deleted => drop(deleted.map_err(explain).with_context(|| format!("{} stays", object.full_name()))?),
+        }
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn differences_name_fields_and_lines_but_no_bookkeeping() {
+        let old = json!({"metadata": {"generation": 1}, "spec": {"ports": [80], "a": 1}, "data": "a: 1\nb: 1\n"});
+        let new =
+            json!({"metadata": {"generation": 2}, "spec": {"ports": [80, 81]}, "data": "a: 1\nb: 2\n", "status": {}});
+        let mut lines = Vec::new();
+        add_differences("", &old, &new, &mut lines);
+        assert_eq!(lines, ["data:", "  - b: 1", "  + b: 2", "spec.a: 1 -> null", "spec.ports[1]: null -> 81"]);
+    }
+}

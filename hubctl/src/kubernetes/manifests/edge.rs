@@ -1,0 +1,143 @@
+//! Ingress and egress gateways, with the names and labels of Istio's.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
+use k8s_openapi::api::autoscaling::v2::{
+    CrossVersionObjectReference, HorizontalPodAutoscaler, HorizontalPodAutoscalerSpec,
+};
+use k8s_openapi::api::core::v1::{
+    ConfigMap, ContainerPort, PodTemplateSpec, Service, ServiceAccount, ServiceSpec, Sysctl,
+};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
+
+use super::parts::{PART_OF, config_map, name_label, profile_metadata, selector, service_account, to_map};
+use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
+use super::rollout::{disruption_budget, placed, replaceable, strategy};
+use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
+
+/// The label of its pods, with `ingress` or `egress`.
+pub(crate) const ROLE_LABEL: &str = "gateway.isthmus.dev/role";
+const MTLS: u16 = 15008;
+/// Open connections may go on for so long while a gateway ends.
+const DRAIN_SECONDS: i64 = 20;
+
+pub(super) fn objects(gateway: &EdgeGateway, image: &str) -> Result<Vec<Object>> {
+    let (name, config) = (gateway.name.as_str(), config(gateway));
+    let metadata = || profile_metadata(name, gateway.namespace.as_str(), name);
+    let account = ObjectMeta { name: Some(account_name(gateway)), ..metadata() };
+    let mut objects = vec![
+        Object::new(&ServiceAccount { metadata: account, ..service_account(name) })?,
+        Object::new(&ConfigMap { metadata: metadata(), ..config_map(name, "gateway.yaml", &config) })?,
+        Object::new(&service(gateway, metadata()))?,
+        Object::new(&PodDisruptionBudget { metadata: metadata(), ..disruption_budget(name) })?,
+        Object::new(&deployment(gateway, metadata(), template(gateway, image, &config)))?,
+    ];
+    if let Some(autoscaling) = &gateway.autoscaling {
+        objects.push(Object::new(&autoscaler(name, autoscaling, metadata()))?);
+    }
+    Ok(objects)
+}
+
+/// Istio's, which AuthorizationPolicies name.
+fn account_name(gateway: &EdgeGateway) -> String {
+    format!("{}-service-account", gateway.name)
+}
+
+fn config(gateway: &EdgeGateway) -> String {
+    format!(
+        "name: '{}'
+role: {}
+credential: {CONFIG_DIR}/credential.json
+cache_dir: {DATA_DIR}
+listen:
+  mtls: 0.0.0.0:{MTLS}
+  admin: 0.0.0.0:{ADMIN_PORT}
+drain_seconds: {DRAIN_SECONDS}
+",
+        gateway.name,
+        gateway.role.as_str()
+    )
+}
+
+fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
+    metadata.annotations = Some(gateway.service_annotations.clone()).filter(|annotations| !annotations.is_empty());
+    metadata.labels = Some(gateway.labels.clone().into_iter().chain(metadata.labels.into_iter().flatten()).collect());
+    let spec = ServiceSpec { selector: Some(name_label(&gateway.name)), ..gateway.service.clone() };
+    Service { metadata, spec: Some(spec), ..Service::default() }
+}
+
+fn template(gateway: &EdgeGateway, image: &str, config: &str) -> PodTemplateSpec {
+    let pod = ProgramPod {
+        component: "gateway",
+        image,
+        config,
+        arguments: vec!["--config".to_owned(), format!("{CONFIG_DIR}/gateway.yaml")],
+        ports: container_ports(gateway),
+        mounted: proxy_files(&gateway.name),
+        cpu: "100m",
+        memory: "64Mi",
+        grace_seconds: DRAIN_SECONDS + 10,
+        calls_api_server: false,
+    };
+    let mut template = placed(replaceable(&gateway.name, pod.template()), &gateway.pods);
+    // It is a workload of the mesh like a pod with a sidecar, and needs none.
+    let own = [
+        PART_OF,
+        (ROLE_LABEL, gateway.role.as_str()),
+        ("isthmus.dev/meshed", "true"),
+        ("sidecar.istio.io/inject", "false"),
+    ];
+    let labels = gateway.labels.clone().into_iter().chain(to_map(own)).chain(name_label(&gateway.name));
+    template.metadata.get_or_insert_default().labels = Some(labels.collect());
+    let pod = template.spec.get_or_insert_default();
+    pod.service_account_name = Some(account_name(gateway));
+    // For Gateways whose target port is below 1024. Pod Security counts this setting as safe.
+    let any_port = Sysctl { name: "net.ipv4.ip_unprivileged_port_start".to_owned(), value: "0".to_owned() };
+    pod.security_context.get_or_insert_default().sysctls = Some(vec![any_port]);
+    template
+}
+
+fn container_ports(gateway: &EdgeGateway) -> Vec<ContainerPort> {
+    let targets = gateway.service.ports.iter().flatten().filter_map(|port| match port.target_port {
+        Some(IntOrString::Int(number)) => u16::try_from(number).ok(),
+        _ => None,
+    });
+    let of_target = |number: u16| ContainerPort {
+        host_port: gateway.host_ports.get(&number).copied().map(i32::from),
+        ..port(&format!("port-{number}"), number, "TCP")
+    };
+    BTreeSet::from_iter(targets).into_iter().map(of_target).chain([port("mtls", MTLS, "TCP")]).collect()
+}
+
+fn deployment(gateway: &EdgeGateway, metadata: ObjectMeta, template: PodTemplateSpec) -> Deployment {
+    let spec = DeploymentSpec {
+        // Left out, it belongs to the autoscaler or to `kubectl scale`.
+        replicas: gateway.pods.replicas.filter(|_| gateway.autoscaling.is_none()).map(i32::from),
+        selector: selector(&gateway.name),
+        // A second pod finds no place while the first has the ports of the node.
+        strategy: Some(if gateway.host_ports.is_empty() { strategy(1, 0) } else { strategy(0, 1) }),
+        template,
+        ..DeploymentSpec::default()
+    };
+    Deployment { metadata, spec, ..Deployment::default() }
+}
+
+fn autoscaler(name: &str, autoscaling: &Autoscaling, metadata: ObjectMeta) -> HorizontalPodAutoscaler {
+    let spec = HorizontalPodAutoscalerSpec {
+        scale_target_ref: CrossVersionObjectReference {
+            api_version: Some("apps/v1".to_owned()),
+            kind: "Deployment".to_owned(),
+            name: name.to_owned(),
+        },
+        min_replicas: Some(autoscaling.min_replicas.into()),
+        max_replicas: autoscaling.max_replicas.into(),
+        metrics: autoscaling.metrics.clone(),
+        behavior: None,
+    };
+    HorizontalPodAutoscaler { metadata, spec, ..HorizontalPodAutoscaler::default() }
+}

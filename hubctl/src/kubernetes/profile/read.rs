@@ -1,0 +1,127 @@
+//! From IstioOperator to a [`Profile`]. Every field is in force, named as without effect, or refused.
+
+use anyhow::Result;
+use config::analyze::codes;
+use config::mesh_config::MeshConfig;
+use federation_crds::{Manifest, nearest};
+use fleet::Hint;
+use mesh::model::{ClusterName, MeshId};
+use serde_json::{Map, Value, json};
+
+use super::fields::Fields;
+use super::overlay::{self, merge};
+use super::{Profile, Quantities, gateways};
+use crate::manifests::SourceText;
+
+/// The members of the spec of an IstioOperator.
+const SPEC_FIELDS: [&str; 13] = [
+    "components",
+    "compatibilityVersion",
+    "defaultRevision",
+    "hub",
+    "installPackagePath",
+    "meshConfig",
+    "namespace",
+    "profile",
+    "resourceSuffix",
+    "revision",
+    "tag",
+    "unvalidatedValues",
+    "values",
+];
+const COMPONENTS: [&str; 7] = ["base", "cni", "egressGateways", "ingressGateways", "istiodRemote", "pilot", "ztunnel"];
+
+/// What to know instead, by the beginning or end of a field's path.
+const HINTS: [(&str, &str); 7] = [
+    ("spec.hub", "all programs are in one image: --image"),
+    ("spec.tag", "all programs are in one image: --image"),
+    ("spec.namespace", "the control plane runs in isthmus-system"),
+    ("spec.revision", "a cluster has one control plane"),
+    ("spec.components.cni", "an init container of each pod sets up the capture"),
+    ("spec.components.ztunnel", "workloads have sidecars"),
+    ("]", "load balancers check the ports that serve"),
+];
+
+/// What an operator asks for.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Request {
+    pub(crate) profile: Profile,
+    /// `values.global.multiCluster.clusterName`.
+    pub(crate) cluster: Option<ClusterName>,
+    /// `values.global.meshID`.
+    pub(crate) mesh_id: Option<MeshId>,
+    /// Fields without effect, each with a hint.
+    pub(crate) without_effect: Vec<(String, String)>,
+}
+
+/// Reads IstioOperator files, and the paths and values of `--set`.
+pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Result<Request> {
+    let mut spec = Fields { path: "spec".to_owned(), value: overlay::spec(files, settings)? };
+    refuse_unknown(&spec.value, "spec", &SPEC_FIELDS)?;
+    refuse_unknown(&spec.value["components"], "spec.components", &COMPONENTS)?;
+    for component in ["base", "pilot"] {
+        let enabled = spec.take(&format!("components.{component}.enabled"));
+        if enabled.parse::<bool>()? == Some(false) {
+            let hint = "every cluster has its own agent; describe all gateways in one file, or name several with -f";
+            return Err(enabled.refuse("it cannot be left out", hint));
+        }
+    }
+    let (mut unused, mut without_effect) = (Vec::new(), Vec::new());
+    let mut pilot = spec.take("components.pilot");
+    let profile = Profile {
+        mesh_config: mesh_config(&mut spec, &mut without_effect)?,
+        sidecar_resources: sidecar_resources(spec.take("values.global.proxy.resources"))?,
+        agent: pilot.pod_options()?,
+        edge_gateways: gateways::read(&mut spec, &mut unused)?,
+    };
+    if profile.agent.replicas == Some(0) {
+        return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "write 1 or more"));
+    }
+    let (cluster, mesh_id) = (spec.get("values.global.multiCluster.clusterName")?, spec.get("values.global.meshID")?);
+    unused.extend([pilot.leaves(), spec.leaves()].concat());
+    without_effect.extend(unused.into_iter().map(with_hint));
+    Ok(Request { profile, cluster, mesh_id, without_effect })
+}
+
+fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
+    let mut keys = value.as_object().into_iter().flat_map(Map::keys);
+    let Some(key) = keys.find(|key| !known.contains(&key.as_str())) else { return Ok(()) };
+    let hint = match nearest(key, known.iter().copied()) {
+        Some(similar) => format!("did you mean {similar}?"),
+        None => format!("possible are {}", known.join(", ")),
+    };
+    Err(Hint::error(format!("{path}.{key}: unknown field"), hint))
+}
+
+fn with_hint(path: String) -> (String, String) {
+    let hint =
+        HINTS.iter().find(|(part, _)| path.starts_with(part) || (path.ends_with(part) && path.contains(".ports[")));
+    (path, hint.map_or("docs/install.md lists the fields that are in force", |(_, hint)| hint).to_owned())
+}
+
+fn sidecar_resources(fields: Fields) -> Result<Option<Quantities>> {
+    let injection::Resources { requests, limits } = injection::Resources::default();
+    let defaults = Quantities { requests, limits };
+    Ok(Some(fields.quantities(&defaults)?).filter(|quantities| *quantities != defaults))
+}
+
+/// It is read as the agent will read it. What the agent would call invalid is refused here.
+fn mesh_config(spec: &mut Fields, without_effect: &mut Vec<(String, String)>) -> Result<Map<String, Value>> {
+    let network = spec.get::<String>("values.global.network")?.filter(|name| !name.is_empty());
+    let mut merged = network.map_or_else(|| json!({}), |network| json!({"isthmus": {"network": network}}));
+    for path in ["values.meshConfig", "meshConfig"] {
+        merge(&mut merged, spec.get::<Map<String, Value>>(path)?.unwrap_or_default().into());
+    }
+    let metadata = json!({"name": "istio", "namespace": config::mesh_config::ROOT_NAMESPACE});
+    let config_map = serde_json::from_value(json!({"metadata": metadata, "data": {"mesh": merged.to_string()}}))?;
+    let mut findings = Vec::new();
+    MeshConfig::read(&[Manifest::ConfigMap(config_map)], &mut findings);
+    for finding in findings {
+        let path = finding.path.replacen("data.mesh", "spec.meshConfig", 1);
+        if finding.code != codes::WITHOUT_EFFECT {
+            return Err(Hint::error(format!("{path}: {}", finding.message), finding.hint));
+        }
+        without_effect.push((path, finding.hint));
+    }
+    Ok(serde_json::from_value(merged)?)
+}

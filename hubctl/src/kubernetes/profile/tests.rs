@@ -1,0 +1,109 @@
+use serde_json::json;
+
+use super::*;
+use crate::manifests::SourceText;
+
+/// Reads the spec of one file, and settings separated by spaces.
+fn request(spec: &str, settings: &str) -> Result<Request, String> {
+    let text = format!("{{apiVersion: install.istio.io/v1alpha1, kind: IstioOperator, spec: {spec}}}");
+    let settings = settings.split_whitespace().filter_map(|setting| setting.split_once('='));
+    let settings: Vec<_> = settings.map(|(path, value)| (path.to_owned(), value.to_owned())).collect();
+    read(&[SourceText { source: "file".to_owned(), text }], &settings).map_err(|error| crate::failure::describe(&error))
+}
+
+fn gateways(spec: &str, settings: &str) -> Vec<EdgeGateway> {
+    request(spec, settings).unwrap().profile.edge_gateways
+}
+
+#[test]
+fn the_example_of_istios_guide_is_in_force_whole() {
+    let text = include_str!("../../../../multicluster-tests/acceptance/install-custom.yaml").to_owned();
+    let Request { profile, without_effect, .. } = read(&[SourceText { source: "-".to_owned(), text }], &[]).unwrap();
+    assert_eq!(without_effect, []);
+    assert_eq!(json!(profile.mesh_config), json!({"accessLogFile": "/dev/stdout"}));
+    let resources = json!({"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}});
+    assert_eq!(json!(profile.sidecar_resources), resources);
+    assert_eq!(profile.edge_gateways.len(), 1);
+}
+
+#[test]
+fn profiles_files_and_settings_choose_the_gateways() {
+    let second = "{components: {ingressGateways: [{name: inner, namespace: shop}]}}";
+    for (spec, settings, expected) in [
+        ("{}", "", "istio-system/istio-ingressgateway"),
+        ("{profile: minimal}", "", ""),
+        ("{profile: minimal}", "profile=demo", "istio-system/istio-ingressgateway istio-system/istio-egressgateway"),
+        ("{profile: minimal}", "components.egressGateways[0].enabled=true", "istio-system/istio-egressgateway"),
+        (second, "", "istio-system/istio-ingressgateway shop/inner"),
+        (second, "components.ingressGateways.[name:istio-ingressgateway].enabled=false", "shop/inner"),
+    ] {
+        let names: Vec<_> = gateways(spec, settings).iter().map(|it| format!("{}/{}", it.namespace, it.name)).collect();
+        assert_eq!(names.join(" "), expected, "{spec} {settings}");
+    }
+    assert_eq!(request("{profile: minimal}", "").unwrap().profile, Profile::default());
+}
+
+#[test]
+fn a_gateway_scales_by_itself_unless_it_is_given_a_number() {
+    for (settings, expected) in [
+        ("", Some((1, 5))),
+        ("values.gateways.istio-ingressgateway.autoscaleMin=2", Some((2, 5))),
+        ("values.gateways.istio-ingressgateway.autoscaleEnabled=false", None),
+        ("components.ingressGateways[0].k8s.replicaCount=3", None),
+        ("profile=demo components.ingressGateways[0].k8s.hpaSpec.minReplicas=7", Some((7, 7))),
+    ] {
+        let autoscaling = gateways("{}", settings).remove(0).autoscaling;
+        assert_eq!(autoscaling.map(|it| (it.min_replicas, it.max_replicas)), expected, "{settings}");
+    }
+}
+
+#[test]
+fn values_stay_what_they_were_written_as() {
+    let annotations = r"components.ingressGateways[0].k8s.serviceAnnotations";
+    let gateway = gateways("{}", &format!(r#"{annotations}.a\.io/b=1.50 {annotations}.c="true""#)).remove(0);
+    assert_eq!(json!(gateway.service_annotations), json!({"a.io/b": "1.50", "c": "true"}));
+    let resources = request("{values: {global: {proxy: {resources: {requests: {cpu: 4}, limits: null}}}}}", "");
+    let expected = json!({"requests": {"cpu": "4", "memory": "40Mi"}, "limits": {}});
+    assert_eq!(json!(resources.unwrap().profile.sidecar_resources), expected);
+}
+
+#[test]
+fn what_means_nothing_here_is_named() {
+    let spec = "{tag: 1.24.0, meshConfig: {enableTracing: true}, values: {pilot: {traceSampling: 1}}, components: {
+        pilot: {k8s: {env: [{name: A}]}},
+        ingressGateways: [{k8s: {service: {ports: [{port: 15021}, {port: 80, targetPort: 8080, hostPort: 81}]}}}]}}";
+    let request = request(&spec.replace('\n', " "), "").unwrap();
+    let paths: Vec<_> = request.without_effect.iter().map(|(path, _)| path.as_str()).collect();
+    let expected = [
+        "spec.meshConfig.enableTracing",
+        "spec.components.ingressGateways[0].k8s.service.ports[0]",
+        "spec.components.pilot.k8s.env[0].name",
+        "spec.tag",
+        "spec.values.pilot.traceSampling",
+    ];
+    assert_eq!(paths, expected);
+    assert_eq!(request.profile.edge_gateways[0].host_ports, [(8080, 81)].into());
+}
+
+#[test]
+fn mistakes_are_refused_with_their_field_and_a_hint() {
+    let gateway = "components.ingressGateways[0]";
+    for (spec, settings, expected) in [
+        ("{profile: ambient}", String::new(), "profile: there is no profile \"ambient\""),
+        ("{meshconfig: {}}", String::new(), "spec.meshconfig: unknown field\nhint: did you mean meshConfig?"),
+        ("{meshConfig: {rootNamespac: a}}", String::new(), "spec.meshConfig.rootNamespac: unknown field"),
+        ("[]", String::new(), "file: spec: it is not an object"),
+        ("{}", "components.pilot.enabled=false".into(), "spec.components.pilot.enabled: it cannot be left out"),
+        ("{}", "components.ingressGateways[9].enabled=true".into(), "a list of 1 has no element [9]"),
+        ("{}", "values.global.proxy.resources.requests.cpu=3".into(), "resources: the request of cpu is above"),
+        ("{}", "values.global.meshID=A_B".into(), "spec.values.global.meshID: "),
+        ("{}", format!("{gateway}.name=A"), "[0].name: it is missing or not valid"),
+        ("{}", format!("{gateway}.namespace=isthmus-hub"), "[0].namespace: isthmus-hub is for Isthmus itself"),
+        ("{}", format!("{gateway}.k8s.service.typ=NodePort"), "[0].k8s.service.typ: unknown field"),
+        ("{}", format!("{gateway}.k8s.service.ports[0].port=15020"), "ports[0]: the gateway itself listens on 15020"),
+        ("{}", format!("{gateway}.k8s.replicaCount=many"), "[0].k8s.replicaCount: invalid type"),
+    ] {
+        let error = request(spec, &settings).unwrap_err();
+        assert!(error.contains(expected) && error.contains("\nhint: "), "{spec} {settings}: {error}");
+    }
+}
