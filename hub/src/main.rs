@@ -7,6 +7,10 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mesh::model::MeshId;
 
+/// With the C library's allocator, a fifth of the time of a write went into allocating.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+
 #[derive(Debug, Parser)]
 #[command(name = "isthmus-hub", version, about = "A node of the hub", subcommand_negates_reqs = true)]
 struct Arguments {

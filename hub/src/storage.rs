@@ -3,8 +3,9 @@
 //! * `raft.redb` — log, vote and committed index: what Raft's safety depends on; every write that is acknowledged is
 //!   fsynced there first.
 //! * `snapshots/` — files, written, fsynced and renamed *before* the log behind them is purged.
-//! * `sled/` — the applied state as rows with a checksum over all of them. It is never synced: one that is missing,
-//!   damaged, rolled back behind the log or that panics on open is moved aside and rebuilt from the other two.
+//! * `sled/` — the applied state as rows with a checksum over all of them. It lags behind and is never synced: one
+//!   that is missing, damaged, rolled back behind the log or that panics on open is moved aside and rebuilt from the
+//!   other two.
 //!
 //! Each of the three has a thread of its own, so that no disk stalls a task that has to send heartbeats. They reach
 //! the disk through [`Volume`], which the simulation implements too.
@@ -25,6 +26,7 @@ mod state_machine;
 mod store;
 mod volume;
 mod worker;
+mod write_behind;
 
 pub(crate) use data_dir::DataDir;
 pub(crate) use log::LogStore;

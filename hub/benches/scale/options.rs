@@ -20,8 +20,9 @@ pub(crate) struct Options {
     /// Clients that write at the same time; one case for each number.
     #[arg(long, value_delimiter = ',', default_value = "1,64")]
     pub(crate) clients: Vec<NonZeroUsize>,
-    /// Writes in a round with one client; n clients share √n times as many.
-    #[arg(long, default_value = "2000")]
+    /// Writes in a round with one client; n clients share √n times as many. A round should last long enough for the
+    /// work that a store does in the background.
+    #[arg(long, default_value = "6000")]
     pub(crate) writes: NonZeroUsize,
     /// Clusters, each with one agent that watches.
     #[arg(long, default_value = "1000")]

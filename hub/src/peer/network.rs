@@ -2,6 +2,7 @@
 
 use std::convert::Infallible;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use openraft::OptionalSend;
@@ -16,10 +17,13 @@ use tonic::Status;
 use super::messages::SnapshotHeader;
 use super::peers::Peers;
 use super::transport::PeerMessage;
-use crate::raft_types::{HubNode, NodeId, Snapshot, TypeConfig, Vote, level_raised_by};
+use crate::raft_types::{HubNode, LogId, NodeId, Snapshot, TypeConfig, Vote, level_raised_by};
 
 /// openraft's backoff for an unreachable node: short, so that a restarted one is found at once.
 const BACKOFF: Duration = Duration::from_millis(150);
+
+/// How long news of a commit waits for an entry that would carry it.
+const COMMIT_DELAY: Duration = Duration::from_millis(2);
 
 /// The connection to one node.
 #[derive(Clone)]
@@ -27,13 +31,29 @@ pub(crate) struct Target {
     node: NodeId,
     address: String,
     peers: Arc<Peers>,
+    /// What the node confirmed in the last call, if that succeeded.
+    confirmed: Option<Confirmed>,
+    /// Counts openraft's appends.
+    appends: Arc<AtomicU64>,
+}
+
+#[derive(Clone, Copy)]
+struct Confirmed {
+    matching: Option<LogId>,
+    committed: Option<LogId>,
 }
 
 impl RaftNetworkFactory<TypeConfig> for Arc<Peers> {
     type Network = Target;
 
     async fn new_client(&mut self, target: NodeId, node: &HubNode) -> Target {
-        Target { node: target, address: node.api.clone(), peers: Arc::clone(self) }
+        Target {
+            node: target,
+            address: node.api.clone(),
+            peers: Arc::clone(self),
+            confirmed: None,
+            appends: Arc::default(),
+        }
     }
 }
 
@@ -64,6 +84,25 @@ impl Target {
         }
         self.peers.contacts().record_following(self.node, request.vote, sent);
         Ok(response)
+    }
+
+    /// Whether the request has nothing but a newer commit for a node that just confirmed its log. Heartbeats, and the
+    /// rounds that confirm a leader for reads, never count as such: they have no newer commit, or follow no answer.
+    fn only_announces_commit(&self, request: &AppendEntriesRequest<TypeConfig>) -> bool {
+        let is_news =
+            |known: Confirmed| known.matching == request.prev_log_id && known.committed < request.leader_commit;
+        request.entries.is_empty() && self.confirmed.is_some_and(is_news)
+    }
+
+    /// openraft would let the next entry wait a round trip for this call. If it is lost, a heartbeat says the same.
+    fn announce_commit(&self, request: AppendEntriesRequest<TypeConfig>) {
+        let (target, appends) = (self.clone(), self.appends.load(Ordering::Relaxed));
+        tokio::spawn(async move {
+            tokio::time::sleep(COMMIT_DELAY).await;
+            if target.appends.load(Ordering::Relaxed) == appends {
+                let _ = target.append(request).await;
+            }
+        });
     }
 
     /// A replication stream of openraft ends at a higher vote, and Raft stops for good if it hands that stream a
@@ -117,11 +156,21 @@ impl RaftNetwork<TypeConfig> for Target {
         request: AppendEntriesRequest<TypeConfig>,
         _: RPCOption,
     ) -> Result<AppendEntriesResponse<NodeId>, RPCError<NodeId, HubNode, RaftError<NodeId>>> {
-        let vote = request.vote;
-        tokio::select! {
-            response = self.append(request) => response.map_err(|status| Unreachable::new(&status).into()),
-            never = self.send_heartbeats(vote) => match never {},
+        self.appends.fetch_add(1, Ordering::Relaxed);
+        let (vote, last) = (request.vote, request.entries.last().map(|entry| entry.log_id));
+        let confirmed = Confirmed { matching: last.or(request.prev_log_id), committed: request.leader_commit };
+        if self.only_announces_commit(&request) {
+            self.announce_commit(request);
+            self.confirmed = Some(confirmed);
+            return Ok(AppendEntriesResponse::Success);
         }
+        self.confirmed = None;
+        let response = tokio::select! {
+            response = self.append(request) => response.map_err(|status| Unreachable::new(&status))?,
+            never = self.send_heartbeats(vote) => match never {},
+        };
+        self.confirmed = matches!(response, AppendEntriesResponse::Success).then_some(confirmed);
+        Ok(response)
     }
 
     async fn vote(

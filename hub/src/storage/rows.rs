@@ -26,7 +26,7 @@ pub(super) struct Checkpoint {
     pub(super) fingerprint: Fingerprint,
 }
 
-/// What one log entry changes.
+/// What one log entry changes, or several in their order.
 #[derive(Debug, Default)]
 pub(super) struct EntryRows {
     pub(super) level: FeatureLevel,
@@ -66,7 +66,7 @@ impl RowStore {
         Ok(Some((rows, checkpoint)))
     }
 
-    /// Writes what one entry changed, as one batch.
+    /// Writes what entries changed, as one batch.
     pub(super) fn commit(&mut self, entry: EntryRows) -> Result<(), StoreError> {
         let mut batch = WriteBatch::default();
         let mut fingerprint = self.fingerprint;
@@ -76,8 +76,10 @@ impl RowStore {
         }
         for (key, value) in latest {
             let stored = stored_key(&key);
-            if let Some(old) = self.store.get(&stored)? {
-                fingerprint.remove(&key, &old);
+            match self.store.get(&stored)? {
+                Some(old) => fingerprint.remove(&key, &old),
+                None if value.is_none() => continue,
+                None => {}
             }
             if let Some(new) = &value {
                 fingerprint.add(&key, new);

@@ -1,14 +1,18 @@
 //! The state machine: the pure state in memory, its rows in sled, its snapshots in files.
 
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
 use hub_state::State;
 use openraft::storage::RaftStateMachine;
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
+use tokio::time::Instant;
 
 use super::replica::Replica;
 use super::rows::{EntryRows, RowStore};
 use super::snapshots::Snapshots;
 use super::store::StoreError;
 use super::worker::Worker;
+use super::write_behind::WriteBehind;
 use crate::raft_types::{
     BatchResults, Entry, LogId, Snapshot, SnapshotBytes, SnapshotMeta, StorageError, StorageIOError, StoredMembership,
     TypeConfig,
@@ -17,8 +21,33 @@ use crate::raft_types::{
 /// The state machine of one node.
 pub(crate) struct StateMachine {
     replica: Replica,
-    rows: Worker<RowStore>,
+    rows: Rows,
     snapshots: Snapshots,
+}
+
+/// The way to sled; clones share it.
+#[derive(Clone)]
+struct Rows {
+    store: Worker<RowStore>,
+    behind: Arc<Mutex<WriteBehind>>,
+}
+
+impl Rows {
+    fn behind(&self) -> MutexGuard<'_, WriteBehind> {
+        self.behind.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The log has these entries, so nobody waits for their rows.
+    async fn submit(&self, rows: Option<EntryRows>) -> Result<(), StoreError> {
+        let Some(rows) = rows else { return Ok(()) };
+        self.store.submit(move |store| store.commit(rows)).await
+    }
+
+    /// If the store is closed, the next rows that are due fail.
+    async fn flush(&self) {
+        let waiting = self.behind().take();
+        let _ = self.submit(waiting).await;
+    }
 }
 
 /// Builds one snapshot of the state as it was when the builder was made.
@@ -31,7 +60,7 @@ pub(crate) struct SnapshotBuilder {
 
 /// Releases the files of a state machine that openraft owns.
 pub(crate) struct Closer {
-    rows: Worker<RowStore>,
+    rows: Rows,
     snapshots: Snapshots,
 }
 
@@ -43,14 +72,15 @@ impl Closer {
 
     /// Returns when the files may be opened again.
     pub(crate) async fn close(&self) {
-        self.rows.close().await;
+        self.rows.flush().await;
+        self.rows.store.close().await;
         self.snapshots.close().await;
     }
 }
 
 impl StateMachine {
     pub(super) fn new(replica: Replica, rows: Worker<RowStore>, snapshots: Snapshots) -> Self {
-        Self { replica, rows, snapshots }
+        Self { replica, rows: Rows { store: rows, behind: Arc::default() }, snapshots }
     }
 
     /// The state for the rest of the node.
@@ -94,14 +124,17 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         I::IntoIter: OptionalSend,
     {
         let (answers, rows): (Vec<_>, Vec<_>) = entries.into_iter().map(|entry| self.apply_entry(entry)).unzip();
-        let write = move |store: &mut RowStore| rows.into_iter().try_for_each(|entry| store.commit(entry));
-        // The log has these entries, so nobody waits for the rows.
-        self.rows.submit(write).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
+        for entry in rows {
+            let due = self.rows.behind().push(entry, Instant::now());
+            self.rows.submit(due).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
+        }
         self.replica.publish();
         Ok(answers)
     }
 
     async fn get_snapshot_builder(&mut self) -> SnapshotBuilder {
+        // Rows that are older than a snapshot would be rebuilt at the next start.
+        self.rows.flush().await;
         let (state, applied, membership) = self.replica.snapshot();
         SnapshotBuilder { state, applied, membership, snapshots: self.snapshots.clone() }
     }
@@ -120,7 +153,8 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let state = self.snapshots.install(Snapshot { meta: meta.clone(), snapshot }).await.map_err(failed)?;
         let (applied, membership) = (meta.last_log_id, meta.last_membership.clone());
         let replace = move |store: &mut RowStore| store.replace(&state, applied, membership).map(|()| state);
-        let state = self.rows.run(replace).await.map_err(failed)?;
+        self.rows.behind().take();
+        let state = self.rows.store.run(replace).await.map_err(failed)?;
         self.replica.install(state, applied, meta.last_membership.clone());
         Ok(())
     }

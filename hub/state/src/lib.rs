@@ -21,6 +21,7 @@ mod address;
 mod audit;
 mod authorize;
 pub mod backup;
+mod bytes;
 mod command;
 mod drain;
 mod feature_level;

@@ -63,6 +63,7 @@ pub struct ClusterRecord {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SignedFact {
     /// The encoded `trust.v1.Signed`, stored and forwarded unchanged.
+    #[serde(with = "crate::bytes")]
     pub bytes: Vec<u8>,
     /// What the shell decoded from it.
     pub content: FactContent,

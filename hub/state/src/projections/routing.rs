@@ -73,7 +73,9 @@ pub(super) fn apply(audiences: &mut Audiences, timeline: &mut Timeline, change: 
         before.into_iter().for_each(|offer| offer.adjust(audiences, Audiences::revoke));
     }
     let concerned = match &change.key {
-        Key::Export(..) => condense(before.into_iter().chain(after).flat_map(Offer::audiences)),
+        Key::Export(..) => {
+            condense(before.into_iter().chain(after.filter(|_| after != before)).flat_map(Offer::audiences))
+        }
         Key::Address(service) => condense(audiences.holders(&Grant::Address(service.clone()))),
         Key::Cluster(member)
         | Key::Bundle(member)
