@@ -42,7 +42,7 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
     (
         "install.istio.io",
         &["IstioOperator"],
-        "it installs Istio. Put the meshConfig part into the ConfigMap istio of istio-system, key mesh",
+        "give it to `hubctl install -f`, or put its meshConfig into the ConfigMap istio of istio-system, key mesh",
     ),
     (
         "sailoperator.io",

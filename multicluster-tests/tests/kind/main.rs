@@ -6,6 +6,7 @@ mod conformance;
 mod everyday;
 mod faults;
 mod figures;
+mod guide;
 mod hub;
 mod manual;
 mod rejoin;

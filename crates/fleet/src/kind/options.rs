@@ -35,7 +35,7 @@ pub(crate) fn check_file(file: &FleetFile) -> Result<()> {
     for (index, cluster) in file.clusters.iter().enumerate() {
         if !cluster.edges.is_empty() {
             let what = format!("clusters[{index}]: there are no ingress and egress gateways");
-            return refuse(&what, "use --ground netns, or remove them");
+            return refuse(&what, "remove them, and add them with `hubctl install` when the fleet is up");
         }
         if file.name.len() + cluster.name.as_str().len() > NAMES_LENGTH_MAX {
             let hint = format!("the names of fleet and cluster have {NAMES_LENGTH_MAX} characters together at most");
