@@ -23,6 +23,7 @@ pub const MAX_GROUPS: usize = 32;
 pub const MAX_PODS: usize = 256;
 /// One change towards the requested exports. Serials are assigned when it is applied.
 #[derive(Debug, Clone, PartialEq)]
+#[expect(clippy::large_enum_variant, reason = "made and applied in one step, never stored")]
 pub enum ExportChange {
     /// Sign and write this export (its serial is 0).
     Publish {

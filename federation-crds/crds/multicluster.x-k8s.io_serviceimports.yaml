@@ -4,7 +4,7 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     multicluster.x-k8s.io/crd-schema-revision: "0"
-    multicluster.x-k8s.io/release-version: v0.5.0
+    multicluster.x-k8s.io/release-version: v0.5.2
   name: serviceimports.multicluster.x-k8s.io
 spec:
   group: multicluster.x-k8s.io
@@ -186,6 +186,13 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              endpointSliceObjects:
+                description: Whether an import has EndpointSlices.
+                enum:
+                - Present
+                - Absent
+                nullable: true
+                type: string
             type: object
         required:
         - spec
@@ -364,6 +371,13 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              endpointSliceObjects:
+                description: Whether an import has EndpointSlices.
+                enum:
+                - Present
+                - Absent
+                nullable: true
+                type: string
             type: object
         required:
         - spec

@@ -1,5 +1,7 @@
 //! The About API (KEP-2149): what a cluster says of itself. The agent writes these objects and reads none.
 
+#![expect(unreachable_pub, reason = "the derive of KubeSchema copies every struct into the body of a function")]
+
 use kube::{CustomResource, KubeSchema};
 use serde::{Deserialize, Serialize};
 

@@ -31,10 +31,11 @@ fn pages(directory: &Path) -> Vec<PathBuf> {
     pages
 }
 
-/// The fenced blocks of YAML that hold objects.
+/// The fenced blocks of YAML that hold objects of a cluster. An IstioOperator is input of `hubctl install`.
 fn examples(text: &str) -> Vec<String> {
     let blocks = text.split("\n```yaml\n").skip(1).filter_map(|block| block.split("\n```").next());
-    blocks.filter(|block| block.contains("apiVersion:")).map(|block| format!("{block}\n")).collect()
+    let objects = blocks.filter(|block| block.contains("apiVersion:") && !block.contains("kind: IstioOperator"));
+    objects.map(|block| format!("{block}\n")).collect()
 }
 
 #[test]

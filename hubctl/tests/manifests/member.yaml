@@ -10,6 +10,18 @@ metadata:
   name: isthmus-system
 ---
 apiVersion: v1
+kind: ConfigMap
+data:
+  member.json: "{\"cluster\":\"east\",\"image\":\"isthmus:1\",\"gateways\":{\"replicas\":2,\"serviceType\":\"node-port\",\"addresses\":[],\"annotations\":{}},\"profile\":{\"meshConfig\":{},\"sidecarResources\":null,\"agent\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"edgeGateways\":[{\"name\":\"istio-ingressgateway\",\"namespace\":\"istio-system\",\"role\":\"ingress\",\"labels\":{\"app\":\"istio-ingressgateway\",\"istio\":\"ingressgateway\"},\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"autoscaling\":{\"minReplicas\":1,\"maxReplicas\":5,\"metrics\":null},\"service\":{\"ports\":[{\"name\":\"http2\",\"port\":80,\"protocol\":\"TCP\",\"targetPort\":8080},{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\",\"targetPort\":8443}],\"type\":\"LoadBalancer\"},\"serviceAnnotations\":{},\"hostPorts\":{}}]}}"
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-installation
+    app.kubernetes.io/part-of: isthmus
+  name: installation
+  namespace: isthmus-system
+---
+apiVersion: v1
 kind: ServiceAccount
 automountServiceAccountToken: false
 metadata:
@@ -160,6 +172,22 @@ rules:
   - serviceimports/finalizers
   verbs:
   - update
+- apiGroups:
+  - about.k8s.io
+  resourceNames:
+  - cluster.clusterset.k8s.io
+  - clusterset.k8s.io
+  resources:
+  - clusterproperties
+  verbs:
+  - get
+  - update
+- apiGroups:
+  - about.k8s.io
+  resources:
+  - clusterproperties
+  verbs:
+  - create
 - apiGroups:
   - isthmus.dev
   resources:
@@ -355,6 +383,19 @@ subjects:
   namespace: isthmus-system
 ---
 apiVersion: v1
+kind: Secret
+data:
+  join.json: >-
+    eyJodWIiOlsiMTcyLjE4LjAuMjozMDQ0NCJdLCJ0b2tlbiI6ImlkLnNlY3JldCIsImNhX2hhc2giOiJzaGEyNTY6MDAiLCJ0cnVzdF9kb21haW4iOm51bGx9
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-agent
+    app.kubernetes.io/part-of: isthmus
+  name: join
+  namespace: isthmus-system
+---
+apiVersion: v1
 kind: ConfigMap
 data:
   agent.yaml: |
@@ -374,19 +415,6 @@ metadata:
     app.kubernetes.io/name: isthmus-agent
     app.kubernetes.io/part-of: isthmus
   name: agent
-  namespace: isthmus-system
----
-apiVersion: v1
-kind: Secret
-data:
-  join.json: >-
-    eyJodWIiOlsiMTcyLjE4LjAuMjozMDQ0NCJdLCJ0b2tlbiI6ImlkLnNlY3JldCIsImNhX2hhc2giOiJzaGEyNTY6MDAiLCJ0cnVzdF9kb21haW4iOm51bGx9
-metadata:
-  labels:
-    app.kubernetes.io/managed-by: hubctl
-    app.kubernetes.io/name: isthmus-agent
-    app.kubernetes.io/part-of: isthmus
-  name: join
   namespace: isthmus-system
 ---
 apiVersion: v1
@@ -1114,3 +1142,279 @@ spec:
               path: token
       - emptyDir: {}
         name: data
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-agent
+    app.kubernetes.io/part-of: isthmus
+  name: isthmus-gateway-secret-reader
+  namespace: istio-system
+rules:
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - get
+  - list
+  - watch
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-agent
+    app.kubernetes.io/part-of: isthmus
+  name: isthmus-gateway-secret-reader
+  namespace: istio-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: isthmus-gateway-secret-reader
+subjects:
+- kind: ServiceAccount
+  name: agent
+  namespace: isthmus-system
+---
+apiVersion: v1
+kind: ServiceAccount
+automountServiceAccountToken: false
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+  name: istio-ingressgateway-service-account
+  namespace: istio-system
+---
+apiVersion: v1
+kind: ConfigMap
+data:
+  gateway.yaml: |
+    name: 'istio-ingressgateway'
+    role: ingress
+    credential: /etc/isthmus/credential.json
+    cache_dir: /var/lib/isthmus
+    listen:
+      mtls: 0.0.0.0:15008
+      admin: 0.0.0.0:15020
+    drain_seconds: 20
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+  name: istio-ingressgateway
+  namespace: istio-system
+---
+apiVersion: v1
+kind: Service
+metadata:
+  labels:
+    app: istio-ingressgateway
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+    istio: ingressgateway
+  name: istio-ingressgateway
+  namespace: istio-system
+spec:
+  ports:
+  - name: http2
+    port: 80
+    protocol: TCP
+    targetPort: 8080
+  - name: https
+    port: 443
+    protocol: TCP
+    targetPort: 8443
+  selector:
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+  type: LoadBalancer
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+  name: istio-ingressgateway
+  namespace: istio-system
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: isthmus-istio-ingressgateway
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+  name: istio-ingressgateway
+  namespace: istio-system
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: isthmus-istio-ingressgateway
+  strategy:
+    rollingUpdate:
+      maxSurge: 1
+      maxUnavailable: 0
+    type: RollingUpdate
+  template:
+    metadata:
+      annotations:
+        isthmus.dev/config-hash: 906630dfef66083b
+      labels:
+        app: istio-ingressgateway
+        app.kubernetes.io/name: isthmus-istio-ingressgateway
+        app.kubernetes.io/part-of: isthmus
+        gateway.isthmus.dev/role: ingress
+        isthmus.dev/meshed: "true"
+        istio: ingressgateway
+        sidecar.istio.io/inject: "false"
+    spec:
+      automountServiceAccountToken: false
+      containers:
+      - args:
+        - --config
+        - /etc/isthmus/gateway.yaml
+        command:
+        - isthmus-gateway
+        env:
+        - name: POD_NAME
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.name
+        - name: POD_NAMESPACE
+          valueFrom:
+            fieldRef:
+              fieldPath: metadata.namespace
+        - name: POD_IP
+          valueFrom:
+            fieldRef:
+              fieldPath: status.podIP
+        image: isthmus:1
+        lifecycle:
+          preStop:
+            exec:
+              command:
+              - sleep
+              - "5"
+        livenessProbe:
+          failureThreshold: 6
+          httpGet:
+            path: /healthz
+            port: 15020
+          periodSeconds: 10
+          timeoutSeconds: 2
+        name: isthmus-gateway
+        ports:
+        - containerPort: 8080
+          name: port-8080
+          protocol: TCP
+        - containerPort: 8443
+          name: port-8443
+          protocol: TCP
+        - containerPort: 15008
+          name: mtls
+          protocol: TCP
+        - containerPort: 15020
+          name: admin
+          protocol: TCP
+        readinessProbe:
+          failureThreshold: 2
+          httpGet:
+            path: /readyz
+            port: 15020
+          periodSeconds: 2
+          timeoutSeconds: 2
+        resources:
+          requests:
+            cpu: 100m
+            memory: 64Mi
+        securityContext:
+          allowPrivilegeEscalation: false
+          capabilities:
+            drop:
+            - ALL
+          readOnlyRootFilesystem: true
+        volumeMounts:
+        - mountPath: /etc/isthmus
+          name: config
+          readOnly: true
+        - mountPath: /var/run/secrets/isthmus
+          name: token
+          readOnly: true
+        - mountPath: /var/lib/isthmus
+          name: data
+      enableServiceLinks: false
+      securityContext:
+        fsGroup: 1337
+        runAsGroup: 1337
+        runAsNonRoot: true
+        runAsUser: 1337
+        seccompProfile:
+          type: RuntimeDefault
+        sysctls:
+        - name: net.ipv4.ip_unprivileged_port_start
+          value: "0"
+      serviceAccountName: istio-ingressgateway-service-account
+      terminationGracePeriodSeconds: 35
+      topologySpreadConstraints:
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-istio-ingressgateway
+        maxSkew: 1
+        topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      volumes:
+      - name: config
+        projected:
+          sources:
+          - configMap:
+              name: istio-ingressgateway
+          - configMap:
+              name: isthmus-proxy
+      - name: token
+        projected:
+          sources:
+          - serviceAccountToken:
+              audience: isthmus
+              expirationSeconds: 3600
+              path: token
+      - emptyDir: {}
+        name: data
+---
+apiVersion: autoscaling/v2
+kind: HorizontalPodAutoscaler
+metadata:
+  labels:
+    app.kubernetes.io/component: isthmus-profile
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-istio-ingressgateway
+    app.kubernetes.io/part-of: isthmus
+  name: istio-ingressgateway
+  namespace: istio-system
+spec:
+  maxReplicas: 5
+  minReplicas: 1
+  scaleTargetRef:
+    apiVersion: apps/v1
+    kind: Deployment
+    name: istio-ingressgateway
