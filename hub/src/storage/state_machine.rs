@@ -1,10 +1,11 @@
 //! The state machine: the pure state in memory, its rows in sled, its snapshots in files.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use hub_state::State;
 use openraft::storage::RaftStateMachine;
 use openraft::{EntryPayload, OptionalSend, RaftSnapshotBuilder};
+use tokio::sync::Mutex;
 use tokio::time::Instant;
 
 use super::replica::Replica;
@@ -29,12 +30,15 @@ pub(crate) struct StateMachine {
 #[derive(Clone)]
 struct Rows {
     store: Worker<RowStore>,
+    /// Held until what was taken is submitted: a node that stops flushes while entries are still applied, and sled must
+    /// get them in order.
     behind: Arc<Mutex<WriteBehind>>,
 }
 
 impl Rows {
-    fn behind(&self) -> MutexGuard<'_, WriteBehind> {
-        self.behind.lock().unwrap_or_else(PoisonError::into_inner)
+    async fn push(&self, rows: EntryRows) -> Result<(), StoreError> {
+        let mut behind = self.behind.lock().await;
+        self.submit(behind.push(rows, Instant::now())).await
     }
 
     /// The log has these entries, so nobody waits for their rows.
@@ -45,8 +49,8 @@ impl Rows {
 
     /// If the store is closed, the next rows that are due fail.
     async fn flush(&self) {
-        let waiting = self.behind().take();
-        let _ = self.submit(waiting).await;
+        let mut behind = self.behind.lock().await;
+        let _ = self.submit(behind.take()).await;
     }
 }
 
@@ -125,8 +129,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     {
         let (answers, rows): (Vec<_>, Vec<_>) = entries.into_iter().map(|entry| self.apply_entry(entry)).unzip();
         for entry in rows {
-            let due = self.rows.behind().push(entry, Instant::now());
-            self.rows.submit(due).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
+            self.rows.push(entry).await.map_err(|error| StorageIOError::write_state_machine(&error))?;
         }
         self.replica.publish();
         Ok(answers)
@@ -153,7 +156,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         let state = self.snapshots.install(Snapshot { meta: meta.clone(), snapshot }).await.map_err(failed)?;
         let (applied, membership) = (meta.last_log_id, meta.last_membership.clone());
         let replace = move |store: &mut RowStore| store.replace(&state, applied, membership).map(|()| state);
-        self.rows.behind().take();
+        self.rows.behind.lock().await.take();
         let state = self.rows.store.run(replace).await.map_err(failed)?;
         self.replica.install(state, applied, meta.last_membership.clone());
         Ok(())
