@@ -128,10 +128,14 @@ impl Consensus {
         if !self.is_voter(id) {
             return self.write_members(ChangeMembers::RemoveNodes(BTreeSet::from([id]))).await;
         }
-        // One that answered a moment ago may have ended since. Those known to be silent are not waited for.
-        let mut recent = self.addresses();
-        recent.retain(|node, _| *node != id && self.is_voter(*node) && self.reaches(*node));
-        let answers = self.survey(recent).await;
+        let mut others = self.addresses();
+        others.retain(|node, _| *node != id && self.is_voter(*node));
+        // One that answered a moment ago may have ended since. The silent are waited for only if the quorum needs them:
+        // a new leader has not heard of everyone yet.
+        if others.keys().filter(|node| self.reaches(**node)).count() * 2 > others.len() {
+            others.retain(|node, _| self.reaches(*node));
+        }
+        let answers = self.survey(others).await;
         let is_up = |voter: &NodeId| *voter == self.id() || answers.contains_key(voter);
         let (up, down): (Vec<NodeId>, Vec<NodeId>) =
             self.members().voter_ids().filter(|voter| *voter != id).partition(is_up);
