@@ -64,6 +64,10 @@ async fn an_ingress_gateway_serves_hosts_by_sni_from_secrets() {
     mutual(&scenario, &certificates, at(8443)).await;
     passthrough(&scenario, &certificates, at(8443)).await;
     opaque(&scenario, at(31400)).await;
+
+    let proxies = scenario.json(&["proxy-status", "-o", "json"]).await;
+    let edge = proxies.as_array().expect("rows").iter().find(|row| row["role"] == "ingress");
+    assert_eq!(edge.expect("the gateway is listed")["connected"], true, "{proxies}");
 }
 
 async fn https(scenario: &Scenario, certificates: &Certificates, at: SocketAddr) {

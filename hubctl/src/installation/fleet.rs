@@ -40,7 +40,7 @@ fn edge(plan: &EdgePlan) -> EdgeGateway {
     EdgeGateway {
         process: Process {
             name: plan.name.clone(),
-            node: format!("sidecar~{EDGE_NAMESPACE}/{}", plan.name),
+            node: format!("edge~{EDGE_NAMESPACE}/{}", plan.name),
             admin: Listener::Socket(at(plan.ip, port::ADMIN)),
         },
         workload: plan.name.clone(),

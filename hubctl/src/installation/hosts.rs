@@ -104,7 +104,7 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
         |role| Process { name: name.to_owned(), node: format!("{role}~{namespace}/{name}"), admin: admin.clone() };
     let account = view["workload"]["service_account"].as_str().unwrap_or("default");
     let edge = |role| EdgeGateway {
-        process: process("sidecar"),
+        process: process("edge"),
         workload: name.to_owned(),
         role,
         namespace: namespace.to_owned(),

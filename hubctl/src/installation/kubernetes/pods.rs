@@ -82,7 +82,7 @@ fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> MeshPod {
 fn edge(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> EdgeGateway {
     let MeshPod { name, workload, namespace, service_account, .. } = meshed(pod, listener);
     let role = if label(pod, EDGE_ROLE_LABEL) == Some("egress") { "egress" } else { "ingress" };
-    let process = Process { node: format!("sidecar~{namespace}/{name}"), name, admin: listener(pod, ADMIN) };
+    let process = Process { node: format!("edge~{namespace}/{name}"), name, admin: listener(pod, ADMIN) };
     EdgeGateway { process, workload, role, namespace, service_account }
 }
 
