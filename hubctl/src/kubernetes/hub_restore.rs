@@ -20,6 +20,9 @@ use crate::output::note;
 
 const CHUNK_BYTES: usize = 32 * 1024;
 const DONE: &str = "the file is in place";
+const DAMAGED: &str = "the file did not arrive whole";
+/// The input of an `exec` was seen to end early on a busy node.
+const UPLOAD_ATTEMPTS: usize = 3;
 
 /// Volume claims that are missing are made. What the others hold is moved to `before-restore-*` on them.
 pub(crate) async fn fill_volumes(client: &Client, hub: &Hub, file: &[u8], deadline: Instant) -> Result<()> {
@@ -57,6 +60,26 @@ async fn delete(pods: &Api<Pod>, helpers: &[Pod], deadline: Instant) -> Result<(
 async fn upload(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<()> {
     note(&format!("copying the backup through the pod {name}"));
     await_condition(pods.clone(), name, conditions::is_pod_running()).await?;
+    let mut printed = String::new();
+    for _ in 0..UPLOAD_ATTEMPTS {
+        printed = send(pods, name, file).await?;
+        if !printed.contains(DAMAGED) {
+            break;
+        }
+        note(&format!("warning: {DAMAGED} in the pod {name}"));
+    }
+    if printed.contains(DONE) {
+        return Ok(());
+    }
+    let message = format!("the pod {name} has not taken the backup: {}", printed.trim());
+    Err(Hint::error(
+        message,
+        "if its volume is full or broken, delete the pod and its claim; then run the command again",
+    ))
+}
+
+/// Runs [`script`] in the pod with the file as its input. Returns what it printed.
+async fn send(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<String> {
     let streams = AttachParams::default().stdin(true).stderr(false).max_stdin_buf_size(CHUNK_BYTES);
     let mut shell = pods.exec(name, ["sh", "-c", &script(file)], &streams).await.map_err(explain)?;
     let (mut input, mut output) = shell.stdin().zip(shell.stdout()).context("the shell has no streams")?;
@@ -70,14 +93,7 @@ async fn upload(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<()> {
         failed = write => failed?,
         read = output.read_to_string(&mut printed) => read?,
     };
-    if printed.contains(DONE) {
-        return Ok(());
-    }
-    let message = format!("the pod {name} has not taken the backup: {}", printed.trim());
-    Err(Hint::error(
-        message,
-        "if its volume is full or broken, delete the pod and its claim; then run the command again",
-    ))
+    Ok(printed)
 }
 
 /// Runs in the data directory. It counts the bytes, since older API servers cannot close standard input alone.
@@ -87,7 +103,7 @@ fn script(file: &[u8]) -> String {
         r#"exec 2>&1; set -e
 head -c {length} > .upload
 chmod 600 .upload
-echo '{checksum}  .upload' | sha256sum -c
+echo '{checksum}  .upload' | sha256sum -c || {{ echo {DAMAGED}; exit 1; }}
 aside=before-restore-$(date +%s)-$$
 for name in *; do
   case "$name" in
@@ -109,24 +125,28 @@ mod tests {
 
     use super::*;
 
-    /// Standard input stays open, as it does in a pod.
-    fn run(volume: &Path, arriving: &[u8]) -> bool {
+    /// Standard input stays open, as it does in a pod, unless it ends early.
+    fn run(volume: &Path, arriving: &[u8]) -> String {
         let mut shell = Command::new("sh");
         shell.args(["-c", &script(b"backup")]).current_dir(volume).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut shell = shell.spawn().unwrap();
         let mut input = shell.stdin.take().unwrap();
         input.write_all(arriving).unwrap();
-        String::from_utf8_lossy(&shell.wait_with_output().unwrap().stdout).contains(DONE)
+        let _open = (arriving.len() == b"backup".len()).then_some(input);
+        String::from_utf8_lossy(&shell.wait_with_output().unwrap().stdout).into_owned()
     }
 
     #[test]
     fn old_data_is_set_aside_and_only_for_a_file_that_arrived_intact() {
         let directory = tempfile::tempdir().unwrap();
         let volume = directory.path();
-        assert!(run(volume, b"backup"));
+        assert!(run(volume, b"backup").contains(DONE));
         std::fs::write(volume.join("log"), "old").unwrap();
-        assert!(!run(volume, b"backuq") && volume.join("log").exists());
-        assert!(run(volume, b"backup") && !volume.join("log").exists());
+        for damaged in [&b"backuq"[..], b"back"] {
+            let printed = run(volume, damaged);
+            assert!(printed.contains(DAMAGED) && !printed.contains(DONE) && volume.join("log").exists(), "{printed}");
+        }
+        assert!(run(volume, b"backup").contains(DONE) && !volume.join("log").exists());
         assert_eq!(std::fs::read(volume.join(RESTORE_FILE)).unwrap(), b"backup");
         assert!(std::fs::read_dir(volume).unwrap().any(|entry| entry.unwrap().path().join("log").exists()));
     }
