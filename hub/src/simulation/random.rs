@@ -55,6 +55,7 @@ async fn story(world: &Arc<World>) -> Summary {
     drop(agents);
     let operator = world.patiently("the operator", operator).await.unwrap();
     world.patiently("a join", Agent::join(world, "south")).await.write(1).await;
+    world.list_present_members();
     world.until("all nodes to have everything", || world.has_converged()).await;
     let invariants = world.invariants();
     Summary {

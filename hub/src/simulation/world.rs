@@ -125,6 +125,21 @@ impl World {
         self.slots().entry(id).and_modify(|slot| slot.wiped = true);
     }
 
+    /// Follows the hint of a new node whose configuration names only nodes that were removed before it reached one.
+    pub(super) fn list_present_members(self: &Arc<Self>) {
+        let present = self.ids();
+        for &id in &present {
+            let is_gone = |member: &NodeId| *member == id || !present.contains(member);
+            let is_stranded = self.slots()[&id].settings.members.keys().all(is_gone);
+            if is_stranded && self.node(id).is_some_and(|node| !node.status().admitted) {
+                self.process(id).kill();
+                let members = present.iter().map(|id| (*id, addresses_of(*id))).collect();
+                self.slots().entry(id).and_modify(|slot| slot.settings.members = members);
+                self.start(id);
+            }
+        }
+    }
+
     /// Takes the host of a node away for good.
     pub(super) fn retire(&self, id: NodeId) {
         self.slots().remove(&id).inspect(|slot| slot.process.ended.cancel());
