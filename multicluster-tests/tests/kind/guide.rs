@@ -50,6 +50,10 @@ async fn install(scenario: &KindScenario) {
     assert!(scenario.sh(&install).await.contains("nothing differs"));
     assert_eq!(scenario.sh(versions).await, before);
 
+    // Six sidecars that request 100m each do not fit beside Kubernetes on a node with two CPUs.
+    scenario.sh("east -n kube-system set resources deployment coredns --requests=cpu=10m").await;
+    let less = "sed -i 's/cpu: [0-9]*m/cpu: 10m/' /etc/kubernetes/manifests/kube-controller-manager.yaml";
+    scenario.cluster("east").on_node(less).await.expect("the request is lowered");
     deploy(&scenario.fleet, scenario.fleet.cluster("east").expect("it is planned")).await.expect("the workloads run");
     let requests = "east get pods -l app=web -o 'jsonpath={.items[0].spec.initContainers[1].resources.requests}'";
     assert_eq!(scenario.sh(requests).await, r#"{"cpu":"100m","memory":"128Mi"}"#);
@@ -73,5 +77,5 @@ async fn apply(scenario: &KindScenario, manifests: &str) {
 
 async fn apply_file(scenario: &KindScenario, file: &str) {
     scenario.sh(&format!("east apply -f {file}; east wait --for=condition=Programmed --timeout=120s -f {file}")).await;
-    scenario.until("hubctl proxy-status", "web").await;
+    scenario.until("s=$(hubctl proxy-status); grep -q behind <<<\"$s\" || echo all synced", "all synced").await;
 }

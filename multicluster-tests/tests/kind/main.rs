@@ -13,3 +13,4 @@ mod rejoin;
 mod revocation;
 mod support;
 mod trust;
+mod unusual;
