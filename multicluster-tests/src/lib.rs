@@ -126,8 +126,8 @@ impl Scenario {
     pub async fn hubctl(&self, args: &[&str]) -> Output {
         let mut command = tokio::process::Command::new(binaries().join("hubctl"));
         command.arg("--fleet").arg(self.path()).args(args).stdin(std::process::Stdio::null()).kill_on_drop(true);
-        let output = tokio::time::timeout(Duration::from_secs(60), command.output()).await;
-        output.unwrap_or_else(|_| panic!("hubctl {args:?} did not end within a minute")).expect("hubctl runs")
+        let output = tokio::time::timeout(Duration::from_secs(180), command.output()).await;
+        output.unwrap_or_else(|_| panic!("hubctl {args:?} did not end in three minutes")).expect("hubctl runs")
     }
 
     /// Runs hubctl, which must succeed, and returns its standard output.

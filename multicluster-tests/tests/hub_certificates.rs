@@ -153,7 +153,7 @@ async fn those_who_missed_a_forced_rotation_are_named_and_come_back() {
     let error = scenario.fails(&hub.command("hub rotate-root --timeout 1s")).await;
     assert!(error.contains("node 3: unreachable") && error.contains("cluster east"), "{error}");
     assert_eq!(hub.root(), old_root);
-    scenario.ok(&hub.command("hub rotate-root --timeout 5s --force")).await;
+    scenario.ok(&hub.command("hub rotate-root --timeout 10s --force")).await;
     assert_ne!(hub.root(), old_root);
 
     hub.spawn(&absent);

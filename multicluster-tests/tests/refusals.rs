@@ -130,4 +130,14 @@ async fn refused_exports_say_why_hold_up_no_other_and_pass_when_the_quota_is_rai
     scenario.ok(&["quota", "set", "west", "--exports", "3"]).await;
     ready(scenario, "default/c-over", "True").await;
     agent_shows(scenario, "east", "/debug/imports", "default/c-over").await;
+
+    let quotas = scenario.json(&["quota", "list", "-o", "json"]).await;
+    let west = quotas.as_array().unwrap().iter().find(|row| row["cluster"] == "west").unwrap();
+    assert_eq!(
+        [&west["used"]["exports"], &west["limit"]["exports"], &west["custom"]],
+        [&json!(3), &json!(3), &json!(true)]
+    );
+    assert_eq!(scenario.json(&["quota", "reset", "west", "-o", "json"]).await[0]["custom"], false);
+    let audit = scenario.json(&["audit", "--cluster", "west", "--action", "quota", "-o", "json"]).await;
+    assert_eq!(audit.as_array().unwrap().len(), 3, "{audit}");
 }

@@ -16,10 +16,10 @@ async fn live(cluster: &Cluster) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_cluster_without_renewals_becomes_stale_and_returns_and_loses_nothing() {
     // Long enough for a read to follow a renewal within it.
-    let hub = Hub::start(Setup { lease_ttl: Duration::from_secs(2), ..Setup::default() }).await;
+    let hub = Hub::start(Setup { lease_ttl: Duration::from_secs(4), ..Setup::default() }).await;
     let east = hub.join("east").await;
     east.write("1", vec![east.export("default/web", 1, &[])]).await.unwrap();
-    assert_eq!(east.client.renew_lease().await.unwrap().ttl_ms, 2000);
+    assert_eq!(east.client.renew_lease().await.unwrap().ttl_ms, 4000);
     eventually("the lease runs out", async || (!live(&east).await).then_some(())).await;
     assert!(east.sees().await.contains(&"export east default/web".to_owned()));
     let renewed = east.client.renew_lease().await.unwrap();

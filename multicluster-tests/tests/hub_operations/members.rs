@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use api::hub::CreateTokenRequest;
 use hub_client::OperatorCredential;
-use multicluster_tests::{SMALL, Scenario, step};
+use multicluster_tests::{SMALL, Scenario, eventually, step};
 use tokio_util::sync::CancellationToken;
 
 use crate::support::{EXPORT, WITHIN, assert_says, column, json, until_secret_answers, wipe};
@@ -39,6 +39,11 @@ async fn grow(scenario: &Scenario) {
     assert_eq!(column(&json(scenario, "hub add").await, "role"), "voter voter voter");
     assert_eq!(column(&json(scenario, "hub add --learner").await, "role"), "voter voter voter learner");
     assert_eq!(column(&json(scenario, "hub add").await, "role"), "voter voter voter learner voter");
+    eventually("the learner has started", WITHIN, async || {
+        let verified = scenario.hubctl(&["hub", "verify"]).await;
+        verified.status.success().then_some(()).ok_or_else(|| format!("{verified:?}"))
+    })
+    .await;
     assert_eq!(column(&json(scenario, "hub verify").await, "result"), ["equal"; 5].join(" "));
     assert_eq!(json(scenario, "hub status").await[3]["role"], "learner");
     assert_eq!(column(&json(scenario, "hub promote 4").await, "role"), ["voter"; 5].join(" "));
