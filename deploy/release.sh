@@ -1,0 +1,155 @@
+#!/usr/bin/env bash
+# Makes all files of a release (docs/release.md). The output directory appears complete, or not at all.
+set -euo pipefail
+umask 022
+export LC_ALL=C TZ=UTC
+root=$(cd "$(dirname "$0")/.." && pwd)
+here=$root/deploy/release
+
+usage() {
+  cat <<'END'
+usage: deploy/release.sh [--programs DIR] [--image NAME] [--output DIR] [--fast]
+
+  --programs DIR  take the programs from there; they must be built from this commit [default: cargo build --release]
+  --image NAME    the image's name and tag [default: isthmus:<version>]
+  --output DIR    a new or empty directory [default: target/dist]
+  --fast          compress as little as possible, for tests
+
+BASE names another base image (deploy/image.sh), SOURCE_DATE_EPOCH another time than that of the commit.
+END
+}
+
+fail() {
+  printf 'error: %s\nhint: %s\n' "$1" "$2" >&2
+  exit 1
+}
+
+step() {
+  doing=$1
+  echo "$doing" >&2
+}
+
+# archive DIRECTORY NAME: the files below DIRECTORY/NAME as a tar.gz that depends only on their names, contents and x bits.
+archive() {
+  (cd "$1" && find "$2" ! -type d -print0 | sort -z |
+    tar --create --null --files-from=- --format=gnu --owner=0 --group=0 --numeric-owner --mode=u+w,go-w,a+rX --mtime="@$SOURCE_DATE_EPOCH") |
+    gzip --no-name "-$gzip_level"
+}
+
+built='' image='' output=$root/target/dist gzip_level=9 deb_compression=xz
+while [ $# -gt 0 ]; do
+  case $1 in
+    --programs | --image | --output)
+      [[ -n ${2:-} && $2 != --* ]] || fail "$1 needs a value" "see deploy/release.sh --help"
+      case $1 in
+        --programs) built=$(realpath -m -- "$2") ;;
+        --image) image=$2 ;;
+        --output) output=$(realpath -m -- "$2") ;;
+      esac
+      shift
+      ;;
+    --fast) gzip_level=1 deb_compression=none ;;
+    -h | --help) usage && exit ;;
+    *) fail "unknown argument $1" "see deploy/release.sh --help" ;;
+  esac
+  shift
+done
+cd "$root"
+
+# What can be known is checked before the first long step.
+for need in 'cargo:Rust with rustup' 'rustc:Rust with rustup' 'docker:a Docker Engine' 'helm:Helm 3 or newer' 'git:the package git' \
+  'python3:the package python3' 'strip:the package binutils' 'dpkg-deb:the package dpkg' 'dpkg-shlibdeps:the package dpkg-dev'; do
+  command -v "${need%%:*}" >/dev/null || fail "${need%%:*} is not on the PATH" "install ${need#*:}"
+done
+python3 -c 'import tomllib' 2>/dev/null || fail "$(python3 --version) is too old" "install Python 3.11 or newer"
+# Without a tag `docker save` would take every image of that name.
+[[ -z $image || $image =~ ^([A-Za-z0-9.-]+(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]] ||
+  fail "--image $image is not a name with a tag" "write it as isthmus:1.2.3, the name in lower case"
+if [ -e "$output" ] && ! [[ -d $output && -z $(ls -A "$output") ]]; then
+  fail "$output exists, and a release overwrites nothing" "remove it, or name another directory with --output"
+fi
+docker info >/dev/null 2>&1 || fail "the Docker Engine does not answer" "start it; \`docker info\` says what is wrong"
+if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
+  SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null) || fail "$root has no commit" "release from a clone, or set SOURCE_DATE_EPOCH"
+fi
+[[ $SOURCE_DATE_EPOCH =~ ^[0-9]+$ ]] || fail "SOURCE_DATE_EPOCH is not a number" "give seconds since 1970, or unset it"
+export SOURCE_DATE_EPOCH
+[ -z "$(git status --porcelain 2>/dev/null)" ] || echo "warning: the working tree has changes that are in no commit" >&2
+
+# Beside the output, so that the last step is a rename.
+{ mkdir -p "$(dirname "$output")" && work=$(mktemp -d "$output.partial-XXXXXX"); } 2>/dev/null ||
+  fail "cannot write to $(dirname "$output")" "name another directory with --output"
+bare_image=isthmus-release-partial:${work##*-}
+doing=''
+finish() {
+  rm -rf "$work"
+  docker rmi "$bare_image" >/dev/null 2>&1 || true
+  [ -z "$doing" ] || echo "no release was written; it stopped at: $doing" >&2
+}
+trap finish EXIT
+trap 'exit 130' INT
+trap 'exit 143' TERM
+dist=$work/dist
+mkdir "$dist" "$work/legal" "$work/charts"
+
+step "listing the crates: SBOM and notices"
+python3 "$here/inventory.py" "$work/inventory"
+version=$(<"$work/inventory/version")
+mapfile -t programs <"$work/inventory/programs"
+mapfile -t packages <"$work/inventory/packages"
+image=${image:-isthmus:${version//+/_}}
+cp LICENSE "$work/inventory/THIRD-PARTY-NOTICES" "$work/legal"
+cp "$work/legal"/* "$dist"
+cp "$work/inventory/sbom.json" "$dist/isthmus-$version.cdx.json"
+
+step "packing the charts"
+for chart in deploy/charts/*/; do
+  [ -f "${chart}Chart.yaml" ] || fail "there is no ${chart}Chart.yaml" "deploy/charts has one directory for each chart, and at least one"
+  helm package "$chart" --version "$version" --app-version "$version" --destination "$work/charts" >/dev/null
+done
+# Again, with the licence and without Helm's time stamps.
+for packed in "$work/charts"/*.tgz; do
+  chart=$(basename "$packed" "-$version.tgz")
+  tar --extract --gzip --touch --file "$packed" --directory "$work/charts"
+  cp LICENSE "$work/charts/$chart"
+  archive "$work/charts" "$chart" >"$dist/$chart-$version.tgz"
+done
+
+if [ -z "$built" ]; then
+  step "building the programs"
+  cargo build --release --locked --bins "${packages[@]/#/--package=}"
+  built=$(<"$work/inventory/target-directory")/release
+fi
+
+step "packing the programs"
+for program in "${programs[@]}"; do
+  [[ -f $built/$program && -x $built/$program ]] || fail "$built has no $program" "build all programs, or leave out --programs"
+done
+[ "$("$built/hubctl" --version)" = "hubctl $version" ] ||
+  fail "$built/hubctl is not of version $version" "build the programs from this commit, or leave out --programs"
+platform=linux-$(dpkg --print-architecture)
+name=isthmus-$version-$platform
+mkdir "$work/$name"
+for program in "${programs[@]}"; do
+  strip -o "$work/$name/$program" "$built/$program"
+done
+cp "$work/legal"/* "$work/$name"
+archive "$work" "$name" >"$dist/$name.tar.gz"
+
+step "making the Debian packages"
+"$here/debs.sh" "$version" "$work/$name" "$deb_compression" "$work/debs" "$dist"
+
+step "making the image $image"
+deploy/image.sh "$bare_image" "$work/$name" >/dev/null
+printf 'FROM %s\nCOPY . /usr/share/doc/isthmus/\nLABEL %s\n' "$bare_image" \
+  "org.opencontainers.image.title=Isthmus org.opencontainers.image.version=$version org.opencontainers.image.licenses=Apache-2.0" >"$work/Dockerfile"
+chmod a+r "$work/legal"/*
+docker build --quiet --tag "$image" --file - "$work/legal" <"$work/Dockerfile" >/dev/null
+docker save "$image" | gzip --no-name "-$gzip_level" >"$dist/isthmus-image-$version-$platform.tar.gz"
+
+step "writing the checksums"
+(cd "$dist" && sha256sum -- *) >"$work/SHA256SUMS"
+mv "$work/SHA256SUMS" "$dist"
+mv --no-target-directory "$dist" "$output"
+doing=''
+printf '%s\n' "$output"/*
