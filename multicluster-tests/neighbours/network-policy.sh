@@ -5,7 +5,8 @@
 # ISTHMUS_BASE_IMAGE names another base.
 #
 # Never filtered: what root on a node sends, such as the kubelet's probes, and what a pod sends to its own node, such as to the
-# API server of a cluster of one node. A NodePort is judged by the caller's address, before the node masquerades it.
+# API server of a cluster of one node. Behind a NodePort the source is the caller on the pod's own node, and
+# the node that was called on any other.
 set -euo pipefail
 usage="usage: network-policy.sh CONTEXT KIND-CLUSTER-NAME"
 context=${1:?$usage}
