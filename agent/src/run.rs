@@ -334,7 +334,7 @@ fn mesh_id(config: &Config) -> Result<MeshId, RunError> {
 
 async fn listen(config: &Config) -> Result<Listeners, RunError> {
     let open = |field, address| async move {
-        let bound = telemetry::bind_with_retry(address, || TcpListener::bind(address)).await;
+        let bound = telemetry::listen(address).await;
         bound.map_err(|source| RunError::Listen { field, address, source })
     };
     Ok(Listeners {

@@ -21,7 +21,7 @@ spec:
       containers:
         - name: reviews
           image: isthmus:0.1.0
-          command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:9080"]
+          command: [isthmus-playground, echo, --port, "http=http:[::]:9080"]
           env:
             # The cluster that the other samples call from is east.
             - {name: CLUSTER, value: west}

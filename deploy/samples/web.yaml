@@ -21,6 +21,6 @@ spec:
       containers:
         - name: web
           image: isthmus:0.1.0
-          command: [isthmus-playground, echo, --port, "http=http:0.0.0.0:8080"]
+          command: [isthmus-playground, echo, --port, "http=http:[::]:8080"]
           ports:
             - {name: http, containerPort: 8080}

@@ -10,7 +10,7 @@ use identity::bootstrap::Credential;
 use mesh::request::{Question, QuestionKind, Zones};
 use serde_json::json;
 use telemetry::{Admin, Readiness, Registry, Shutdown};
-use tokio::net::{TcpListener, UdpSocket};
+use tokio::net::UdpSocket;
 
 use crate::config::{Config, Upstream};
 use crate::forward::Forwarder;
@@ -49,11 +49,11 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let readiness = Readiness::new();
     let waiting = readiness.block("no view of the mesh yet");
     let bind = |what, address| move |source| RunError::Bind { what, address, source };
-    let listen = |address: SocketAddr| telemetry::bind_with_retry(address, move || TcpListener::bind(address));
-    let udp = telemetry::bind_with_retry(config.listen_dns, || UdpSocket::bind(config.listen_dns)).await;
+    let address = telemetry::bind_address(config.listen_dns);
+    let udp = telemetry::bind_with_retry(address, || UdpSocket::bind(address)).await;
     let udp = udp.map_err(bind("DNS", config.listen_dns))?;
-    let tcp = listen(config.listen_dns).await.map_err(bind("DNS", config.listen_dns))?;
-    let admin = listen(config.listen_admin).await.map_err(bind("admin", config.listen_admin))?;
+    let tcp = telemetry::listen(config.listen_dns).await.map_err(bind("DNS", config.listen_dns))?;
+    let admin = telemetry::listen(config.listen_admin).await.map_err(bind("admin", config.listen_admin))?;
 
     let credential = Credential::load(&config.credential).map_err(RunError::Credential)?;
     let client_config = ClientConfig {

@@ -38,7 +38,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
             accepted = listener.accept() => accepted,
         };
         let (stream, source): (TcpStream, SocketAddr) = match accepted {
-            Ok(accepted) => accepted,
+            Ok((stream, source)) => (stream, SocketAddr::new(source.ip().to_canonical(), source.port())),
             Err(error) => {
                 // Such as too many open files: it is transient, and until then accepting in a loop would spin.
                 tracing::warn!(listener = spec.name, %error, "connection not accepted");

@@ -46,6 +46,6 @@ pub enum RunError {
 
 /// Listens, and waits a while for a previous process to release the port.
 pub(crate) async fn bind(address: SocketAddr) -> Result<TcpListener, RunError> {
-    let bound = telemetry::bind_with_retry(address, || TcpListener::bind(address)).await;
+    let bound = telemetry::listen(address).await;
     bound.map_err(|source| RunError::Listen { address, source })
 }

@@ -188,6 +188,7 @@ fn open(
     state_dir: Option<&Path>,
     batches: Option<&SharedMinRtt>,
 ) -> Result<(Endpoint, SocketBuffers), TransportError> {
+    let listen = telemetry::bind_address(listen);
     let failed = |source| TransportError::Socket { address: listen, source };
     let (socket, buffers) = socket(listen).map_err(failed)?;
     if buffers.refused() {

@@ -105,7 +105,7 @@ impl UnmeshedClientListeners {
         };
         let mut failed = false;
         for key in missing {
-            let address = SocketAddr::new(self.context.bind, key.port);
+            let address = telemetry::bind_address(SocketAddr::new(self.context.bind, key.port));
             let state = match TcpListener::bind(address).await {
                 Ok(listener) => self.serve(listener, address, &key),
                 Err(error) => {

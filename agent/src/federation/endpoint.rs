@@ -18,7 +18,6 @@ use hyper_util::rt::TokioIo;
 use identity::{Credentials, HandshakeLimits, bundle_endpoint, spiffe_bundle};
 use mesh::model::Secret;
 use serde_json::{Value, json};
-use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
@@ -94,7 +93,7 @@ impl Endpoint {
             ("https_spiffe", bundle_endpoint::spiffe_server(&self.credentials)?)
         };
         let address = SocketAddr::new(self.ip, settings.own.port.get());
-        let listener = telemetry::bind_with_retry(address, || TcpListener::bind(address)).await;
+        let listener = telemetry::listen(address).await;
         let listener = listener.with_context(|| format!("port: cannot listen on {address}"))?;
         self.status.send_replace(json!({"address": address, "profile": profile}));
         let shutdown = CancellationToken::new();

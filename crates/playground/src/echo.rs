@@ -71,11 +71,11 @@ impl Echo {
         for port in ports {
             let failed = || format!("cannot listen on {}", port.listen);
             if port.protocol == PortProtocol::Udp {
-                let socket = UdpSocket::bind(port.listen).await.with_context(failed)?;
+                let socket = UdpSocket::bind(telemetry::bind_address(port.listen)).await.with_context(failed)?;
                 addresses.push(socket.local_addr()?);
                 sockets.push(socket);
             } else {
-                let listener = TcpListener::bind(port.listen).await.with_context(failed)?;
+                let listener = TcpListener::bind(telemetry::bind_address(port.listen)).await.with_context(failed)?;
                 addresses.push(listener.local_addr()?);
                 listeners.push((listener, port.protocol));
             }

@@ -159,6 +159,8 @@ where
         let next = async {
             let connection = connections.clone().acquire_owned().await.map_err(io::Error::other)?;
             let (stream, peer) = listener.accept().await?;
+            // A listener of both families reports IPv4 addresses as IPv4-mapped IPv6.
+            let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
             let Some(source) = sources.try_acquire(peer.ip(), limits.max_connections_per_source) else {
                 tracing::debug!(%peer, "too many connections of one address");
                 telemetry::record_shed_connection(limits.listener, "per-source");

@@ -83,7 +83,7 @@ impl Edge {
         let connection = ConnectionInfo {
             port,
             source,
-            destination_ip: stream.local_addr().ok().map(|address| address.ip()),
+            destination_ip: stream.local_addr().ok().map(|address| address.ip().to_canonical()),
             sni: None,
             scheme: "http",
             peer: None,

@@ -92,7 +92,8 @@ impl Edge {
         };
         let mut failed = false;
         for key in missing {
-            let opened = TcpListener::bind(key.0).await.and_then(|listener| Ok((listener.local_addr()?, listener)));
+            let opened = TcpListener::bind(telemetry::bind_address(key.0)).await;
+            let opened = opened.and_then(|listener| Ok((listener.local_addr()?, listener)));
             let state = match opened {
                 Ok((address, listener)) => self.open(listener, address, key.1),
                 Err(error) => {

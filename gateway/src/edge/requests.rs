@@ -174,7 +174,7 @@ impl Edge {
             let edge = self.clone();
             async move {
                 let AcceptedConnection { stream, peer: source, permit } = accepted;
-                let destination_ip = stream.local_addr().ok().map(|address| address.ip());
+                let destination_ip = stream.local_addr().ok().map(|address| address.ip().to_canonical());
                 let peers = Arc::new(MeshConnection { edge: edge.clone(), source, destination_ip });
                 let bounds = (&edge.limits, &edge.handshakes);
                 Box::pin(peers::serve(stream, &edge.credentials, bounds, &edge.life.draining, peers)).await;

@@ -46,9 +46,12 @@ impl Drop for SourceConnectionPermit {
 }
 
 /// What counts as one source: an address; of IPv6 its /64, because a client with one address has the rest.
+/// Unique local addresses are those of pods and machines of the own site, of which many share a /64.
 pub fn source_network(address: IpAddr) -> IpAddr {
     match address.to_canonical() {
-        IpAddr::V6(address) => IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() >> 64 << 64)),
+        IpAddr::V6(address) if !address.is_unique_local() => {
+            IpAddr::V6(Ipv6Addr::from_bits(address.to_bits() >> 64 << 64))
+        }
         address => address,
     }
 }
@@ -68,6 +71,7 @@ mod tests {
         assert!(enter("10.0.0.1").is_some());
         let _six = [enter("2001:db8::1").unwrap(), enter("2001:db8::2").unwrap()];
         assert!(enter("2001:db8::3").is_none() && enter("2001:db8:0:1::3").is_some());
+        assert!(["fd00::1", "fd00::2", "fd00::3"].map(enter).iter().all(Option::is_some), "pods of one node");
         drop(held);
         assert_eq!(cap.lock().len(), 1, "a source without connections is forgotten");
     }

@@ -28,8 +28,7 @@ const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
 impl Engine {
     /// Terminates TLS and serves the peer until it closes, or until its certificate expires.
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
-        // A dual-stack listener reports IPv4 addresses as IPv4-mapped IPv6.
-        let source = SocketAddr::new(accepted.peer.ip().to_canonical(), accepted.peer.port());
+        let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
         Box::pin(self.serve_mtls_stream(accepted.stream, source, destination_ip)).await;
         drop(accepted.permit);
