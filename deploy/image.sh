@@ -11,7 +11,7 @@ built=${2:-${CARGO_TARGET_DIR:-$here/../target}/release}
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
 mkdir "$context/programs"
-for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus-dns isthmus-playground; do
+for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus-dns isthmus-cni isthmus-playground; do
   if [ ! -x "$built/$program" ]; then
     echo "error: $built has no $program" >&2
     echo "hint: cargo build --workspace --release, or name the directory of another build" >&2

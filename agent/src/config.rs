@@ -35,6 +35,10 @@ pub struct Config {
     pub group_labels: BTreeSet<String>,
     /// Of the sidecars that the webhook adds.
     pub sidecar_resources: injection::Resources,
+    /// Who sets up their capture.
+    pub capture: injection::Capture,
+    /// `None`: the default revision, whose agents alone write.
+    pub revision: Option<injection::Revision>,
 }
 
 /// Where the objects of a cluster come from.
@@ -125,6 +129,12 @@ struct RawConfig {
     /// Resources of the sidecars that the webhook adds, where the pod has no annotation for them. Without it those of
     /// docs/injection.md.
     sidecar_resources: Option<RawResources>,
+    /// Whether the CNI plugin sets up the capture of pods that get a sidecar, instead of an init container with `NET_ADMIN`.
+    #[serde(default)]
+    cni: bool,
+    /// Makes this an agent of a further revision: it adds and serves the sidecars of namespaces with that `istio.io/rev`, and
+    /// never writes. Only with `source.kubernetes`.
+    revision: Option<String>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -195,6 +205,10 @@ fn check_source(source: &Source, raw: &RawConfig) -> Result<(), InvalidField> {
         Source::Directory(_) if raw.listen.webhook.is_some() => {
             Err(InvalidField::new("listen.webhook", "there are no pods to add sidecars to", "remove it"))
         }
+        Source::Directory(_) if raw.revision.is_some() || raw.cni => {
+            let field = if raw.cni { "cni" } else { "revision" };
+            Err(InvalidField::new(field, "there are no pods to add sidecars to", "remove it"))
+        }
         Source::Kubernetes if !raw.gateways.is_empty() => {
             Err(InvalidField::new("gateways", "they are found by their pods", "remove it"))
         }
@@ -235,6 +249,7 @@ impl Config {
         let source = source(raw_source)?;
         check_source(&source, &raw)?;
         let mesh_id = raw.mesh_id.as_deref().map(str::parse).transpose();
+        let revision = raw.revision.map(injection::Revision::try_from).transpose();
         Ok(Self {
             cluster: raw.cluster.parse().map_err(name("cluster", "it is the name that the cluster joined with"))?,
             mesh_id: mesh_id.map_err(name("mesh_id", "it is the one that `isthmus-hub init` was given"))?,
@@ -247,6 +262,9 @@ impl Config {
             acceptance: raw.acceptance,
             group_labels: group_labels(raw.group_labels)?,
             sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
+            capture: if raw.cni { injection::Capture::Cni } else { injection::Capture::InitContainer },
+            revision: revision
+                .map_err(|why| InvalidField::new("revision", why.to_string(), injection::Revision::HINT))?,
         })
     }
 

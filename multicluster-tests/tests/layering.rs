@@ -25,8 +25,9 @@ fn text(value: &Value) -> String {
     value.as_str().expect("a string").to_owned()
 }
 
-const BINARIES: [&str; 7] = [
+const BINARIES: [&str; 8] = [
     "isthmus-agent",
+    "isthmus-cni",
     "isthmus-dns",
     "isthmus-gateway",
     "isthmus-hub",
@@ -61,7 +62,7 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_path_to_error",
         "thiserror",
     ];
-    const OF_INJECTION: [&str; 5] = ["json-patch", "k8s-openapi", "serde-saphyr", "serde_json", "thiserror"];
+    const OF_INJECTION: [&str; 6] = ["json-patch", "k8s-openapi", "serde", "serde-saphyr", "serde_json", "thiserror"];
     let allowed: [(&str, &[&str]); 3] =
         [("isthmus-mesh", &OF_MODEL), ("isthmus-hub-state", &OF_MODEL), ("isthmus-injection", &OF_INJECTION)];
     let arrows = arrows();
@@ -79,7 +80,17 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
         ("redb", &["isthmus-hub"]),
         ("sled", &["isthmus-hub"]),
         ("quinn", &["isthmus-gateway", "isthmus-identity", "isthmus-multicluster-tests"]),
-        ("kube", &["isthmus-federation-crds", "isthmus-agent", "hubctl", "isthmus-multicluster-tests"]),
+        (
+            "kube",
+            &[
+                "isthmus-federation-crds",
+                "isthmus-agent",
+                "isthmus-cni",
+                "isthmus-hub",
+                "hubctl",
+                "isthmus-multicluster-tests",
+            ],
+        ),
         ("rcgen", &["isthmus-identity"]),
         // The delta-xDS envelope is discovery's; external authorizers are called with Envoy's API.
         ("envoy-types", &["isthmus-discovery", "isthmus-proxy"]),

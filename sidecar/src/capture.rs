@@ -11,8 +11,10 @@ mod annotations;
 mod nft;
 mod options;
 mod ruleset;
+mod validation;
 
 pub use annotations::{AnnotationError, INTERCEPTION_MODE, read_annotations};
 pub use nft::{NftError, apply, remove};
 pub use options::{IncludeList, Interface, Options, OptionsError, Setting};
 pub use ruleset::{TABLE, UDP_MARK, removal, ruleset};
+pub use validation::wait_until_applied;

@@ -1,4 +1,4 @@
-//! `isthmus-sidecar capture apply|print|remove`.
+//! `isthmus-sidecar capture apply|print|wait|remove`.
 
 use std::io::Write as _;
 use std::net::IpAddr;
@@ -16,9 +16,11 @@ pub(crate) enum Verb {
     Apply(CaptureArguments),
     /// Print the ruleset, as `nft -f -` takes it.
     Print(CaptureArguments),
+    /// Wait until somebody else has applied the ruleset with --validation. Needs no privilege.
+    Wait(CaptureArguments),
     /// Remove the ruleset from the current network namespace.
     Remove {
-        /// Not needed; taken so that the three verbs can be called alike.
+        /// Not needed; taken so that all verbs can be called alike.
         #[arg(long)]
         config: Option<PathBuf>,
     },
@@ -66,6 +68,9 @@ pub(crate) struct CaptureArguments {
     /// As `capture.udp: true` in the file. Without `dns` there, queries to the system's name server are not captured.
     #[arg(long)]
     capture_udp: bool,
+    /// Add the rule by which `capture wait` notices the ruleset.
+    #[arg(long)]
+    validation: bool,
 }
 
 impl CaptureArguments {
@@ -95,6 +100,7 @@ impl CaptureArguments {
                 self.config.display()
             );
         };
+        options.validation = self.validation;
         if self.capture_udp && options.resolver.is_none() {
             options.resolver = first_name_server(&std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default());
         }
@@ -137,6 +143,14 @@ pub(crate) fn capture(verb: &Verb) -> anyhow::Result<()> {
     match verb {
         Verb::Apply(arguments) => capture::apply(&arguments.options()?)?,
         Verb::Print(arguments) => std::io::stdout().write_all(capture::ruleset(&arguments.options()?).as_bytes())?,
+        Verb::Wait(arguments) => {
+            // A mistake in the annotations is said here, in the pod: the node cannot apply them either.
+            let options = arguments.options()?;
+            telemetry::init_logging("sidecar");
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+            let waited = runtime.block_on(capture::wait_until_applied(&options));
+            waited.context("cannot listen on capture.outbound_port\nhint: run this before the sidecar")?;
+        }
         Verb::Remove { config: _ } => capture::remove()?,
     }
     Ok(())

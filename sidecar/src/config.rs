@@ -18,6 +18,8 @@ use crate::capture::{Options, UDP_MARK};
 pub struct Config {
     /// The proxy credential file.
     pub credential: PathBuf,
+    /// The host of the agents, instead of the one in that file. Only a flag sets it.
+    pub agent_host: Option<String>,
     /// Where the last-good view is cached.
     pub cache_dir: PathBuf,
     /// The explicit proxy for the workload: HTTP and SOCKS5; optional with capture.
@@ -179,6 +181,7 @@ impl Config {
         }
         let config = Self {
             credential: raw.credential,
+            agent_host: None,
             cache_dir: raw.cache_dir,
             listen_outbound: raw.listen.outbound.map(|text| address("listen.outbound", &text)).transpose()?,
             listen_mtls: address("listen.mtls", &raw.listen.mtls)?,

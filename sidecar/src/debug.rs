@@ -3,6 +3,7 @@
 use discovery::Client;
 use mesh::request::PortScope;
 use proxy::debug::{self, DebugRequest, to_json};
+use proxy::inbound::Inbound;
 use proxy::outbound::Outbound;
 use serde_json::{Value, json};
 use telemetry::{Admin, Query, Readiness, Registry};
@@ -13,7 +14,7 @@ const AUTHORIZE_HINT: &str = "/debug/authorize?port=9080&peer=spiffe://…; more
 /// The admin API of a sidecar.
 pub(crate) fn admin_api(
     client: &Client,
-    outbound: &Outbound,
+    (inbound, outbound): (&Inbound, &Outbound),
     scope: PortScope,
     registry: Registry,
     readiness: Readiness,
@@ -21,7 +22,9 @@ pub(crate) fn admin_api(
     let (explained, explaining) = (client.clone(), outbound.clone());
     let (authorized, viewed) = (client.clone(), client.clone());
     let (pooled, endpoints) = (outbound.clone(), outbound.clone());
+    let inbound = inbound.clone();
     Admin::new(registry, readiness)
+        .route("/debug/plain-text", move |_| std::future::ready(to_json(&inbound.plain_text_clients())))
         .route("/debug/explain", move |query| {
             let (client, outbound) = (explained.clone(), explaining.clone());
             async move { explain(&client, &outbound, scope, &query).await }

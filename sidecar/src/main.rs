@@ -28,6 +28,9 @@ struct Arguments {
     /// As `capture.udp: true` in the file, for one of the pods that share it.
     #[arg(long)]
     capture_udp: bool,
+    /// The host of the agents, instead of the one in the credential file: those of a revision.
+    #[arg(long, value_name = "HOST")]
+    agent: Option<String>,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -63,6 +66,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     identity::install_crypto();
     let mut config = sidecar::Config::load(&config)?;
     config.bind = arguments.bind.unwrap_or(config.bind);
+    config.agent_host = arguments.agent;
     if arguments.capture_udp {
         command::capture_udp(&mut config)?;
     }

@@ -92,7 +92,12 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let probes = Probes::from_environment().map_err(RunError::Probes)?;
     let listeners = bind(&config).await?;
     let dialer = dialer(&config)?;
-    let credential = Credential::load(&config.credential).map_err(RunError::Credential)?;
+    let mut credential = Credential::load(&config.credential).map_err(RunError::Credential)?;
+    if let Some(host) = &config.agent_host {
+        for address in credential.ca_addresses.iter_mut().chain(&mut credential.discovery_addresses) {
+            *address = format!("{host}:{}", address.rsplit(':').next().unwrap_or_default());
+        }
+    }
     let workload: ServiceName = credential.workload.parse().map_err(RunError::Workload)?;
     let client_config = ClientConfig { role: Role::Sidecar, credential, cache_dir: config.cache_dir.clone(), dialer };
     let client = Client::start(client_config, shutdown.ended(), &registry).map_err(RunError::Discovery)?;
@@ -127,7 +132,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         dialer,
     });
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
-    let admin = admin_api(&client, &outbound, scope, registry, readiness);
+    let admin = admin_api(&client, (&inbound, &outbound), scope, registry, readiness);
     let admin = probes.serve_on(admin, config.bind, dialer);
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
@@ -171,7 +176,7 @@ fn resolver(dns: Option<SocketAddr>, dialer: Dialer) -> Result<Arc<dyn Resolve>,
 
 async fn bind(config: &Config) -> Result<Listeners, RunError> {
     let listen = async |what, address: SocketAddr| {
-        let bound = telemetry::bind_with_retry(address, || TcpListener::bind(address)).await;
+        let bound = telemetry::listen(address).await;
         bound.map_err(|source| RunError::Bind { what, address, source })
     };
     let outbound = match config.listen_outbound {

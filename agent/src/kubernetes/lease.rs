@@ -35,11 +35,21 @@ pub(crate) struct Standing {
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
 }
 
+/// What an agent does about the Lease.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum LeaseRole {
+    /// It claims it.
+    Candidate,
+    /// It only reads it, to know whether the API server answers.
+    Observer,
+}
+
 /// Takes part in the election under the name `own`, and releases the Lease when the agent drains.
-pub(crate) fn start(client: Client, own: String, shutdown: &Shutdown) -> Standing {
+pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shutdown) -> Standing {
     let mut candidate = Candidate {
         leases: Api::namespaced(client, SYSTEM_NAMESPACE),
         own,
+        role,
         lease: Lease::default(),
         seen_since: Instant::now(),
         renewed: None,
@@ -61,6 +71,7 @@ pub(crate) fn start(client: Client, own: String, shutdown: &Shutdown) -> Standin
 struct Candidate {
     leases: Api<Lease>,
     own: String,
+    role: LeaseRole,
     /// As it was seen last; empty if there is none. A claim names its version, so it fails if this is outdated.
     lease: Lease,
     seen_since: Instant,
@@ -138,6 +149,9 @@ impl Candidate {
 
     /// Acquires or renews the Lease, or reads it if it has changed meanwhile.
     async fn claim(&mut self) -> kube::Result<()> {
+        if self.role == LeaseRole::Observer {
+            return self.read().await;
+        }
         let (sent, lease) = (Instant::now(), claimed(self.lease.clone(), &self.own, Timestamp::now()));
         let written = match lease.metadata.resource_version {
             Some(_) => self.leases.replace(NAME, &PostParams::default(), &lease).await,
@@ -152,12 +166,16 @@ impl Candidate {
             Err(kube::Error::Api(status))
                 if status.is_conflict() || status.is_already_exists() || status.is_not_found() =>
             {
-                let found = self.leases.get_opt(NAME).await?;
-                self.observe(found.unwrap_or_default());
-                Ok(())
+                self.read().await
             }
             Err(error) => Err(error),
         }
+    }
+
+    async fn read(&mut self) -> kube::Result<()> {
+        let found = self.leases.get_opt(NAME).await?;
+        self.observe(found.unwrap_or_default());
+        Ok(())
     }
 
     /// The Lease is read first, because a claim may have been on its way.

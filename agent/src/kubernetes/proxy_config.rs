@@ -35,17 +35,6 @@ const MESHED: &str = "isthmus.dev/meshed=true";
 /// Delays after the API server refused a write or did not answer.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
-/// The configuration of every sidecar. `capture.mark` is 0 because a sidecar has no capability; the kernel exempts it by its
-/// user.
-const SIDECAR: &str = "\
-credential: /etc/isthmus/credential.json
-cache_dir: /var/lib/isthmus
-listen: {outbound: '127.0.0.1:15002', mtls: '0.0.0.0:15008', admin: '0.0.0.0:15020'}
-# Each pod has its own address: the flag --bind.
-bind: 0.0.0.0
-capture: {mark: 0}
-";
-
 /// The files of the ConfigMap.
 pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTreeMap<String, String> {
     let credential = CredentialFile {
@@ -60,7 +49,10 @@ pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTree
     };
     // It is texts and lists of texts, which always serialise.
     let credential = serde_json::to_string_pretty(&credential).unwrap_or_default();
-    BTreeMap::from([("credential.json".to_owned(), credential + "\n"), ("sidecar.yaml".to_owned(), SIDECAR.to_owned())])
+    BTreeMap::from([
+        ("credential.json".to_owned(), credential + "\n"),
+        ("sidecar.yaml".to_owned(), injection::SIDECAR_CONFIG.to_owned()),
+    ])
 }
 
 /// Writes the files wherever they are needed and differ, until shutdown.

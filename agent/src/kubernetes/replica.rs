@@ -8,7 +8,7 @@ use telemetry::Shutdown;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::lease::{self, Standing};
+use super::lease::{self, LeaseRole, Standing};
 use super::state::StateSecrets;
 use crate::leadership::{Leadership, until, while_leading};
 
@@ -24,8 +24,14 @@ pub(crate) struct AgentReplica {
 
 impl AgentReplica {
     /// Starts the replica in the pod `name`. It releases the Lease when the agent drains.
-    pub(crate) fn start(client: Client, name: String, secrets: &Arc<StateSecrets>, shutdown: &Shutdown) -> Self {
-        let Standing { holds, away_since } = lease::start(client, name, shutdown);
+    pub(crate) fn start(
+        client: Client,
+        name: String,
+        role: LeaseRole,
+        secrets: &Arc<StateSecrets>,
+        shutdown: &Shutdown,
+    ) -> Self {
+        let Standing { holds, away_since } = lease::start(client, name, role, shutdown);
         let (leads_tx, leads) = watch::channel(false);
         let followed = Arc::clone(secrets);
         let tasks = [

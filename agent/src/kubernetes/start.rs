@@ -16,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::imports::{self, ClustersetAddresses, ImportSources};
 use super::join::Joiner;
+use super::lease::LeaseRole;
 use super::replica::AgentReplica;
 use super::state::{SecretsError, StateSecrets};
 use super::status::{self, InForce, StatusSources};
@@ -94,7 +95,9 @@ impl Cluster {
         }
         let Some(()) = super::revoked::start(client.clone(), &config.data_dir, stop).await else { return Ok(None) };
         let name = std::env::var("POD_NAME").unwrap_or_else(|_| format!("agent-{:016x}", rand::random::<u64>()));
-        let replica = AgentReplica::start(client.clone(), name.clone(), &secrets, shutdown);
+        // What a version on trial wrote, the other one might not read.
+        let role = if config.revision.is_some() { LeaseRole::Observer } else { LeaseRole::Candidate };
+        let replica = AgentReplica::start(client.clone(), name.clone(), role, &secrets, shutdown);
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
@@ -188,9 +191,11 @@ impl Cluster {
         stop: &CancellationToken,
     ) {
         let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
-        let (leads, resources) = (self.replica.leads.clone(), config.sidecar_resources.clone());
+        let (resources, revision) = (config.sidecar_resources.clone(), config.revision.clone());
+        let chosen = injection::Options { resources, capture: config.capture, revision, ..injection::Options::new("") };
+        let leads = self.replica.leads.clone();
         tokio::spawn(async move {
-            if let Err(error) = webhook::run(client, (listener, resources), authority, leads, stop).await {
+            if let Err(error) = webhook::run(client, (listener, chosen), authority, leads, stop).await {
                 tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
             }
         });

@@ -11,7 +11,7 @@ use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{ListParams, PostParams};
 use kube::runtime::{WatchStreamExt as _, watcher::watch_object};
-use kube::{Api, Client};
+use kube::{Api, Client, ResourceExt as _};
 use mesh::model::SYSTEM_NAMESPACE;
 use tokio::sync::watch;
 use tokio::time::timeout;
@@ -22,9 +22,9 @@ use super::state::{CA_SECRET, secret_of_texts, texts_of_secret};
 
 /// For one request.
 const TIMEOUT: Duration = Duration::from_secs(10);
-/// Selects the pods of agents.
-const AGENTS: &str = "app.kubernetes.io/name=isthmus-agent";
-/// How long a list of them is used. A proxy that moves to a new one is remembered by the old one for longer.
+/// The label that says which program a pod runs.
+const NAME_LABEL: &str = "app.kubernetes.io/name";
+/// How long a list of the agents' pods is used. A proxy that moves to a new one is remembered by the old one for longer.
 const AGENTS_MAX_AGE: Duration = Duration::from_secs(3);
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;
@@ -70,9 +70,10 @@ impl TrustObjects {
     pub(crate) async fn agents(&mut self) -> Result<BTreeSet<String>, Failure> {
         if self.agents_listed_at.is_none_or(|at| at.elapsed() > AGENTS_MAX_AGE) {
             let pods: Api<Pod> = Api::namespaced(self.client.clone(), SYSTEM_NAMESPACE);
-            let pods = timeout(TIMEOUT, pods.list(&ListParams::default().labels(AGENTS))).await??.items;
+            let pods = timeout(TIMEOUT, pods.list(&ListParams::default())).await??.items;
             self.agents = pods
                 .into_iter()
+                .filter(|pod| pod.labels().get(NAME_LABEL).is_some_and(|name| injection::is_agent_label(name)))
                 .filter(|pod| runs(pod, SystemTime::now()))
                 .filter_map(|pod| pod.metadata.name)
                 .collect();

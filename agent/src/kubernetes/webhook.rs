@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime};
 use backoff::Backoff;
 use futures_util::FutureExt as _;
 use identity::{ClusterCa, Credentials, IssueError, Svid, TrustBundles};
-use injection::{Options, Resources, WEBHOOK_HOST};
+use injection::{Options, agent_host};
 use k8s_openapi::api::core::v1::Pod;
 use kube::{Api, Client};
 use mesh::model::{SYSTEM_NAMESPACE, SpiffeId};
@@ -43,14 +43,17 @@ pub(crate) enum WebhookError {
     Tls(#[source] identity::TlsConfigError),
 }
 
-/// Answers the API server until shutdown. Only the agent that `leads` writes the root.
+/// Answers the API server until shutdown. Only the agent that `leads` writes the root. What `chosen` says of image
+/// and Kubernetes is replaced by what is found.
 pub(crate) async fn run(
     client: Client,
-    (listener, resources): (TcpListener, Resources),
+    (listener, chosen): (TcpListener, Options),
     authority: LiveAuthority,
     leads: watch::Receiver<bool>,
     shutdown: CancellationToken,
 ) -> Result<(), WebhookError> {
+    let host = agent_host(chosen.revision.as_ref());
+    let issue = |ca: &ClusterCa| issue(ca, &host);
     let (svid_tx, svid) =
         watch::channel(Some(Arc::new(issue(&authority.borrow().ca).map_err(WebhookError::Certificate)?)));
     let credentials = Credentials::new(svid, watch::channel(Arc::new(TrustBundles::new())).1);
@@ -59,7 +62,8 @@ pub(crate) async fn run(
     let keep = |current: &Authority| ca_bundle::keep(client.clone(), current.roots_pem().into_bytes()).boxed();
     let work = async {
         let serving = async {
-            let options = Options { resources, ..options(&client).await };
+            let Options { image, image_pull_policy, native_sidecar, .. } = options(&client).await;
+            let options = Options { image, image_pull_policy, native_sidecar, ..chosen };
             serve::serve(listener, tls, Arc::new(options), shutdown.clone()).await;
         };
         let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());
@@ -72,9 +76,9 @@ pub(crate) async fn run(
     Ok(())
 }
 
-fn issue(ca: &ClusterCa) -> Result<Svid, IssueError> {
+fn issue(ca: &ClusterCa, host: &str) -> Result<Svid, IssueError> {
     let id = SpiffeId::system(ca.trust_domain().clone(), ACCOUNT).map_err(|_| IssueError::Validity)?;
-    ca.issue_for_host(&id, WEBHOOK_HOST, CERTIFICATE_TTL, SystemTime::now())
+    ca.issue_for_host(&id, host, CERTIFICATE_TTL, SystemTime::now())
 }
 
 /// Sidecars have the image of this agent, and what this version of Kubernetes supports.

@@ -2,8 +2,11 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::names::{ADMIN_PORT, CAPTURE_CONTAINER, PROBES_VARIABLE, PROXY_CONFIG_MAP, SIDECAR_CONTAINER};
-use crate::options::{Options, PROXY_USER};
+use crate::names::{
+    ADMIN_PORT, CAPTURE_CONTAINER, PROBES_VARIABLE, PROXY_CONFIG_MAP, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
+};
+use crate::options::{Capture, Options, PROXY_USER};
+use crate::revision::agent_host;
 
 /// Configuration, roots and addresses from the agent; the pod's annotations.
 const CONFIG_VOLUME: &str = "isthmus-proxy";
@@ -15,6 +18,16 @@ const STATE_VOLUME: &str = "isthmus-state";
 pub(crate) const VOLUMES: [&str; 3] = [CONFIG_VOLUME, TOKEN_VOLUME, STATE_VOLUME];
 
 const CONFIG_FILE: &str = "/etc/isthmus/sidecar.yaml";
+/// The configuration of every sidecar. `capture.mark` is 0 because a sidecar has no capability; the kernel exempts it by its
+/// user.
+pub const SIDECAR_CONFIG: &str = "\
+credential: /etc/isthmus/credential.json
+cache_dir: /var/lib/isthmus
+listen: {outbound: '127.0.0.1:15002', mtls: '[::]:15008', admin: '[::]:15020'}
+# Each pod has its own address: the flag --bind.
+bind: 0.0.0.0
+capture: {mark: 0}
+";
 
 /// How the sidecar runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -25,14 +38,18 @@ pub(crate) enum SidecarKind {
     Ordinary,
 }
 
-/// The init container that configures the kernel.
-pub(crate) fn capture(options: &Options, resources: &Value) -> Value {
-    let user = PROXY_USER.to_string();
+/// The options of `isthmus-sidecar capture` for a pod, with the files of [`SIDECAR_CONFIG`] and of its annotations.
+pub fn capture_arguments(config: &str, annotations: &str) -> [String; 6] {
+    ["--config", config, "--annotations", annotations, "--proxy-uid", &PROXY_USER.to_string()].map(str::to_owned)
+}
+
+/// The init container that configures the kernel, or that waits until the CNI plugin has.
+pub(crate) fn capture(by: Capture, options: &Options, resources: &Value) -> Value {
     let mut container = json!({
         "name": CAPTURE_CONTAINER,
         "image": options.image,
         "command": ["isthmus-sidecar", "capture", "apply"],
-        "args": ["--config", CONFIG_FILE, "--annotations", "/etc/isthmus/annotations", "--proxy-uid", user],
+        "args": capture_arguments(CONFIG_FILE, "/etc/isthmus/annotations"),
         "resources": resources,
         "securityContext": {
             "allowPrivilegeEscalation": false,
@@ -48,8 +65,27 @@ pub(crate) fn capture(options: &Options, resources: &Value) -> Value {
         "terminationMessagePolicy": "FallbackToLogsOnError",
         "volumeMounts": [{"name": CONFIG_VOLUME, "mountPath": "/etc/isthmus", "readOnly": true}],
     });
+    if by == Capture::Cni {
+        container["name"] = json!(VALIDATION_CONTAINER);
+        container["command"][2] = json!("wait");
+        container["securityContext"] = unprivileged();
+    }
     set_pull_policy(&mut container, options);
     container
+}
+
+/// As the Pod Security Standard `restricted` asks.
+fn unprivileged() -> Value {
+    json!({
+        "allowPrivilegeEscalation": false,
+        "capabilities": {"drop": ["ALL"]},
+        "privileged": false,
+        "readOnlyRootFilesystem": true,
+        "runAsGroup": PROXY_USER,
+        "runAsNonRoot": true,
+        "runAsUser": PROXY_USER,
+        "seccompProfile": {"type": "RuntimeDefault"},
+    })
 }
 
 /// The sidecar.
@@ -75,16 +111,7 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
         "ports": [{"name": "isthmus-admin", "containerPort": ADMIN_PORT, "protocol": "TCP"}],
         "readinessProbe": {"httpGet": ready, "periodSeconds": 5, "timeoutSeconds": 3, "failureThreshold": 4},
         "resources": resources,
-        "securityContext": {
-            "allowPrivilegeEscalation": false,
-            "capabilities": {"drop": ["ALL"]},
-            "privileged": false,
-            "readOnlyRootFilesystem": true,
-            "runAsGroup": PROXY_USER,
-            "runAsNonRoot": true,
-            "runAsUser": PROXY_USER,
-            "seccompProfile": {"type": "RuntimeDefault"},
-        },
+        "securityContext": unprivileged(),
         "terminationMessagePolicy": "FallbackToLogsOnError",
         "volumeMounts": [
             {"name": CONFIG_VOLUME, "mountPath": "/etc/isthmus", "readOnly": true},
@@ -92,6 +119,9 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
             {"name": STATE_VOLUME, "mountPath": "/var/lib/isthmus"},
         ],
     });
+    if options.revision.is_some() {
+        add_arguments(&mut container, &["--agent", &agent_host(options.revision.as_ref())]);
+    }
     if kind == SidecarKind::Native {
         container["restartPolicy"] = json!("Always");
         // The hook runs when the pod begins to terminate, long before SIGTERM. The pod may share its process ids.
@@ -122,17 +152,18 @@ pub(crate) fn hold_application(kind: SidecarKind, container: &mut Value) {
 /// Has UDP captured, too. The sidecar answers from the addresses and ports of others, which takes two capabilities.
 /// Kubernetes gives capabilities to root alone, so the kernel then knows the sidecar by its group, as in Istio's mode TPROXY.
 pub(crate) fn capture_udp(capture: &mut Value, sidecar: &mut Value) {
-    let add_arguments = |container: &mut Value, more: &[&str]| {
-        if let Some(arguments) = container["args"].as_array_mut() {
-            arguments.extend(more.iter().map(|word| json!(word)));
-        }
-    };
     add_arguments(capture, &["--capture-udp", "--proxy-gid", &PROXY_USER.to_string()]);
     add_arguments(sidecar, &["--capture-udp"]);
     let security = &mut sidecar["securityContext"];
     security["capabilities"]["add"] = json!(["NET_BIND_SERVICE", "NET_RAW"]);
     security["runAsUser"] = json!(0);
     security["runAsNonRoot"] = json!(false);
+}
+
+fn add_arguments(container: &mut Value, more: &[&str]) {
+    if let Some(arguments) = container["args"].as_array_mut() {
+        arguments.extend(more.iter().map(|word| json!(word)));
+    }
 }
 
 fn set_pull_policy(container: &mut Value, options: &Options) {

@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 
 use json_patch::Patch;
 use k8s_openapi::api::core::v1::{Pod, PodSpec};
-use serde_json::{Map, json};
+use serde_json::{Map, Value, json};
 
 use crate::containers::{self, SidecarKind, VOLUMES};
 use crate::names::{
-    CAPTURE_CONTAINER, CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_NATIVE_SIDECAR, ISTIO_REWRITE_PROBES, MESHED_LABEL,
-    SIDECAR_CONTAINER,
+    CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_NATIVE_SIDECAR, ISTIO_REWRITE_PROBES, MESHED_LABEL,
+    REVISION_LABEL, SIDECAR_CONTAINER,
 };
-use crate::options::{Options, PROXY_USER};
+use crate::options::{Capture, Options, PROXY_USER};
 use crate::patch::PatchBuilder;
 use crate::policy::{Namespace, SkipReason, skip_reason};
 use crate::probes;
@@ -59,10 +59,17 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let native = boolean(annotations, ISTIO_NATIVE_SIDECAR)?.unwrap_or(options.native_sidecar);
     let kind = if native { SidecarKind::Native } else { SidecarKind::Ordinary };
 
+    let udp = boolean(annotations, CAPTURE_UDP)? == Some(true);
+    // A pod that captures UDP has privileges anyway.
+    let mut capture =
+        containers::capture(if udp { Capture::InitContainer } else { options.capture }, options, &resources);
+
     let mut patch = PatchBuilder::default();
     let no_labels = pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty);
-    patch.extend_map(&["metadata", "labels"], no_labels, Map::from_iter([(MESHED_LABEL.to_owned(), json!("true"))]));
-    let added = new_annotations(spec, annotations, kind, options);
+    let mut labels = Map::from_iter([(MESHED_LABEL.to_owned(), json!("true"))]);
+    labels.extend(options.revision.as_ref().map(|revision| (REVISION_LABEL.to_owned(), json!(revision))));
+    patch.extend_map(&["metadata", "labels"], no_labels, labels);
+    let added = new_annotations(spec, annotations, (&capture, kind), options);
     patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), added);
     let no_volumes = spec.volumes.as_ref().is_none_or(Vec::is_empty);
     patch.append(&["spec", "volumes"], no_volumes, containers::volumes());
@@ -71,12 +78,11 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         Some(false) => Map::new(),
         _ => probes::take_over(spec, &mut patch),
     };
-    let mut capture = containers::capture(options, &resources);
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
     if hold_application {
         containers::hold_application(kind, &mut sidecar);
     }
-    if boolean(annotations, CAPTURE_UDP)? == Some(true) {
+    if udp {
         if let Some(field) = field_with_proxy_id(spec, "runAsGroup") {
             return Err(Refusal::ProxyGroup { field });
         }
@@ -125,12 +131,14 @@ fn boolean(annotations: &BTreeMap<String, String>, annotation: &'static str) -> 
 fn new_annotations(
     spec: &PodSpec,
     annotations: &BTreeMap<String, String>,
-    kind: SidecarKind,
+    (capture, kind): (&Value, SidecarKind),
     options: &Options,
-) -> Map<String, serde_json::Value> {
-    let containers = [CAPTURE_CONTAINER, SIDECAR_CONTAINER];
+) -> Map<String, Value> {
+    let containers = json!([capture["name"], SIDECAR_CONTAINER]);
     let injected = json!({"image": options.image, "containers": containers, "volumes": VOLUMES});
     let mut added = Map::from_iter([(INJECTED_ANNOTATION.to_owned(), json!(injected.to_string()))]);
+    // Istio's injector is asked after ours, by the order of their names. Its label is left alone: selectors may have it.
+    added.insert(ISTIO_INJECT.to_owned(), json!("false"));
     // `kubectl exec` and `kubectl logs` choose the first container, which an ordinary sidecar now is.
     let application = spec.containers.first().filter(|_| kind == SidecarKind::Ordinary);
     const DEFAULT_CONTAINER: &str = "kubectl.kubernetes.io/default-container";
@@ -149,8 +157,6 @@ fn endless_job(spec: &PodSpec, kind: SidecarKind) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::Value;
-
     use super::*;
 
     /// The specification of a pod after the injection, and the warnings.
@@ -180,6 +186,24 @@ mod tests {
             let refused = injected(&json!({"proxy.istio.io/config": text}), 1, true).unwrap_err();
             assert!(refused.starts_with("metadata.annotations[proxy.istio.io/config]: "), "{refused}");
         }
+    }
+
+    #[test]
+    fn with_the_cni_plugin_only_a_pod_that_captures_udp_gets_a_privilege() {
+        let options = Options { capture: Capture::Cni, revision: "canary".parse().ok(), ..Options::new("isthmus") };
+        let injected = |annotations: Value| {
+            let mut pod = json!({"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": "web"}]}});
+            let injection = plan(&serde_json::from_value(pod.clone()).unwrap(), &options).unwrap();
+            json_patch::patch(&mut pod, &injection.patch).unwrap();
+            pod
+        };
+        let pod = injected(json!({}));
+        let (validation, sidecar) = (&pod["spec"]["initContainers"][0], &pod["spec"]["initContainers"][1]);
+        assert_eq!(validation["command"], json!(["isthmus-sidecar", "capture", "wait"]));
+        assert_eq!(validation["securityContext"], sidecar["securityContext"]);
+        assert!(sidecar["args"].to_string().ends_with(r#""--agent","agent-canary.isthmus-system.svc"]"#), "{sidecar}");
+        assert_eq!(pod["metadata"]["labels"][REVISION_LABEL], "canary");
+        assert_eq!(injected(json!({CAPTURE_UDP: "true"}))["spec"]["initContainers"][0]["name"], "isthmus-capture");
     }
 
     #[test]

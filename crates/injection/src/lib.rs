@@ -22,17 +22,20 @@ mod probes;
 mod proxy_config;
 mod refusal;
 mod resources;
+mod revision;
 mod webhook;
 
+pub use containers::{SIDECAR_CONFIG, capture_arguments};
 pub use inject::{Decision, Injection, inject};
 pub use json_patch::Patch;
 pub use names::{
-    CAPTURE_CONTAINER, INJECTED_ANNOTATION, INJECTION_LABEL, MESHED_LABEL, PROBES_VARIABLE, PROXY_CONFIG_MAP,
-    SIDECAR_CONTAINER,
+    CAPTURE_CONTAINER, INJECTED_ANNOTATION, INJECTION_LABEL, ISTIO_REVISION_LABEL, MESHED_LABEL, PROBES_VARIABLE,
+    PROXY_CONFIG_MAP, REVISION_LABEL, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
 };
 pub use object::{ObjectOutcome, inject_object};
-pub use options::{Options, PROXY_USER};
+pub use options::{Capture, Options, PROXY_USER};
 pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason};
 pub use refusal::Refusal;
 pub use resources::{Resources, ResourcesError};
-pub use webhook::{WEBHOOK_CONFIGURATION, WEBHOOK_HOST, webhook_configuration};
+pub use revision::{Revision, RevisionError, agent_host, agent_name, is_agent_label};
+pub use webhook::{Scope, WEBHOOK_CONFIGURATION, is_istios_injector, webhook_configuration};

@@ -4,6 +4,10 @@
 pub const SIDECAR_CONTAINER: &str = "isthmus-sidecar";
 /// The init container that has the kernel hand the pod's connections to the sidecar.
 pub const CAPTURE_CONTAINER: &str = "isthmus-capture";
+/// The init container that takes its place where the CNI plugin does that, and waits for it.
+pub const VALIDATION_CONTAINER: &str = "isthmus-validation";
+/// On a pod whose sidecar is of another revision than the default one: its name.
+pub const REVISION_LABEL: &str = "isthmus.dev/revision";
 /// `"true"` on a pod with a sidecar.
 pub const MESHED_LABEL: &str = "isthmus.dev/meshed";
 /// `enabled` or `disabled` on a namespace; takes precedence over `istio-injection`.
@@ -19,7 +23,7 @@ pub const PROBES_VARIABLE: &str = "ISTHMUS_APP_PROBES";
 /// Istio's label of namespaces.
 pub(crate) const ISTIO_INJECTION_LABEL: &str = "istio-injection";
 /// Istio's label for the revision that injects.
-pub(crate) const ISTIO_REVISION_LABEL: &str = "istio.io/rev";
+pub const ISTIO_REVISION_LABEL: &str = "istio.io/rev";
 /// Istio's label, earlier annotation, of single pods.
 pub(crate) const ISTIO_INJECT: &str = "sidecar.istio.io/inject";
 /// Istio's annotation that chooses between a native sidecar and an ordinary container.

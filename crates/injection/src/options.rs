@@ -1,6 +1,7 @@
 //! What the injector is told.
 
 use crate::resources::Resources;
+use crate::revision::Revision;
 
 /// User and group of the sidecar. The kernel does not capture connections of this user.
 pub const PROXY_USER: i64 = 1337;
@@ -16,11 +17,31 @@ pub struct Options {
     pub native_sidecar: bool,
     /// For pods whose annotations name none.
     pub resources: Resources,
+    /// Who sets up the capture.
+    pub capture: Capture,
+    /// Whose agents the sidecar uses; `None`: the default ones.
+    pub revision: Option<Revision>,
+}
+
+/// Who has the kernel hand a pod's connections to its sidecar.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Capture {
+    /// A container of the pod, with `NET_ADMIN`.
+    InitContainer,
+    /// The CNI plugin of the node. The pod needs no privilege.
+    Cni,
 }
 
 impl Options {
     /// Native sidecars with the default resources.
     pub fn new(image: impl Into<String>) -> Self {
-        Self { image: image.into(), image_pull_policy: None, native_sidecar: true, resources: Resources::default() }
+        Self {
+            image: image.into(),
+            image_pull_policy: None,
+            native_sidecar: true,
+            resources: Resources::default(),
+            capture: Capture::InitContainer,
+            revision: None,
+        }
     }
 }

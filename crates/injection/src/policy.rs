@@ -8,9 +8,11 @@ use k8s_openapi::api::core::v1::Pod;
 use crate::names::{
     CAPTURE_CONTAINER, INJECTION_LABEL, ISTIO_INJECT, ISTIO_INJECTION_LABEL, ISTIO_REVISION_LABEL, SIDECAR_CONTAINER,
 };
+use crate::revision::DEFAULT_REVISION;
 
 /// Their pods never get a sidecar: Kubernetes and the mesh must start without the mesh.
-pub const SYSTEM_NAMESPACES: [&str; 4] = ["isthmus-system", "kube-node-lease", "kube-public", "kube-system"];
+pub const SYSTEM_NAMESPACES: [&str; 5] =
+    ["isthmus-cni", "isthmus-system", "kube-node-lease", "kube-public", "kube-system"];
 
 /// The namespace of a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,12 +36,13 @@ pub enum NamespacePolicy {
 
 impl NamespacePolicy {
     /// Reads the labels of a namespace. Our label takes precedence, so that a namespace can move from Istio to Isthmus or
-    /// back while both are installed. A namespace of a revision of Istio belongs to Istio.
+    /// back while both are installed. A namespace of another revision is not for the default one.
     pub fn from_labels(labels: &BTreeMap<String, String>) -> Self {
         let value = |label| labels.get(label).map(String::as_str);
         match value(INJECTION_LABEL).or(value(ISTIO_INJECTION_LABEL)) {
             Some("enabled") => Self::Enabled,
             Some(_) => Self::Disabled,
+            None if value(ISTIO_REVISION_LABEL) == Some(DEFAULT_REVISION) => Self::Enabled,
             None if labels.contains_key(ISTIO_REVISION_LABEL) => Self::Disabled,
             None => Self::OnRequest,
         }

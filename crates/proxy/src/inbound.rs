@@ -7,6 +7,7 @@
 mod flow;
 mod http;
 mod mtls;
+mod plain_text;
 mod udp;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -26,6 +27,8 @@ use crate::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use crate::outbound::Directory;
 use crate::policy_enforcer::{DownstreamInfo, PolicyEnforcer};
 use crate::pool::plain::PlainPool;
+use plain_text::PlainTextClients;
+pub use plain_text::{PlainTextClient, PlainTextReport};
 
 /// A port of the workload and where its application listens.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -79,6 +82,7 @@ struct Engine {
     config: InboundConfig,
     plain: PlainPool,
     handshakes: HandshakeLimiter,
+    plain_text_clients: PlainTextClients,
     /// One for all ports, and one for each port that has limits of its own.
     circuit_breakers: Mutex<BTreeMap<Option<u16>, Arc<CircuitBreaker>>>,
 }
@@ -146,6 +150,7 @@ impl Inbound {
         let engine = Arc::new(Engine {
             plain: PlainPool::new(config.credentials.clone(), APP_CONNECT_TIMEOUT, config.dialer, pod),
             handshakes: config.limits.handshakes(),
+            plain_text_clients: PlainTextClients::new(),
             circuit_breakers: Mutex::default(),
             config,
         });
@@ -184,11 +189,17 @@ impl Inbound {
         listen::accept(listener, &config.limits, &config.life, |accepted| {
             let engine = self.0.clone();
             async move {
-                let local = accepted.stream.local_addr().ok();
+                let local =
+                    accepted.stream.local_addr().ok().map(|it| SocketAddr::new(it.ip().to_canonical(), it.port()));
                 engine.serve_plain_connection(accepted, local, number).await;
             }
         })
         .await;
+    }
+
+    /// Who was let in without mutual TLS.
+    pub fn plain_text_clients(&self) -> PlainTextReport {
+        self.0.plain_text_clients.report()
     }
 
     /// Serves one captured connection in plain text, whose destination was `original`.

@@ -69,6 +69,8 @@ pub struct Options {
     pub udp: bool,
     /// The cluster's DNS shim: datagrams to its port 53 are never captured.
     pub resolver: Option<IpAddr>,
+    /// Whether a process without privileges can find out that the ruleset is in force ([`super::wait_until_applied`]).
+    pub validation: bool,
 }
 
 impl Options {
@@ -91,6 +93,7 @@ impl Options {
             virtual_interfaces: BTreeSet::new(),
             udp: false,
             resolver: None,
+            validation: false,
         }
     }
 

@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 use std::fmt::{Display, Write as _};
+use std::net::{Ipv4Addr, SocketAddrV4};
 
 use ipnet::IpNet;
 
@@ -41,6 +42,8 @@ pub fn removal() -> String {
 const PRIORITY: i32 = -100;
 /// Where packets are marked (`NF_IP_PRI_MANGLE`): after connection tracking.
 const UDP_PRIORITY: i32 = -150;
+/// Leads to the outbound port whatever is excluded, and without the ruleset nowhere.
+pub(super) const VALIDATION_ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 6), 15007);
 /// The mark of captured datagrams, and the number of their routing table.
 pub const UDP_MARK: u32 = 1338;
 
@@ -55,6 +58,10 @@ fn chain(name: &str, hook: &str, rules: &[String]) -> String {
 /// Connections of the application.
 fn outbound(options: &Options) -> Vec<String> {
     let mut rules = vec!["meta l4proto != tcp return".to_owned()];
+    if options.validation {
+        let (ip, port) = (VALIDATION_ADDRESS.ip(), VALIDATION_ADDRESS.port());
+        rules.push(format!("ip daddr {ip} tcp dport {port} redirect to :{}", options.outbound_port));
+    }
     rules.extend(set("oifname", options.exclude_interfaces.iter().map(quoted), "return"));
     rules.extend(set("tcp dport", &options.exclude_outbound_ports, "return"));
     // The sidecar's own connections: capturing them would be a loop.

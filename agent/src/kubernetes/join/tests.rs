@@ -77,7 +77,13 @@ async fn joiner(server: &ApiServer, file: PathBuf, disk: &Path) -> Joiner {
 async fn joined(server: &ApiServer, pod: &str, file: PathBuf, disk: &Path) -> MemberFile {
     let joiner = joiner(server, file, disk).await;
     joiner
-        .run(&AgentReplica::start(server.client(), pod.to_owned(), &joiner.secrets, &telemetry::Shutdown::manual()))
+        .run(&AgentReplica::start(
+            server.client(),
+            pod.to_owned(),
+            crate::kubernetes::lease::LeaseRole::Candidate,
+            &joiner.secrets,
+            &telemetry::Shutdown::manual(),
+        ))
         .await;
     MemberFile::load(disk).expect("a member")
 }

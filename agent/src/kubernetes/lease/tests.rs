@@ -10,7 +10,7 @@ const LEASE: &str = "leases/isthmus-system/agent";
 
 fn candidate(server: &ApiServer, name: &str) -> (Standing, Shutdown) {
     let shutdown = Shutdown::manual();
-    (start(server.client(), name.to_owned(), &shutdown), shutdown)
+    (start(server.client(), name.to_owned(), LeaseRole::Candidate, &shutdown), shutdown)
 }
 
 /// How long it takes until an agent holds the Lease, or no longer does.
@@ -72,4 +72,13 @@ async fn a_lease_that_was_deleted_is_made_again() {
     time_until(&mut candidate(&server, "a").0, true).await;
     server.put(LEASE, serde_json::Value::Null);
     server.wait_until(|server| server.object(LEASE).is_some_and(|lease| lease["spec"]["holderIdentity"] == "a")).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_agent_of_a_further_revision_leaves_a_free_lease_alone() {
+    let (server, shutdown) = (ApiServer::default(), Shutdown::manual());
+    let observer = start(server.client(), "canary".to_owned(), LeaseRole::Observer, &shutdown);
+    sleep(Duration::from_secs(60)).await;
+    assert_eq!(server.object(LEASE), None);
+    assert_eq!((*observer.holds.borrow(), *observer.away_since.borrow()), (false, None));
 }

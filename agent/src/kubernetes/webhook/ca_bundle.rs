@@ -6,12 +6,12 @@ use backoff::Backoff;
 use injection::WEBHOOK_CONFIGURATION;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
-use kube::api::{Patch, PatchParams};
+use kube::api::PostParams;
 use kube::runtime::{WatchStreamExt as _, watcher};
 use kube::{Api, Client};
-use serde_json::{Value, json};
 use tokio_stream::StreamExt as _;
 
+const FIELD_MANAGER: &str = "isthmus-agent";
 /// Delays after the API server refused a write or did not answer.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
@@ -36,28 +36,25 @@ pub(super) async fn keep(client: Client, bundle: Vec<u8>) {
 
 async fn update(api: &Api<MutatingWebhookConfiguration>, bundle: &[u8]) -> kube::Result<()> {
     let Some(found) = api.get_opt(WEBHOOK_CONFIGURATION).await? else { return Ok(()) };
-    if let Some(change) = change(&found, bundle) {
-        let parameters = PatchParams::apply("isthmus-agent").force();
-        api.patch(WEBHOOK_CONFIGURATION, &parameters, &Patch::Apply(change)).await?;
+    if let Some(changed) = changed(&found, bundle) {
+        let parameters = PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), dry_run: false };
+        api.replace(WEBHOOK_CONFIGURATION, &parameters, &changed).await?;
         tracing::info!("the webhook's configuration has the CA's root");
     }
     Ok(())
 }
 
-/// What to apply so that every webhook has the bundle and nothing else changes; `None` if each has it. All webhooks are
-/// named, because a field that is left out in a later apply is removed.
-fn change(found: &MutatingWebhookConfiguration, bundle: &[u8]) -> Option<Value> {
-    let webhooks = found.webhooks.as_deref().unwrap_or_default();
-    let wanted = Some(ByteString(bundle.to_vec()));
-    if webhooks.iter().all(|webhook| webhook.client_config.ca_bundle == wanted) {
-        return None;
+/// The configuration with the bundle in every webhook; `None` if it is so.
+///
+/// Server-side apply would make the agent an owner of each webhook, and the installer could remove none. Earlier agents
+/// used it, so their claim is dropped.
+fn changed(found: &MutatingWebhookConfiguration, bundle: &[u8]) -> Option<MutatingWebhookConfiguration> {
+    let mut wanted = found.clone();
+    for webhook in wanted.webhooks.iter_mut().flatten() {
+        webhook.client_config.ca_bundle = Some(ByteString(bundle.to_vec()));
     }
-    let webhooks: Vec<Value> =
-        webhooks.iter().map(|webhook| json!({"name": webhook.name, "clientConfig": {"caBundle": wanted}})).collect();
-    Some(json!({
-        "apiVersion": "admissionregistration.k8s.io/v1",
-        "kind": "MutatingWebhookConfiguration",
-        "metadata": {"name": WEBHOOK_CONFIGURATION},
-        "webhooks": webhooks,
-    }))
+    if let Some(owners) = &mut wanted.metadata.managed_fields {
+        owners.retain(|it| (it.manager.as_deref(), it.operation.as_deref()) != (Some(FIELD_MANAGER), Some("Apply")));
+    }
+    (wanted != *found).then_some(wanted)
 }

@@ -10,6 +10,7 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 use super::*;
 use crate::kubernetes::testing::ApiServer;
 
+const WEBHOOK_HOST: &str = "agent.isthmus-system.svc";
 const CONFIGURATION: &str = "mutatingwebhookconfigurations/isthmus-sidecar-injector";
 
 /// A webhook, and an API server that has its configuration.
@@ -30,11 +31,11 @@ impl World {
         let mut roots = RootCertStore::empty();
         roots.add(ca.root_der().clone()).expect("a root");
         let api_server = ApiServer::default();
-        let configuration = serde_json::to_value(injection::webhook_configuration(None)).expect("JSON");
+        let configuration = serde_json::to_value(injection::webhook_configuration(&Default::default())).expect("JSON");
         api_server.put(CONFIGURATION, configuration);
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a listener");
         let (address, shutdown) = (listener.local_addr().expect("an address"), CancellationToken::new());
-        let credentials = Credentials::fixed(issue(&ca).expect("a certificate"), TrustBundles::new());
+        let credentials = Credentials::fixed(issue(&ca, WEBHOOK_HOST).expect("a certificate"), TrustBundles::new());
         let tls = credentials.server_config_without_client_cert(&[]).expect("TLS");
         let options = Options::new("isthmus:1");
         tokio::spawn(serve::serve(listener, tls, Arc::new(options), shutdown.clone()));
@@ -120,9 +121,10 @@ async fn every_webhook_has_the_root_again_after_somebody_removed_it() {
         let webhooks = api_server.object(CONFIGURATION).expect("it is there")["webhooks"].clone();
         webhooks.as_array().expect("a list").iter().map(|webhook| webhook["clientConfig"]["caBundle"].clone()).collect()
     };
-    let complete = |api_server: &ApiServer| bundles(api_server) == vec![json!(world.bundle); 3];
+    let complete = |api_server: &ApiServer| bundles(api_server) == vec![json!(world.bundle); 5];
     world.api_server.wait_until(complete).await;
-    let configuration = serde_json::to_value(injection::webhook_configuration(Some(b"other"))).expect("JSON");
+    let mut configuration = serde_json::to_value(injection::webhook_configuration(&Default::default())).expect("JSON");
+    configuration["webhooks"][0]["clientConfig"]["caBundle"] = BASE64_STANDARD.encode("other").into();
     world.api_server.put(CONFIGURATION, configuration);
     world.api_server.wait_until(complete).await;
 }

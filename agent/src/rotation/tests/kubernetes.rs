@@ -27,7 +27,13 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
     let secrets = StateSecrets::restore(server.client(), disk.path()).await.unwrap();
     secrets.keep_ca().await.unwrap();
     let restored = store::restore(disk.path(), ClusterCa::load(&disk.path().join("ca")).unwrap()).unwrap();
-    let replica = AgentReplica::start(server.client(), pod.to_owned(), &secrets, &shutdown);
+    let replica = AgentReplica::start(
+        server.client(),
+        pod.to_owned(),
+        crate::kubernetes::lease::LeaseRole::Candidate,
+        &secrets,
+        &shutdown,
+    );
     let (sender, authority) = watch::channel(Arc::new(restored));
     let (hub, snapshots) = (watch::Sender::new(None), watch::Sender::new(None));
     let rotator = Rotator {
@@ -89,7 +95,7 @@ async fn a_rotation_to_a_secret_waits_for_replica_and_webhook_and_outlives_its_l
         let status = json!({"phase": "Running", "containerStatuses": [{"state": {state: {}}}]});
         server.put(&format!("pods/isthmus-system/{pod}"), json!({"metadata": metadata, "status": status}));
     }
-    let mut webhook = serde_json::to_value(injection::webhook_configuration(None)).unwrap();
+    let mut webhook = serde_json::to_value(injection::webhook_configuration(&Default::default())).unwrap();
     server.put(WEBHOOK, webhook.clone());
     let mut first = start(&server, "a").await;
 

@@ -100,8 +100,9 @@ impl Engine {
         let record = self.begin_flow(named, &view, &caller, decision);
         match admitted {
             Ok(admitted) => {
+                let _open = self.plain_text_clients.open(source.ip(), number);
                 let connection = InboundConnection { caller, admitted, record, view };
-                Box::pin(self.serve_connection(stream, connection)).await;
+                Box::pin(Arc::clone(&self).serve_connection(stream, connection)).await;
             }
             Err(denial) => {
                 stream.abort();
