@@ -16,6 +16,7 @@
 mod address_sweeps;
 mod api;
 mod backup;
+mod cluster_profiles;
 mod config;
 mod consensus;
 mod disk;

@@ -59,7 +59,7 @@ pub struct Listeners {
 /// Binds the configured listeners and serves until the shutdown.
 pub async fn run(config: Config, shutdown: Shutdown) -> anyhow::Result<()> {
     let bind = async |name: &str, address| {
-        let bound = telemetry::bind_with_retry(address, || TcpListener::bind(address)).await;
+        let bound = telemetry::listen(address).await;
         bound.with_context(|| format!("listen.{name}: cannot listen on {address}"))
     };
     let listeners = Listeners {
@@ -94,6 +94,7 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     let background = CancellationToken::new();
     tokio::spawn(background.clone().run_until_cancelled_owned(Arc::clone(&trust).run(node.clone())));
     tokio::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
+    tokio::spawn(background.clone().run_until_cancelled_owned(Box::pin(crate::cluster_profiles::run(node.clone()))));
     tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
     let ready = tokio::spawn({
         let node = node.clone();

@@ -156,6 +156,7 @@ pub(crate) fn page() -> String {
          | variable | read by | meaning |\n|---|---|---|\n\
          | `{}` | all | what is logged to standard error, such as `info,gateway=debug`; `info` by default |\n\
          | `{}` | sidecar, gateway | number of worker threads, 1 to 64; 2 by default. Envoy calls it `concurrency` |\n\
+         | `ISTHMUS_CLUSTER_PROFILES` | hub | the namespace in which it lists the members as [ClusterProfiles](conformance/README.md#clusterprofiles) |\n\
          | `SSL_CERT_FILE`, `SSL_CERT_DIR` | sidecar, gateway | root certificates for servers outside the mesh, instead of those of the system |\n\
          | `{}`, `{}` | sidecar, gateway, DNS shim | namespace and name of the pod, for a credential file without `workload` |\n\n\
          Those of `hubctl` are in [its reference](hubctl.md).\n\n\

@@ -1,0 +1,142 @@
+//! Lists the members as ClusterProfiles (KEP-4322) in the Kubernetes cluster where the hub runs, for other multi-cluster
+//! software. The leader writes them, if that cluster has the kind. They have no address and no credential: the hub knows none.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use hub_state::{ClusterRecord, Key, Kind, LeaseRecord, State, Value as Stored};
+use k8s_openapi::jiff::Timestamp;
+use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use kube::{Client, ResourceExt as _};
+use mesh::model::{ClusterName, MeshId};
+use serde_json::{Value, json};
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::node::Node;
+
+/// Names the namespace of the profiles. It is no key of the configuration, which an older release would refuse.
+const NAMESPACE_VARIABLE: &str = "ISTHMUS_CLUSTER_PROFILES";
+const MANAGER_LABEL: &str = "x-k8s.io/cluster-manager";
+const MANAGER: &str = "isthmus";
+/// Between two looks at the members.
+const INTERVAL: Duration = Duration::from_secs(2);
+/// Without a change the API server is asked again after this time: the kind may have come, or a profile was deleted.
+const RESYNC: Duration = Duration::from_secs(30);
+/// For one round of requests; the next one goes on where it ended.
+const TIMEOUT: Duration = Duration::from_secs(60);
+
+type Profiles = BTreeMap<String, Value>;
+
+/// Runs until it is dropped. Outside Kubernetes it does nothing.
+pub(crate) async fn run(node: Node) {
+    let Ok(namespace) = std::env::var(NAMESPACE_VARIABLE) else { return };
+    let client = match Client::try_default().await {
+        Ok(client) => client,
+        Err(error) => return tracing::warn!(%error, "no ClusterProfiles are written: the API server is not known"),
+    };
+    let kind = GroupVersionKind::gvk("multicluster.x-k8s.io", "v1alpha1", "ClusterProfile");
+    let api = Api::namespaced_with(client, &namespace, &ApiResource::from_gvk(&kind));
+    let (mut written, mut resync) = (Profiles::new(), Instant::now());
+    loop {
+        sleep(INTERVAL).await;
+        if node.raft().server_metrics().borrow().current_leader != Some(node.id()) {
+            continue;
+        }
+        let wanted = node.replica().read(|state| profiles(state, &node.inner.mesh));
+        // One that believes itself the leader may be behind, and would delete the profiles of newer members.
+        if (wanted == written && Instant::now() < resync) || node.barrier().await.is_err() {
+            continue;
+        }
+        written = node.replica().read(|state| profiles(state, &node.inner.mesh));
+        match timeout(TIMEOUT, write(&api, &written)).await {
+            Ok(Ok(())) => {}
+            // The cluster has no such kind.
+            Ok(Err(kube::Error::Api(status))) if status.is_not_found() => {}
+            Ok(Err(error)) => tracing::warn!(%error, "the ClusterProfiles are not up to date"),
+            Err(_) => tracing::warn!("the ClusterProfiles are not up to date: the API server is slow"),
+        }
+        resync = Instant::now() + RESYNC;
+    }
+}
+
+async fn write(api: &Api<DynamicObject>, wanted: &Profiles) -> kube::Result<()> {
+    let ours = api.list(&ListParams::default().labels(&format!("{MANAGER_LABEL}={MANAGER}"))).await?;
+    let live: Profiles = ours.into_iter().map(|profile| (profile.name_any(), profile.data)).collect();
+    for name in live.keys().filter(|name| !wanted.contains_key(*name)) {
+        api.delete(name, &DeleteParams::default()).await?;
+    }
+    let parameters = PatchParams::apply("isthmus-hub").force();
+    for (name, profile) in wanted {
+        if live.get(name).is_none_or(|live| ["spec", "status"].iter().any(|part| live[part] != profile[part])) {
+            api.patch(name, &parameters, &Patch::Apply(profile)).await?;
+            api.patch_status(name, &parameters, &Patch::Apply(profile)).await?;
+        }
+    }
+    Ok(())
+}
+
+fn profiles(state: &State, mesh: &MeshId) -> Profiles {
+    let lease = |name: &ClusterName| match state.resources().get(&Key::Lease(name.clone())).map(|it| &it.value) {
+        Some(Stored::Lease(lease)) => Some(lease),
+        _ => None,
+    };
+    let members = state.of_kind(Kind::Cluster).filter_map(|(key, resource)| match (key, &resource.value) {
+        (Key::Cluster(name), Stored::Cluster(record)) => {
+            Some((name.to_string(), profile(name, mesh, record, lease(name))))
+        }
+        _ => None,
+    });
+    members.collect()
+}
+
+fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Option<&LeaseRecord>) -> Value {
+    let condition = |kind: &str, status: &str, reason: &str, message: &str, since_ms: u64| {
+        let since = i64::try_from(since_ms / 1000).ok().and_then(|seconds| Timestamp::from_second(seconds).ok());
+        let since = since.unwrap_or_default().to_string();
+        json!({"type": kind, "status": status, "reason": reason, "message": message, "lastTransitionTime": since})
+    };
+    // Only an agent whose API server answers renews the lease, but a silent one may as well be cut off from the hub.
+    let (status, reason, message) = match lease.is_some_and(|lease| lease.live) {
+        true => ("True", "LeaseRenewed", "its agent renews its lease at the hub"),
+        false => ("Unknown", "LeaseExpired", "the hub does not hear from its agent"),
+    };
+    let changed = lease.map_or(record.joined_at_ms, |lease| lease.changed_at_ms);
+    json!({
+        "apiVersion": "multicluster.x-k8s.io/v1alpha1",
+        "kind": "ClusterProfile",
+        "metadata": {"name": name, "labels": {MANAGER_LABEL: MANAGER}},
+        "spec": {"displayName": name, "clusterManager": {"name": MANAGER}},
+        "status": {
+            "conditions": [
+                condition("Joined", "True", "Joined", "it is a member of the mesh", record.joined_at_ms),
+                condition("ControlPlaneHealthy", status, reason, message, changed),
+            ],
+            "properties": [
+                {"name": "cluster.clusterset.k8s.io", "value": name},
+                {"name": "clusterset.k8s.io", "value": mesh},
+                {"name": "trust-domain.isthmus.dev", "value": record.trust_domain},
+            ],
+        },
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_member_is_healthy_while_its_lease_lives() {
+        let (name, mesh) = ("east".parse().unwrap(), "demo".parse().unwrap());
+        let trust_domain = "east.demo".parse().unwrap();
+        let record = ClusterRecord { trust_domain, joined_at_ms: 1_500, key_fingerprint: [0; 32] };
+        for (live, status, since) in [
+            (Some(true), "True", "1970-01-01T00:01:00Z"),
+            (Some(false), "Unknown", "1970-01-01T00:01:00Z"),
+            (None, "Unknown", "1970-01-01T00:00:01Z"),
+        ] {
+            let lease = live.map(|live| LeaseRecord { live, changed_at_ms: 60_000, epoch: 1 });
+            let healthy = profile(&name, &mesh, &record, lease.as_ref())["status"]["conditions"][1].take();
+            assert_eq!([&healthy["status"], &healthy["lastTransitionTime"]], [status, since]);
+        }
+    }
+}
