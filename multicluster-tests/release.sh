@@ -17,6 +17,9 @@ node_image=${ISTHMUS_KIND_NODE_IMAGE:-}
 [ -n "$node_image" ] || fail "ISTHMUS_KIND_NODE_IMAGE is not set" "name a node image of kind"
 programs=$(realpath "$1")
 cd "$(dirname "$0")/.."
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
+need_helm
 
 run=isthmus-release-test-$$
 image=localhost/$run:1
@@ -190,7 +193,7 @@ for unit in hub agent gateway dns sidecar capture; do
 done
 complaints=$(on east sh -c 'systemd-analyze verify /usr/lib/systemd/system/isthmus-*.service' 2>&1) || true
 if grep isthmus <<<"$complaints"; then fail "systemd complains about the units"; fi
-refuses 'cannot read hub.json' on east isthmus-register default/web-1 --service-account web --agent localhost --out /root/refused
+refuses 'hub.json' on east hubctl register default/web-1 --service-account web --agent localhost
 
 step "docs/packages.md"
 manual east "The hub"
@@ -216,10 +219,10 @@ step "secrets are kept apart, and bad registrations refused"
 prints 'Permission denied' on east runuser -u isthmus-gateway -- cat /var/lib/isthmus/agent/ca/ca.key
 prints 'Permission denied' on east runuser -u isthmus-dns -- cat /etc/isthmus/gateway.json
 prints 'Permission denied' on east runuser -u isthmus-agent -- cat /var/lib/isthmus-hub/tls/hub-ca.key
-refuses 'not NAMESPACE/NAME' on east isthmus-register ../web-1 --service-account web --agent localhost --out /root/refused
-refuses 'not a host' on east isthmus-register default/web-1 --service-account web --agent localhost:15012 --out /root/refused
 # The restarts below show that web-1 still has its secret.
-refuses 'cannot write' on east isthmus-register default/web-1 --service-account web --agent localhost --out /nowhere/refused
+refuses 'NAMESPACE/NAME' on east hubctl register ../web-1 --service-account web --agent localhost
+refuses 'is no host' on east hubctl register default/web-1 --service-account web --agent localhost:15012
+refuses 'belongs to another user' on east hubctl register default/web-1 --service-account web --agent localhost
 
 step "capture, on both sides"
 for pair in east:web west:reviews; do

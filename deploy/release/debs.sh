@@ -63,7 +63,6 @@ for role in agent gateway dns sidecar; do
   service isthmus "isthmus-$role"
 done
 install -m 644 -t isthmus/usr/lib/systemd/system "$here/systemd/isthmus-capture.service"
-install -D "$here/register.sh" isthmus/usr/sbin/isthmus-register
 install -D -m 644 "$here/systemd/tmpfiles.conf" isthmus/usr/lib/tmpfiles.d/isthmus.conf
 mkdir -p isthmus/etc/isthmus/manifests
 build isthmus

@@ -12,6 +12,7 @@ mod inject;
 mod kubernetes;
 mod peer_trust;
 mod quota;
+mod register;
 mod trust;
 
 use std::path::PathBuf;
@@ -30,6 +31,7 @@ pub(crate) use inject::Inject;
 pub(crate) use kubernetes::*;
 pub(crate) use peer_trust::{DataDirectories, PeerTrustCommand, RevocationTarget, Revoke};
 pub(crate) use quota::{QuotaCommand, QuotaLimits};
+pub(crate) use register::Register;
 pub(crate) use trust::*;
 
 /// Operates an Isthmus mesh, and plays with one on this machine.
@@ -77,6 +79,8 @@ pub(crate) enum Command {
     Token(TokenCommand),
     /// Make a cluster a member, with the line that `token create` printed
     JoinCluster(JoinCluster),
+    /// Outside Kubernetes: register a proxy with the agent of this machine, and print its secret credential
+    Register(Register),
     /// Member clusters and their leases
     Clusters,
     /// One cluster's membership
@@ -111,6 +115,8 @@ pub(crate) enum Command {
     Routes(Proxy),
     /// What a proxy asks of clients: mTLS, tokens, authorization, limits; and what its workload may reach
     Policies(Proxy),
+    /// Who reaches workloads without mTLS, and would be refused by STRICT
+    PlainText(PlainText),
     /// Endpoints that a proxy knows, with load and ejection
     Endpoints(Proxy),
     /// Print manifests with sidecars added to their pods, for namespaces where the webhook does not add them
@@ -170,6 +176,18 @@ pub(crate) struct Undrain {
     pub(crate) name: String,
     #[command(flatten)]
     pub(crate) credential: CredentialArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct PlainText {
+    /// Only the workloads of this cluster
+    pub(crate) cluster: Option<String>,
+    /// Only the workloads of this namespace
+    #[arg(short, long)]
+    pub(crate) namespace: Option<String>,
+    /// Leave out clients whose last connection ended longer ago, such as 10m
+    #[arg(long, value_parser = parse_duration)]
+    pub(crate) since: Option<u64>,
 }
 
 #[derive(Debug, Args)]
@@ -254,7 +272,7 @@ pub(crate) struct JoinCluster {
     pub(crate) trust_domain: Option<String>,
     /// The agent's data directory: the cluster joins without Kubernetes
     #[arg(long, required_unless_present = "context", value_name = "DIR")]
-    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "image", "dry_run", "timeout"])]
+    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "image", "dry_run", "helm_values", "timeout"])]
     pub(crate) data: Option<PathBuf>,
     /// The context of the cluster: agent, gateways and DNS shim are installed there, and join
     #[arg(long, value_name = "NAME")]

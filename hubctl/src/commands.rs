@@ -16,9 +16,12 @@ mod install_profile;
 mod join;
 mod mesh;
 mod peer_trust;
+mod plain_text;
 mod proxy;
 mod proxy_status;
 mod quota;
+mod register;
+mod revision;
 mod revocation;
 mod token;
 mod trust;
@@ -50,6 +53,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
             install::hub(context, options).await
         }
+        Command::Install(Install { command: Some(InstallCommand::Dns(options)), .. }) => join::dns(options).await,
         Command::Install(Install { command: None, profile }) => Box::pin(install_profile::run(context, profile)).await,
         Command::Uninstall(options) => uninstall::run(options).await,
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
@@ -59,6 +63,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Quota(command) => quota::run(context, command).await,
         Command::Token(command) => token::run(context, command).await,
         Command::JoinCluster(options) => join::run(context, options).await,
+        Command::Register(options) => register::run(options),
         Command::Clusters => mesh::clusters(context).await,
         Command::Cluster(ClusterCommand::Leave(options)) => cluster::leave(context, options).await,
         Command::Trust(command) => trust::run(context, command).await,
@@ -74,6 +79,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Explain(options) => explain::run(context, options).await,
         Command::Routes(options) => proxy::routes(context, &options.workload).await,
         Command::Policies(options) => proxy::policies(context, &options.workload).await,
+        Command::PlainText(options) => plain_text::run(context, options).await,
         Command::Endpoints(options) => proxy::endpoints(context, &options.workload).await,
         Command::Inject(options) => inject::run(options),
         Command::Version { client } => version::run(context, client).await,

@@ -12,6 +12,8 @@ mod listener;
 mod model;
 pub(crate) mod recorded;
 
+use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::path::Path;
 
 use ::fleet::kind::KindCluster;
@@ -126,6 +128,19 @@ impl Installation {
                 };
                 self.clusters.iter().map(read).collect()
             }
+        }
+    }
+
+    /// Who has which address in a cluster: `<namespace>/<pod>`, or `node <name>`.
+    pub(crate) async fn names_of_addresses(&self, cluster: &Cluster) -> Result<BTreeMap<IpAddr, String>> {
+        match &self.backend {
+            Backend::Fleet(fleet) => {
+                let plans = fleet.plan().clusters.iter().filter(|plan| plan.name.as_str() == cluster.name);
+                let pods = plans.flat_map(|plan| &plan.pods);
+                Ok(pods.map(|pod| (pod.ip.into(), format!("{}/{}", pod.namespace, pod.name))).collect())
+            }
+            Backend::Kubernetes(clients) => kubernetes::names_of_addresses(clients, &cluster.name).await,
+            Backend::Hosts(_) => Ok(BTreeMap::new()),
         }
     }
 

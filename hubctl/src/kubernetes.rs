@@ -5,6 +5,7 @@
 
 pub(crate) mod apply;
 pub(crate) mod changes;
+pub(crate) mod charts;
 pub(crate) mod client;
 pub(crate) mod cluster_dns;
 pub(crate) mod corefile;
@@ -16,6 +17,7 @@ pub(crate) mod hub_plan;
 pub(crate) mod hub_pods;
 pub(crate) mod hub_restore;
 pub(crate) mod manifests;
+pub(crate) mod neighbours;
 pub(crate) mod object;
 pub(crate) mod profile;
 pub(crate) mod wait;

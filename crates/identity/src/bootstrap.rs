@@ -79,6 +79,16 @@ pub fn register(
     registration: &Registration,
     credential_path: &Path,
 ) -> Result<Credential, BootstrapError> {
+    let file = register_with_agent(agent_dir, registration)?;
+    if let Some(directory) = credential_path.parent() {
+        files::create_private_dir(directory)?;
+    }
+    versioned::write(credential_path, &file)?;
+    Credential::load(credential_path)
+}
+
+/// The same, but the credential is returned. It has the only copy of the secret.
+pub fn register_with_agent(agent_dir: &Path, registration: &Registration) -> Result<CredentialFile, BootstrapError> {
     let path = registration_path(agent_dir, &registration.workload)?;
     // The identity must be one that can be issued.
     SpiffeId::new(
@@ -112,12 +122,8 @@ pub fn register(
     if let Some(directory) = path.parent() {
         files::create_private_dir(directory)?;
     }
-    if let Some(directory) = credential_path.parent() {
-        files::create_private_dir(directory)?;
-    }
     versioned::write(&path, &registered)?;
-    versioned::write(credential_path, &file)?;
-    Credential::load(credential_path)
+    Ok(file)
 }
 
 /// Removes a workload's registration; its secret is invalid at once. A missing one is no error.

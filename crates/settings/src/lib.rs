@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
-pub use reference::{Key, reference, table};
+pub use reference::{Key, keys_of_schema, reference, table};
 
 /// Why a configuration file cannot be used.
 #[derive(Debug, thiserror::Error)]

@@ -20,9 +20,13 @@ pub struct Key {
 /// All keys of the file that `T` parses, in the order of its fields.
 pub fn reference<T: JsonSchema>() -> Vec<Key> {
     let settings = SchemaSettings::draft2020_12().for_deserialize().with(|settings| settings.inline_subschemas = true);
-    let schema = settings.into_generator().into_root_schema_for::<T>().to_value();
+    keys_of_schema(settings.into_generator().into_root_schema_for::<T>().as_value())
+}
+
+/// The same for a JSON schema without references.
+pub fn keys_of_schema(schema: &Value) -> Vec<Key> {
     let mut keys = Vec::new();
-    add(&schema, "", &mut keys);
+    add(schema, "", &mut keys);
     keys
 }
 

@@ -12,4 +12,7 @@ pub(crate) struct Inject {
     /// The image with all programs
     #[arg(long, default_value = concat!("isthmus:", env!("CARGO_PKG_VERSION")))]
     pub(crate) image: String,
+    /// For a cluster with the CNI plugin: the pods get no privilege
+    #[arg(long)]
+    pub(crate) cni: bool,
 }

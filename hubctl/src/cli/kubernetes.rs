@@ -1,9 +1,10 @@
 //! Installing on Kubernetes.
 
 use clap::{Args, Subcommand};
+use injection::Revision;
 
 use super::duration::parse_duration;
-use crate::kubernetes::manifests::ServiceType;
+use crate::kubernetes::manifests::{Gateways, ServiceType};
 
 /// The image that holds all programs of this version.
 pub(crate) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
@@ -25,9 +26,13 @@ pub(crate) struct InstallProfile {
     /// One field of its spec, over the files, such as profile=demo. The profiles are minimal, default and demo
     #[arg(short = 's', long = "set", value_name = "PATH=VALUE", value_parser = parse_pair)]
     pub(crate) settings: Vec<(String, String)>,
-    /// The image with all programs [default: the one that is installed, else that of this version]
+    /// The image with all programs. Without -f and --set, a member keeps its profile [default: the one that is installed, else that of this version]
     #[arg(long)]
     pub(crate) image: Option<String>,
+    /// Only add or replace agents with --image beside the others, for the sidecars of namespaces with this istio.io/rev
+    #[arg(short, long, value_name = "NAME", value_parser = parse_revision)]
+    #[arg(requires = "image", conflicts_with_all = ["files", "settings"])]
+    pub(crate) revision: Option<Revision>,
     /// Show what differs, and change nothing
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -43,6 +48,18 @@ pub(crate) struct InstallProfile {
 pub(crate) enum InstallCommand {
     /// Install the hub of a new mesh
     Hub(InstallHub),
+    /// Let the cluster's DNS forward clusterset.local to the DNS shim: the last step after Helm
+    Dns(InstallDns),
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct InstallDns {
+    /// The context of the cluster
+    #[arg(long, value_name = "NAME")]
+    pub(crate) context: String,
+    /// How long to wait until its DNS answers, such as 5m
+    #[arg(long, default_value = "5m", value_parser = parse_duration)]
+    pub(crate) timeout: u64,
 }
 
 #[derive(Debug, Args)]
@@ -94,11 +111,20 @@ pub(crate) struct GatewayOptions {
 
 impl Default for GatewayOptions {
     fn default() -> Self {
-        Self { replicas: 2, service_type: None, addresses: Vec::new(), annotations: Vec::new() }
+        Self {
+            replicas: Gateways::default().replicas,
+            service_type: None,
+            addresses: Vec::new(),
+            annotations: Vec::new(),
+        }
     }
 }
 
-fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
+fn parse_revision(text: &str) -> Result<Revision, &'static str> {
+    text.parse().map_err(|_| Revision::HINT)
+}
+
+pub(super) fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
     let (key, value) = text.split_once('=').filter(|(key, _)| !key.is_empty()).ok_or("write KEY=VALUE")?;
     Ok((key.to_owned(), value.to_owned()))
 }
@@ -111,6 +137,9 @@ pub(crate) struct InstallOptions {
     /// Print the manifests instead of applying them; `kubectl apply -f -` takes them
     #[arg(long)]
     pub(crate) dry_run: bool,
+    /// Print the values of the Helm chart instead of installing. Of a hub, only the namespace and the keys are applied
+    #[arg(long, conflicts_with = "dry_run")]
+    pub(crate) helm_values: bool,
     /// How long to wait until everything is ready, such as 5m
     #[arg(long, default_value = "5m", value_parser = parse_duration)]
     pub(crate) timeout: u64,
@@ -134,6 +163,9 @@ pub(crate) struct Uninstall {
     /// Also the CRDs that were installed, and with them every object of these kinds
     #[arg(long)]
     pub(crate) crds: bool,
+    /// Only the agents of this revision, once no namespace and no pod uses them
+    #[arg(short, long, value_name = "NAME", value_parser = parse_revision, conflicts_with_all = ["hub", "crds"])]
+    pub(crate) revision: Option<Revision>,
 }
 
 #[derive(Debug, Args)]

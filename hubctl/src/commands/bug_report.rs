@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Event, Node, PersistentVolumeClaim, Pod, Secret, Service};
 use kube::api::{Api, DynamicObject, ListParams, LogParams};
 use kube::core::discovery::ApiResource;
@@ -18,10 +18,9 @@ use kube::{Client, ResourceExt as _};
 use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::{Value, json};
 
-use super::join::all_crds;
 use crate::cli::BugReport;
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::manifests::HUB_NAMESPACE;
+use crate::kubernetes::manifests::{CNI_NAMESPACE, HUB_NAMESPACE, all_crds};
 use crate::output::note;
 
 /// The end of each log.
@@ -81,7 +80,7 @@ async fn collect(client: &Client) -> Result<Report> {
     let all = ListParams::default();
     macro_rules! add {
         ($($name:literal: $kind:ty, $form:expr;)+) => {$(
-            for (directory, namespace) in [("", SYSTEM_NAMESPACE), ("hub/", HUB_NAMESPACE)] {
+            for (directory, namespace) in [("", SYSTEM_NAMESPACE), ("hub/", HUB_NAMESPACE), ("cni/", CNI_NAMESPACE)] {
                 let api: Api<$kind> = Api::namespaced(client.clone(), namespace);
                 report.add_objects(&[directory, $name].concat(), api.list(&all).await.map(|list| list.items), $form);
             }
@@ -91,6 +90,7 @@ async fn collect(client: &Client) -> Result<Report> {
         "pods": Pod, without_noise;
         "deployments": Deployment, without_noise;
         "statefulsets": StatefulSet, without_noise;
+        "daemonsets": DaemonSet, without_noise;
         "services": Service, without_noise;
         "configmaps": ConfigMap, without_noise;
         "volume-claims": PersistentVolumeClaim, without_noise;
@@ -100,7 +100,7 @@ async fn collect(client: &Client) -> Result<Report> {
     let nodes: Api<Node> = Api::all(client.clone());
     report.add_objects("nodes", nodes.list(&all).await.map(|list| list.items), without_noise);
     add_custom_objects(client, &mut report).await;
-    for namespace in [SYSTEM_NAMESPACE, HUB_NAMESPACE] {
+    for namespace in [SYSTEM_NAMESPACE, HUB_NAMESPACE, CNI_NAMESPACE] {
         add_pods(client, namespace, &mut report).await?;
     }
     Ok(report)

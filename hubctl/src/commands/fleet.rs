@@ -78,7 +78,7 @@ async fn bring_up(options: Up) -> Result<u8> {
     let mut request = UpRequest::new(file, &directory, binaries);
     request.keep_on_failure = options.keep_on_failure;
     let Up { node_image, equal_cidrs, no_install, .. } = options;
-    request.kind = KindOptions { node_image, equal_cidrs, no_install };
+    request.kind = KindOptions { node_image, equal_cidrs, no_install, ..KindOptions::default() };
     let registry = request.registry.clone();
     let started = Instant::now();
     let progress = |step: &str| note(&format!("[{:5.1} s] {step}", started.elapsed().as_secs_f64()));

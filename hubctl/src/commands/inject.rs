@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use fleet::Hint;
-use injection::{NamespacePolicy, ObjectOutcome, Options, inject_object};
+use injection::{Capture, NamespacePolicy, ObjectOutcome, Options, inject_object};
 use serde_json::Value;
 
 use crate::cli::Inject;
@@ -11,7 +11,8 @@ use crate::output::{self, note};
 
 /// Prints all documents of the files. Those without pods stay as they are, byte for byte.
 pub(super) fn run(options: Inject) -> Result<u8> {
-    let injected = Options::new(options.image);
+    let capture = if options.cni { Capture::Cni } else { Capture::InitContainer };
+    let injected = Options { capture, ..Options::new(options.image) };
     let mut printed = String::new();
     for text in manifests::read(&options.files)? {
         let (result, outcomes) = inject_text(&text.text, &injected).map_err(|why| {

@@ -10,18 +10,20 @@ use fleet::Hint;
 use hub_client::{InitRequest, Member, OperatorCredential};
 use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Secret;
 use kube::Client;
 use kube::api::Api;
 use mesh::model::MeshId;
 use tokio::time::Instant;
 
-use crate::cli::InstallHub;
+use crate::cli::{InstallHub, InstallOptions};
 use crate::context::Context;
+use crate::kubernetes::charts::{self, HubValues};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{Address, Home, HubInstallation};
-use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType};
+use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType, hub_secret_name};
 use crate::kubernetes::object::to_yaml;
-use crate::kubernetes::{apply, hub_address, hub_plan, wait};
+use crate::kubernetes::{apply, hub_address, hub_plan, neighbours, wait};
 use crate::output::{self, note};
 
 /// Between two looks at something that takes its time.
@@ -29,6 +31,10 @@ const INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     let client = connect(&options.context).await?;
+    if !options.install.helm_values {
+        neighbours::refuse_helm(&client, "hub", "change it with `helm upgrade`; --helm-values prints its values")
+            .await?;
+    }
     let home = Home::of_context(&options.context)?;
     let cluster_uid = hub_plan::cluster_uid(&client).await?;
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
@@ -36,7 +42,14 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
         Some(installation) => installation,
         None => create(&client, &home, cluster_uid, &options, deadline).await?,
     };
-    let objects = hub_plan::plan(&home, &installation)?.objects()?;
+    let hub = hub_plan::plan(&home, &installation)?;
+    if options.install.helm_values {
+        apply::apply(&client, &hub.namespace_and_keys()?).await?;
+        output::text(&charts::to_yaml(&HubValues::new(&hub))?)?;
+        note(&format!("{HUB_NAMESPACE} has the keys of the nodes; the hub's root is in {}", home.path().display()));
+        return Ok(0);
+    }
+    let objects = hub.objects()?;
     if options.install.dry_run {
         output::text(&to_yaml(&objects)?)?;
         note(&format!("nothing was applied; the operator's credential for this hub is {}", home.operator().display()));
@@ -81,7 +94,10 @@ async fn earlier(
     }
     hub_plan::adopt_running(client, &mut earlier).await?;
     contradiction(&earlier, options)?;
-    earlier.image.clone_from(&options.install.image);
+    // Values describe what runs; Helm upgrades it.
+    if !(options.install.helm_values && InstallOptions::is_default_image(&options.install.image)) {
+        earlier.image.clone_from(&options.install.image);
+    }
     home.save(&earlier)?;
     Ok(Some(earlier))
 }
@@ -122,12 +138,14 @@ async fn create(
     deadline: Instant,
 ) -> Result<HubInstallation> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), HUB_NAMESPACE);
-    if sets.get_opt("hub").await.map_err(explain)?.is_some() {
+    // Before `helm install` and after `helm uninstall` there are keys without pods.
+    let key = Api::<Secret>::namespaced(client.clone(), HUB_NAMESPACE).get_metadata_opt(&hub_secret_name(1)).await;
+    if key.map_err(explain)?.is_some() || sets.get_opt("hub").await.map_err(explain)?.is_some() {
         let hint = format!(
             "copy the directory {} from the machine that installed it, or remove it with `hubctl uninstall --hub`",
             home.path().display()
         );
-        return Err(Hint::error("the cluster runs a hub already, which was not installed from here", hint));
+        return Err(Hint::error("the cluster has a hub already, which was not installed from here", hint));
     }
     let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
     let nodes = hub_plan::machines(client).await?;
@@ -156,7 +174,7 @@ async fn create(
 }
 
 async fn load_balancers(client: &Client, options: &InstallHub, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
-    if options.install.dry_run {
+    if options.install.dry_run || options.install.helm_values {
         return Err(Hint::error(
             "the addresses of load balancers are not known before they exist",
             "name them with --address, or use --service-type node-port",

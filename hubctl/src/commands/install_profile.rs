@@ -9,6 +9,7 @@ use api::hub::CreateTokenRequest;
 use config::mesh_config::ROOT_NAMESPACE;
 use fleet::Hint;
 use hub_client::OperatorCredential;
+use injection::Revision;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Client;
@@ -16,16 +17,16 @@ use kube::api::{Api, ObjectMeta};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio::time::Instant;
 
-use super::join::{self, all_crds, recorded_member};
+use super::join::{self, recorded_member};
 use crate::cli::{GatewayOptions, IMAGE, InstallHub, InstallOptions, InstallProfile, JoinCluster};
 use crate::context::Context;
 use crate::kubernetes::changes::{self, Action, Change};
 use crate::kubernetes::client::{connect, current_context, explain};
 use crate::kubernetes::home::{self, Home};
-use crate::kubernetes::manifests::Member;
+use crate::kubernetes::manifests::{CNI_NAMESPACE, Member, all_crds};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{self, Request};
-use crate::kubernetes::{apply, wait};
+use crate::kubernetes::{apply, neighbours, wait};
 use crate::manifests;
 use crate::output::{self, Format, note};
 
@@ -44,17 +45,29 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         _ => return Err(Hint::error("--context names several clusters", "install one at a time")),
     };
     let client = connect(&name).await?;
+    neighbours::refuse_helm(&client, "agent", "change it with `helm upgrade`").await?;
     let recorded = recorded_member(&client).await?;
     let is_new = recorded.is_none();
     let mut member = match recorded {
         Some(member) => member,
+        None if options.revision.is_some() => {
+            return Err(Hint::error("--revision: the cluster is in no mesh", "install it without a revision first"));
+        }
         None => new_member(&client, &name, &request).await?,
     };
     refuse_other_names(&member, &request, is_new)?;
-    member.profile = request.profile.clone();
-    member.image = options.image.clone().unwrap_or(member.image);
-
-    let mut plan = Plan::of(&client, &member, is_new).await?;
+    let mut plan = if let Some((revision, image)) = options.revision.clone().zip(options.image.clone()) {
+        member.revisions.insert(revision.clone(), image);
+        Plan::of_revision(&client, &member, &revision).await?
+    } else {
+        let is_upgrade = !is_new && options.image.is_some() && options.files.is_empty() && options.settings.is_empty();
+        if !is_upgrade {
+            member.profile = request.profile.clone();
+        }
+        member.image = options.image.clone().unwrap_or(member.image);
+        member.beside_istio = neighbours::has_istio(&client).await?;
+        Plan::of(&client, &member, is_new).await?
+    };
     plan.show(context.output, &member, is_new.then_some(&name))?;
     if options.dry_run {
         note("nothing was applied");
@@ -75,7 +88,11 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
 /// What differs, in the order in which it is changed.
 struct Plan {
     crds: Vec<Change>,
+    /// Before agents make pods that wait for it.
+    cni: Vec<Change>,
     control_plane: Vec<Change>,
+    /// Whose agents that is.
+    revision: Option<Revision>,
     /// They need an agent that is ready.
     proxies: Vec<Change>,
 }
@@ -83,7 +100,8 @@ struct Plan {
 impl Plan {
     /// Of a cluster that `is_new`, only what the profile adds.
     async fn of(client: &Client, member: &Member, is_new: bool) -> Result<Self> {
-        let mut plan = Self { crds: Vec::new(), control_plane: Vec::new(), proxies: Vec::new() };
+        let mut plan =
+            Self { crds: Vec::new(), cni: Vec::new(), control_plane: Vec::new(), revision: None, proxies: Vec::new() };
         if !is_new {
             plan.crds = changes::of_applying(client, &apply::own_crds(client, all_crds()).await?).await?;
             plan.control_plane = changes::of_applying(client, &member.control_plane(None)?).await?;
@@ -91,15 +109,31 @@ impl Plan {
         }
         let objects = member.profile_objects()?;
         plan.proxies.extend(missing_namespaces(client, &objects).await?);
-        plan.proxies.extend(changes::of_applying(client, &objects).await?);
+        let is_of_cni =
+            |it: &Change| it.object.name == CNI_NAMESPACE || it.object.namespace.as_deref() == Some(CNI_NAMESPACE);
+        let (cni, others) = changes::of_applying(client, &objects).await?.into_iter().partition(is_of_cni);
+        plan.cni = cni;
+        plan.proxies.extend::<Vec<_>>(others);
         plan.proxies.extend(changes::of_pruning(client, &objects).await?);
         Ok(plan)
+    }
+
+    /// The other agents, and all proxies, stay as they are. Pods are sent to the new agents once these are ready.
+    async fn of_revision(client: &Client, member: &Member, revision: &Revision) -> Result<Self> {
+        let control_plane = [member.record_and_roles()?, member.agents_of(revision)?].concat();
+        Ok(Self {
+            crds: changes::of_applying(client, &apply::own_crds(client, all_crds()).await?).await?,
+            control_plane: changes::of_applying(client, &control_plane).await?,
+            cni: Vec::new(),
+            revision: Some(revision.clone()),
+            proxies: changes::of_applying(client, &[member.webhooks()?]).await?,
+        })
     }
 
     /// The record only repeats the others.
     fn shown(&self) -> impl Iterator<Item = &Change> {
         let control_plane = self.control_plane.iter().filter(|change| change.object.name != Member::RECORD.0);
-        self.crds.iter().chain(control_plane).chain(&self.proxies)
+        self.crds.iter().chain(&self.cni).chain(control_plane).chain(&self.proxies)
     }
 
     fn show(&self, format: Format, member: &Member, new_in: Option<&String>) -> Result<()> {
@@ -121,8 +155,12 @@ impl Plan {
     async fn execute(&self, client: &Client, member: &Member, deadline: Instant) -> Result<()> {
         changes::execute(client, &self.crds).await?;
         apply::until_served(client, &self.crds.iter().map(|change| change.object.clone()).collect::<Vec<_>>()).await?;
+        changes::execute(client, &self.cni).await?;
+        if member.profile.cni.enabled {
+            wait::until_ready(client, &["cni"], deadline).await?;
+        }
         changes::execute(client, &self.control_plane).await?;
-        wait::until_ready(client, &["agent"], deadline).await?;
+        wait::until_ready(client, &[&injection::agent_name(self.revision.as_ref())], deadline).await?;
         changes::execute(client, &self.proxies).await?;
         join::until_proxies_are_ready(client, member, deadline).await
     }
@@ -132,7 +170,8 @@ impl Plan {
 async fn missing_namespaces(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let names = objects.iter().filter_map(|object| object.namespace.as_deref()).chain([ROOT_NAMESPACE]);
     let mut missing = Vec::new();
-    for name in BTreeSet::from_iter(names) {
+    let is_ours = |name: &&str| objects.iter().any(|it| it.resource.kind == "Namespace" && it.name == *name);
+    for name in BTreeSet::from_iter(names.filter(|name| !is_ours(name))) {
         if Api::<Namespace>::all(client.clone()).get_opt(name).await.map_err(explain)?.is_none() {
             let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
             missing.push(Change::new(Action::Create, Object::new(&Namespace { metadata, ..Namespace::default() })?));
@@ -186,7 +225,14 @@ async fn new_member(client: &Client, context: &str, request: &Request) -> Result
         return Err(Hint::error("the cluster is in no mesh, and a hub runs on another one", hint));
     }
     let gateways = join::gateways(client, GatewayOptions::default()).await?;
-    Ok(Member { cluster, image: IMAGE.to_owned(), gateways, profile: Default::default() })
+    Ok(Member {
+        cluster,
+        image: IMAGE.to_owned(),
+        gateways,
+        profile: Default::default(),
+        revisions: [].into(),
+        beside_istio: false,
+    })
 }
 
 /// `install hub`, `token create` and `join-cluster`, all for one cluster.
@@ -197,7 +243,7 @@ async fn start_mesh(
     request: &Request,
     timeout: u64,
 ) -> Result<()> {
-    let install = || InstallOptions { image: member.image.clone(), dry_run: false, timeout };
+    let install = || InstallOptions { image: member.image.clone(), dry_run: false, helm_values: false, timeout };
     let home = Home::of_context(name)?;
     let mesh_id = request.mesh_id.clone().or(home.installation()?.map(|hub| hub.mesh_id));
     let hub = InstallHub {

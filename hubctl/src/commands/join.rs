@@ -4,23 +4,22 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
-use federation_crds::crds;
 use fleet::Hint;
 use hub_client::JoinConfig;
 use k8s_openapi::api::core::v1::{ConfigMap, Node};
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::Client;
 use kube::api::{Api, ListParams};
 use mesh::model::{CLUSTERSET_ZONE, ClusterName, SYSTEM_NAMESPACE, TrustDomain};
 use tokio::time::Instant;
 
-use crate::cli::{GatewayOptions, JoinCluster};
+use crate::cli::{GatewayOptions, InstallDns, JoinCluster};
 use crate::context::Context;
 use crate::installation::recorded;
+use crate::kubernetes::charts::{self, ClusterValues};
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, MANAGED_BY, Member, ServiceType};
+use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, ServiceType, all_crds};
 use crate::kubernetes::object::to_yaml;
-use crate::kubernetes::{apply, changes, cluster_dns, gateway_address, hub_address, wait};
+use crate::kubernetes::{apply, changes, cluster_dns, gateway_address, hub_address, neighbours, wait};
 use crate::output::{self, note};
 
 pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
@@ -68,9 +67,17 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
         trust_domain: options.trust_domain.map(TrustDomain::new).transpose()?,
     };
     let gateways = gateways(client, options.gateways).await?;
-    let profile = recorded_member(client).await?.map(|member| member.profile).unwrap_or_default();
-    let member = Member { cluster: cluster.clone(), image: options.install.image, gateways, profile };
+    let (profile, revisions) = recorded_member(client).await?.map(|it| (it.profile, it.revisions)).unwrap_or_default();
+    let beside_istio = neighbours::has_istio(client).await?;
+    let member =
+        Member { cluster: cluster.clone(), image: options.install.image, gateways, profile, revisions, beside_istio };
     let grants = Grants { secrets_in: options.secrets_in, join };
+    if options.install.helm_values {
+        output::text(&charts::to_yaml(&ClusterValues::new(member, Some(grants)))?)?;
+        note("nothing was applied; the values have the token, so keep them to yourself until the cluster has joined");
+        return Ok(0);
+    }
+    neighbours::refuse_helm(client, "agent", "change it with `helm upgrade`; --helm-values prints values").await?;
     let crds = apply::own_crds(client, all_crds()).await?;
     let control_plane = member.control_plane(Some(&grants))?;
     let mut proxies = member.proxies()?;
@@ -102,13 +109,38 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
     }
     recorded::add(cluster.as_str(), &context)?;
     note(&format!("{cluster} is a member of the mesh"));
-    note("pods get sidecars in namespaces with the label istio-injection=enabled, once they start anew");
+    note(match beside_istio {
+        true => {
+            "Istio keeps its namespaces; to move one, label it isthmus.dev/injection=enabled istio-injection=disabled"
+        }
+        false => "pods get sidecars in namespaces with the label istio-injection=enabled, once they start anew",
+    });
     Ok(0)
 }
 
+/// `hubctl install dns`: what `join-cluster` does beyond the objects of the Helm chart.
+pub(super) async fn dns(options: InstallDns) -> Result<u8> {
+    let client = connect(&options.context).await?;
+    let cluster = member_name(&client).await?;
+    let cluster = cluster.ok_or_else(|| Hint::error("the cluster has no agent", "install the chart isthmus first"))?;
+    cluster_dns::point_at_shim(&client).await?;
+    cluster_dns::until_loaded(&client, Instant::now() + Duration::from_secs(options.timeout)).await?;
+    recorded::add(&cluster, &options.context)?;
+    note(&format!("the DNS of {cluster} answers {CLUSTERSET_ZONE}"));
+    Ok(0)
+}
+
+/// The name with which the cluster's agent is configured.
+pub(super) async fn member_name(client: &Client) -> Result<Option<String>> {
+    let config_maps: Api<ConfigMap> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
+    let agent = config_maps.get_opt("agent").await.map_err(explain)?;
+    let config = agent.and_then(|agent| agent.data?.remove("agent.yaml")).unwrap_or_default();
+    Ok(config.lines().find_map(|line| line.strip_prefix("cluster: ")).map(str::to_owned))
+}
+
 pub(super) async fn until_proxies_are_ready(client: &Client, member: &Member, deadline: Instant) -> Result<()> {
-    let edges = member.edge_components();
-    let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(edges.iter().map(String::as_str)).collect();
+    let optional = member.optional_components();
+    let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(optional.iter().map(String::as_str)).collect();
     wait::until_ready(client, &components, deadline).await
 }
 
@@ -141,11 +173,7 @@ pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result
 
 /// A member keeps its name: its certificates and exports have it.
 async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()> {
-    let config_maps: Api<ConfigMap> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
-    let agent = config_maps.get_opt("agent").await.map_err(explain)?;
-    let config = agent.and_then(|agent| agent.data?.remove("agent.yaml")).unwrap_or_default();
-    let present = config.lines().find_map(|line| line.strip_prefix("cluster: "));
-    match present.filter(|present| *present != cluster.as_str()) {
+    match member_name(client).await?.filter(|present| present != cluster.as_str()) {
         None => Ok(()),
         Some(present) => {
             let hint = format!(
@@ -154,16 +182,4 @@ async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()>
             Err(Hint::error(format!("the cluster of this context is {present} already, not {cluster}"), hint))
         }
     }
-}
-
-/// Ours, those of the MCS API, and Istio's.
-pub(super) fn all_crds() -> Vec<CustomResourceDefinition> {
-    let crds = crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds());
-    let crds = crds.chain([crds::cluster_property_crd()]);
-    let (label, value) = MANAGED_BY;
-    let ours = |mut crd: CustomResourceDefinition| {
-        crd.metadata.labels.get_or_insert_default().insert(label.to_owned(), value.to_owned());
-        crd
-    };
-    crds.map(ours).collect()
 }

@@ -68,6 +68,7 @@ fn known_endpoints(view: &Value, loads: &Value) -> Vec<Value> {
         let (name, service) = service;
         for endpoint in service["endpoints"].as_array().into_iter().flatten() {
             let ip = endpoint["address"].as_str().unwrap_or_default();
+            let ip = if ip.contains(':') { format!("[{ip}]") } else { ip.to_owned() };
             let ports: Vec<String> =
                 endpoint["ports"].as_object().into_iter().flatten().map(|(_, port)| port.to_string()).collect();
             let address = format!("{ip}:{}", ports.join(","));

@@ -19,12 +19,13 @@ use kube::{Client, Resource, ResourceExt as _};
 use mesh::model::SYSTEM_NAMESPACE;
 use serde::de::DeserializeOwned;
 
+use super::join::member_name;
 use crate::cli::Uninstall;
 use crate::installation::recorded;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::Home;
 use crate::kubernetes::manifests::{HUB_NAMESPACE, MANAGED_BY, PART_OF};
-use crate::kubernetes::{changes, cluster_dns, wait};
+use crate::kubernetes::{changes, cluster_dns, neighbours, wait};
 use crate::output::note;
 
 /// What the agent wrote.
@@ -34,8 +35,14 @@ const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(180);
 
 pub(super) async fn run(options: Uninstall) -> Result<u8> {
     let client = connect(&options.context).await?;
-    let runs_hub =
-        Api::<StatefulSet>::namespaced(client.clone(), HUB_NAMESPACE).get_opt("hub").await.map_err(explain)?.is_some();
+    let helm_first = "`helm uninstall` it first; this command then removes what is left";
+    neighbours::refuse_helm(&client, "agent", helm_first).await?;
+    if let Some(revision) = &options.revision {
+        return super::revision::uninstall(&client, revision).await;
+    }
+    if options.hub {
+        neighbours::refuse_helm(&client, "hub", helm_first).await?;
+    }
     let member = member_name(&client).await?;
     // First what others wait for: without an agent, neither the webhook nor the DNS shim answers.
     let ours = ListParams::default().labels(&format!("{}={},{}={}", PART_OF.0, PART_OF.1, MANAGED_BY.0, MANAGED_BY.1));
@@ -48,11 +55,13 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     delete_all::<ClusterRoleBinding>(&client, &ours).await?;
     delete_all::<ClusterRole>(&client, &ours).await?;
     remove_namespace(&client, SYSTEM_NAMESPACE).await?;
-    if runs_hub && !options.hub {
+    // After Helm, only the hub's volumes and keys are left, and they are its data too.
+    let has_hub = Api::<Namespace>::all(client.clone()).get_opt(HUB_NAMESPACE).await.map_err(explain)?.is_some();
+    if has_hub && !options.hub {
         note("the hub of the mesh stays; --hub removes it, too, with all its data");
     } else {
         remove_namespace(&client, HUB_NAMESPACE).await?;
-        if runs_hub {
+        if options.hub {
             retire_files(&options.context)?;
         }
     }
@@ -62,7 +71,7 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     }
     recorded::remove(&options.context)?;
     if let Some(member) = member {
-        if !(runs_hub && options.hub) {
+        if !(has_hub && options.hub) {
             note(&format!(
                 "{member} is still a member of the mesh for the others: `hubctl cluster leave {member}` ends that"
             ));
@@ -74,12 +83,6 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
 
 fn managed_by_us() -> String {
     format!("{}={}", MANAGED_BY.0, MANAGED_BY.1)
-}
-
-async fn member_name(client: &Client) -> Result<Option<String>> {
-    let agent = namespaced::<ConfigMap>(client).get_opt("agent").await.map_err(explain)?;
-    let config = agent.and_then(|agent| agent.data?.remove("agent.yaml")).unwrap_or_default();
-    Ok(config.lines().find_map(|line| line.strip_prefix("cluster: ")).map(str::to_owned))
 }
 
 /// What the agent wrote or was granted outside of its namespace. The agent goes first, for it would write its objects again.

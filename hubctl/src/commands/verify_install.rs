@@ -8,12 +8,12 @@ use kube::api::Api;
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
 use serde::Serialize;
 
-use super::join::{all_crds, recorded_member};
+use super::join::recorded_member;
 use crate::cli::VerifyInstall;
 use crate::context::Context;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, ZoneState};
-use crate::kubernetes::manifests::HUB_NAMESPACE;
+use crate::kubernetes::manifests::{HUB_NAMESPACE, all_crds};
 use crate::kubernetes::{apply, gateway_address, wait};
 use crate::output::{self, Table};
 
@@ -39,9 +39,9 @@ pub(super) async fn run(context: &Context, options: VerifyInstall) -> Result<u8>
 
 async fn findings(client: &Client) -> Result<Vec<Finding>> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
-    let edges = recorded_member(client).await?.map(|member| member.edge_components()).unwrap_or_default();
+    let optional = recorded_member(client).await?.map(|member| member.optional_components()).unwrap_or_default();
     let mut components = vec!["agent", "gateway", "dns"];
-    components.extend(edges.iter().map(String::as_str));
+    components.extend(optional.iter().map(String::as_str));
     if Api::<StatefulSet>::namespaced(client.clone(), HUB_NAMESPACE).get_opt("hub").await.map_err(explain)?.is_some() {
         components.insert(0, "hub");
     }

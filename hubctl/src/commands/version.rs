@@ -35,7 +35,7 @@ pub(super) async fn run(context: &Context, client_only: bool) -> Result<u8> {
 async fn count_versions(cluster: &Cluster) -> BTreeMap<(&'static str, Option<String>), usize> {
     let proxies = proxies(cluster).into_iter().map(|proxy| (proxy.role, proxy.admin));
     let mut counts = BTreeMap::new();
-    for (role, admin) in proxies.chain([("agent", &cluster.agent)]) {
+    for (role, admin) in proxies.chain(cluster.agents.iter().map(|agent| ("agent", &agent.admin))) {
         let metrics = admin.get("/metrics", ADMIN_TIMEOUT).await.map(|(_, body)| body).unwrap_or_default();
         *counts.entry((role, version(&String::from_utf8_lossy(&metrics)))).or_default() += 1;
     }

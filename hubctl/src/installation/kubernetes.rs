@@ -6,6 +6,7 @@ mod objects;
 mod pods;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -112,6 +113,21 @@ pub(super) async fn imports(clusters: &[Cluster]) -> Vec<Import> {
         }
     });
     imports::imports(&join_all(agents).await)
+}
+
+/// Of all pods, also those without a sidecar.
+pub(super) async fn names_of_addresses(clients: &Clients, cluster: &str) -> Result<BTreeMap<IpAddr, String>> {
+    let Some(client) = clients.0.get(cluster) else { return Ok(BTreeMap::new()) };
+    let all = Api::<Pod>::all(client.clone()).list(&ListParams::default()).await.map_err(client::explain)?;
+    let mut names = BTreeMap::new();
+    for pod in pods::in_use(all.iter()) {
+        let (name, described) = pods::describe(pod);
+        let node =
+            pod.spec.as_ref().filter(|spec| spec.host_network == Some(true)).and_then(|it| it.node_name.as_ref());
+        let name = node.map_or(name, |node| format!("node {node}"));
+        names.extend(described.addresses.into_iter().map(|address| (address, name.clone())));
+    }
+    Ok(names)
 }
 
 /// The names of the pods behind a service.

@@ -43,7 +43,7 @@ pub(crate) fn given(addresses: &[String], replicas: u16, service_type: ServiceTy
 
 /// The Services of the gateways.
 pub(crate) async fn services(client: &Client) -> Result<Vec<Service>> {
-    let labels = format!("{NAME_LABEL}=isthmus-gateway,{}={}", MANAGED_BY.0, MANAGED_BY.1);
+    let labels = format!("{NAME_LABEL}=isthmus-gateway,{} in ({},Helm)", MANAGED_BY.0, MANAGED_BY.1);
     let api: Api<Service> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     Ok(api.list(&ListParams::default().labels(&labels)).await.map_err(explain)?.items)
 }

@@ -1,10 +1,10 @@
 //! What the API server knows about our pods, as sentences: which component is ready, and why one is not.
 
-use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{ContainerState, ContainerStatus, Event, Pod};
 use serde_json::Value;
 
-/// A Deployment or StatefulSet.
+/// A Deployment, StatefulSet or DaemonSet.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Workload {
     pub(crate) name: String,
@@ -48,6 +48,18 @@ impl From<&StatefulSet> for Workload {
             name: set.metadata.name.clone().unwrap_or_default(),
             wanted: set.spec.replicas.unwrap_or(1),
             ready: if seen { status.ready_replicas.unwrap_or_default().min(newest) } else { 0 },
+        }
+    }
+}
+
+impl From<&DaemonSet> for Workload {
+    fn from(set: &DaemonSet) -> Self {
+        let status = set.status.clone().unwrap_or_default();
+        let seen = status.observed_generation >= set.metadata.generation;
+        Self {
+            name: set.metadata.name.clone().unwrap_or_default(),
+            wanted: status.desired_number_scheduled.max(1),
+            ready: if seen { status.number_ready.min(status.updated_number_scheduled.unwrap_or_default()) } else { 0 },
         }
     }
 }

@@ -80,7 +80,7 @@ fn internal_ip(node: &Node) -> Option<String> {
 }
 
 /// `host` or `host:port`; an IPv6 address with a port has brackets.
-pub(super) fn split(text: &str) -> Option<(String, Option<u16>)> {
+pub(crate) fn split(text: &str) -> Option<(String, Option<u16>)> {
     if text.parse::<std::net::Ipv6Addr>().is_ok() {
         return Some((bracketed(text), None));
     }

@@ -1,6 +1,7 @@
 //! The objects of an installation, as a pure function of what the operator chose.
 
 mod agent;
+mod cni;
 mod dns;
 mod edge;
 mod gateway;
@@ -12,11 +13,14 @@ mod roles;
 mod rollout;
 mod secret_reader;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use config::mesh_config::ROOT_NAMESPACE;
+use federation_crds::crds;
+use injection::{Revision, Scope};
 use k8s_openapi::api::core::v1::ConfigMap;
+use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use mesh::model::{ClusterName, Namespace};
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +35,9 @@ pub(crate) use hub::{
     PODS_MAX as HUB_PODS_MAX, claim_name as hub_claim_name, pod_host as hub_pod_host, pod_name as hub_pod_name,
     secret_name as hub_secret_name,
 };
-pub(crate) use parts::{HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, OF_PROFILE, PART_OF, namespace, namespace_of};
+pub(crate) use parts::{
+    CNI_NAMESPACE, HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, OF_PROFILE, PART_OF, namespace, namespace_of,
+};
 
 /// What a member cluster gets. It is recorded there, so that `join-cluster` and `install` each keep what the other chose.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -40,6 +46,12 @@ pub(crate) struct Member {
     pub(crate) image: String,
     pub(crate) gateways: Gateways,
     pub(crate) profile: Profile,
+    /// The images of the revisions beside the default one.
+    #[serde(default)]
+    pub(crate) revisions: BTreeMap<Revision, String>,
+    /// Whether Istio's injector was found when this was installed.
+    #[serde(default)]
+    pub(crate) beside_istio: bool,
 }
 
 /// What only `join-cluster` applies: the operator may delete these objects, and nothing brings them back.
@@ -57,20 +69,39 @@ impl Member {
     /// What the cluster needs to join, in the order in which it is applied. CRDs come before.
     pub(crate) fn control_plane(&self, grants: Option<&Grants>) -> Result<Vec<Object>> {
         let mut objects = vec![Object::new(&namespace(mesh::model::SYSTEM_NAMESPACE))?];
-        objects.push(Object::new(&parts::config_map(Self::RECORD.0, Self::RECORD.1, &serde_json::to_string(self)?))?);
-        objects.extend(roles::objects()?);
+        objects.extend(self.record_and_roles()?);
         if let Some(Grants { secrets_in, join }) = grants {
             for namespace in secrets_in {
                 objects.extend(secret_reader::granted(namespace)?);
             }
             objects.push(Object::new(&agent::join_secret(join)?)?);
         }
-        objects.extend(agent::objects(&self.cluster, &self.image, &self.profile)?);
-        // Without `caBundle`: the agent owns that field.
-        objects.push(Object::new(&injection::webhook_configuration(None))?);
+        objects.extend(agent::objects(&self.cluster, None, &self.image, &self.profile)?);
+        for revision in self.revisions.keys() {
+            objects.extend(self.agents_of(revision)?);
+        }
+        objects.push(self.webhooks()?);
         // Its address is known before anything answers there.
         objects.push(Object::new(&dns::service())?);
         Ok(objects)
+    }
+
+    /// What the agents of all revisions share.
+    pub(crate) fn record_and_roles(&self) -> Result<Vec<Object>> {
+        let record = parts::config_map(Self::RECORD.0, Self::RECORD.1, &serde_json::to_string(self)?);
+        Ok([vec![Object::new(&record)?], roles::objects()?].concat())
+    }
+
+    /// Nothing if there is no such revision.
+    pub(crate) fn agents_of(&self, revision: &Revision) -> Result<Vec<Object>> {
+        let objects = |image: &String| agent::objects(&self.cluster, Some(revision), image, &self.profile);
+        self.revisions.get(revision).map_or(Ok(Vec::new()), objects)
+    }
+
+    /// Which agents add sidecars to which pods.
+    pub(crate) fn webhooks(&self) -> Result<Object> {
+        let scope = Scope { beside_istio: self.beside_istio, revisions: self.revisions.keys().cloned().collect() };
+        Object::new(&injection::webhook_configuration(&scope))
     }
 
     /// What starts once the cluster is a member: the agent writes the credentials that these pods mount.
@@ -78,10 +109,10 @@ impl Member {
         Ok([self.gateways.objects(&self.image)?, dns::objects(&self.image)?].concat())
     }
 
-    /// MeshConfig, and ingress and egress gateways. They lie in namespaces that belong to the operator.
+    /// The CNI plugin; and MeshConfig, ingress and egress gateways, in namespaces that belong to the operator.
     pub(crate) fn profile_objects(&self) -> Result<Vec<Object>> {
-        let Profile { mesh_config, edge_gateways, .. } = &self.profile;
-        let mut objects = Vec::new();
+        let Profile { mesh_config, edge_gateways, cni, .. } = &self.profile;
+        let mut objects = if cni.enabled { cni::objects(cni, &self.image)? } else { Vec::new() };
         if !mesh_config.is_empty() {
             let data = Some([("mesh".to_owned(), serde_saphyr::to_string(mesh_config)?)].into());
             let metadata = parts::profile_metadata("agent", ROOT_NAMESPACE, "istio");
@@ -96,11 +127,25 @@ impl Member {
         Ok(objects)
     }
 
-    /// The ingress and egress gateways, as [`super::wait`] names them.
-    pub(crate) fn edge_components(&self) -> Vec<String> {
-        self.profile.edge_gateways.iter().map(|gateway| format!("{}/{}", gateway.namespace, gateway.name)).collect()
+    /// What not every member has, as [`super::wait`] names it.
+    pub(crate) fn optional_components(&self) -> Vec<String> {
+        let edges = self.profile.edge_gateways.iter().map(|gateway| format!("{}/{}", gateway.namespace, gateway.name));
+        let agents = self.revisions.keys().map(|revision| injection::agent_name(Some(revision)));
+        agents.chain(self.profile.cni.enabled.then(|| cni::NAME.to_owned())).chain(edges).collect()
     }
 }
 
+/// Ours, those of the MCS API, and Istio's.
+pub(crate) fn all_crds() -> Vec<CustomResourceDefinition> {
+    let crds = crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds());
+    let crds = crds.chain([crds::cluster_property_crd()]);
+    let (label, value) = MANAGED_BY;
+    let ours = |mut crd: CustomResourceDefinition| {
+        crd.metadata.labels.get_or_insert_default().insert(label.to_owned(), value.to_owned());
+        crd
+    };
+    crds.map(ours).collect()
+}
+
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use fleet::Hint;
-use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{Event, Pod};
 use kube::api::{Api, ListParams, LogParams};
 use kube::runtime::{conditions, wait::await_condition};
@@ -122,7 +122,10 @@ pub(crate) async fn states(client: &Client, components: &[&str]) -> Result<Vec<C
         let sets: Api<StatefulSet> = Api::namespaced(client.clone(), namespace);
         let (deployments, sets) = (deployments.list(&everything).await, sets.list(&everything).await);
         let (deployments, sets) = (deployments.map_err(explain)?, sets.map_err(explain)?);
+        let daemons =
+            Api::<DaemonSet>::namespaced(client.clone(), namespace).list(&everything).await.map_err(explain)?;
         let found = deployments.iter().map(Workload::from).chain(sets.iter().map(Workload::from));
+        let found = found.chain(daemons.iter().map(Workload::from));
         workloads.extend(found.map(|workload| (namespace, workload)));
     }
     let state = |component: &&str| {

@@ -6,19 +6,9 @@ metadata:
     app.kubernetes.io/managed-by: hubctl
     app.kubernetes.io/part-of: isthmus
     istio-injection: disabled
+    multicluster.x-k8s.io/clusterset: mesh
     pod-security.kubernetes.io/enforce: restricted
   name: isthmus-hub
----
-apiVersion: v1
-kind: ServiceAccount
-automountServiceAccountToken: false
-metadata:
-  labels:
-    app.kubernetes.io/managed-by: hubctl
-    app.kubernetes.io/name: isthmus-hub
-    app.kubernetes.io/part-of: isthmus
-  name: hub
-  namespace: isthmus-hub
 ---
 apiVersion: v1
 kind: Secret
@@ -63,6 +53,59 @@ metadata:
   namespace: isthmus-hub
 ---
 apiVersion: v1
+kind: ServiceAccount
+automountServiceAccountToken: false
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-hub
+    app.kubernetes.io/part-of: isthmus
+  name: hub
+  namespace: isthmus-hub
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-hub
+    app.kubernetes.io/part-of: isthmus
+  name: hub
+  namespace: isthmus-hub
+rules:
+- apiGroups:
+  - multicluster.x-k8s.io
+  resources:
+  - clusterprofiles
+  - clusterprofiles/status
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - update
+  - delete
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  labels:
+    app.kubernetes.io/managed-by: hubctl
+    app.kubernetes.io/name: isthmus-hub
+    app.kubernetes.io/part-of: isthmus
+  name: hub
+  namespace: isthmus-hub
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: hub
+subjects:
+- kind: ServiceAccount
+  name: hub
+  namespace: isthmus-hub
+---
+apiVersion: v1
 kind: Service
 metadata:
   labels:
@@ -72,6 +115,7 @@ metadata:
   name: hub-1
   namespace: isthmus-hub
 spec:
+  ipFamilyPolicy: PreferDualStack
   ports:
   - name: api
     nodePort: 30443
@@ -98,6 +142,7 @@ metadata:
   name: hub-2
   namespace: isthmus-hub
 spec:
+  ipFamilyPolicy: PreferDualStack
   ports:
   - name: api
     nodePort: 30445
@@ -124,6 +169,7 @@ metadata:
   name: hub-3
   namespace: isthmus-hub
 spec:
+  ipFamilyPolicy: PreferDualStack
   ports:
   - name: api
     nodePort: 30447
@@ -148,9 +194,9 @@ data:
     mesh_id: mesh
     data_dir: /var/lib/isthmus
     listen:
-      api: 0.0.0.0:7443
-      join: 0.0.0.0:7444
-      admin: 0.0.0.0:15020
+      api: '[::]:7443'
+      join: '[::]:7444'
+      admin: '[::]:15020'
     members:
     - id: 1
       api: hub-1.hub.isthmus-hub.svc:7443
@@ -175,9 +221,9 @@ data:
     mesh_id: mesh
     data_dir: /var/lib/isthmus
     listen:
-      api: 0.0.0.0:7443
-      join: 0.0.0.0:7444
-      admin: 0.0.0.0:15020
+      api: '[::]:7443'
+      join: '[::]:7444'
+      admin: '[::]:15020'
     members:
     - id: 1
       api: hub-1.hub.isthmus-hub.svc:7443
@@ -202,9 +248,9 @@ data:
     mesh_id: mesh
     data_dir: /var/lib/isthmus
     listen:
-      api: 0.0.0.0:7443
-      join: 0.0.0.0:7444
-      admin: 0.0.0.0:15020
+      api: '[::]:7443'
+      join: '[::]:7444'
+      admin: '[::]:15020'
     members:
     - id: 1
       api: hub-1.hub.isthmus-hub.svc:7443
@@ -292,12 +338,12 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: ebc5a0d63e8f44e8
+        isthmus.dev/config-hash: 43be918e851d643f
       labels:
         app.kubernetes.io/name: isthmus-hub
         app.kubernetes.io/part-of: isthmus
     spec:
-      automountServiceAccountToken: false
+      automountServiceAccountToken: true
       containers:
       - args:
         - --config
@@ -317,6 +363,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.podIP
+        - name: ISTHMUS_CLUSTER_PROFILES
+          value: isthmus-hub
         image: isthmus:1
         livenessProbe:
           failureThreshold: 6

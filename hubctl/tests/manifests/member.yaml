@@ -12,7 +12,7 @@ metadata:
 apiVersion: v1
 kind: ConfigMap
 data:
-  member.json: "{\"cluster\":\"east\",\"image\":\"isthmus:1\",\"gateways\":{\"replicas\":2,\"serviceType\":\"node-port\",\"addresses\":[],\"annotations\":{}},\"profile\":{\"meshConfig\":{},\"sidecarResources\":null,\"agent\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"edgeGateways\":[{\"name\":\"istio-ingressgateway\",\"namespace\":\"istio-system\",\"role\":\"ingress\",\"labels\":{\"app\":\"istio-ingressgateway\",\"istio\":\"ingressgateway\"},\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"autoscaling\":{\"minReplicas\":1,\"maxReplicas\":5,\"metrics\":null},\"service\":{\"ports\":[{\"name\":\"http2\",\"port\":80,\"protocol\":\"TCP\",\"targetPort\":8080},{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\",\"targetPort\":8443}],\"type\":\"LoadBalancer\"},\"serviceAnnotations\":{},\"hostPorts\":{}}]}}"
+  member.json: "{\"cluster\":\"east\",\"image\":\"isthmus:1\",\"gateways\":{\"replicas\":2,\"serviceType\":\"node-port\",\"addresses\":[],\"annotations\":{}},\"profile\":{\"meshConfig\":{},\"sidecarResources\":null,\"agent\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"edgeGateways\":[{\"name\":\"istio-ingressgateway\",\"namespace\":\"istio-system\",\"role\":\"ingress\",\"labels\":{\"app\":\"istio-ingressgateway\",\"istio\":\"ingressgateway\"},\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"autoscaling\":{\"minReplicas\":1,\"maxReplicas\":5,\"metrics\":null},\"service\":{\"ports\":[{\"name\":\"http2\",\"port\":80,\"protocol\":\"TCP\",\"targetPort\":8080},{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\",\"targetPort\":8443}],\"type\":\"LoadBalancer\"},\"serviceAnnotations\":{},\"hostPorts\":{}}],\"cni\":{\"enabled\":false,\"binDir\":\"/opt/cni/bin\",\"confDir\":\"/etc/cni/net.d\",\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}}}},\"revisions\":{},\"beside_istio\":false}"
 metadata:
   labels:
     app.kubernetes.io/managed-by: hubctl
@@ -405,10 +405,10 @@ data:
     join: /etc/isthmus-join/join.json
     svid_ttl_seconds: 86400
     listen:
-      discovery: 0.0.0.0:15010
-      ca: 0.0.0.0:15012
-      admin: 0.0.0.0:15020
-      webhook: 0.0.0.0:15017
+      discovery: '[::]:15010'
+      ca: '[::]:15012'
+      admin: '[::]:15020'
+      webhook: '[::]:15017'
 metadata:
   labels:
     app.kubernetes.io/managed-by: hubctl
@@ -480,7 +480,7 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: d3a421e67644e7cd
+        isthmus.dev/config-hash: 3703c1bc065a13e7
       labels:
         app.kubernetes.io/name: isthmus-agent
         app.kubernetes.io/part-of: isthmus
@@ -616,6 +616,7 @@ webhooks:
     - key: kubernetes.io/metadata.name
       operator: NotIn
       values:
+      - isthmus-cni
       - isthmus-system
       - kube-node-lease
       - kube-public
@@ -626,6 +627,104 @@ webhooks:
       operator: NotIn
       values:
       - "false"
+  reinvocationPolicy: Never
+  rules:
+  - apiGroups:
+    - ""
+    apiVersions:
+    - v1
+    operations:
+    - CREATE
+    resources:
+    - pods
+    scope: Namespaced
+  sideEffects: None
+  timeoutSeconds: 10
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: agent
+      namespace: isthmus-system
+      path: /inject/enabled
+      port: 443
+  failurePolicy: Fail
+  matchPolicy: Equivalent
+  name: rev-namespace.sidecar.isthmus.dev
+  namespaceSelector:
+    matchExpressions:
+    - key: isthmus.dev/injection
+      operator: DoesNotExist
+    - key: istio-injection
+      operator: DoesNotExist
+    - key: istio.io/rev
+      operator: In
+      values:
+      - default
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - isthmus-cni
+      - isthmus-system
+      - kube-node-lease
+      - kube-public
+      - kube-system
+  objectSelector:
+    matchExpressions:
+    - key: sidecar.istio.io/inject
+      operator: NotIn
+      values:
+      - "false"
+  reinvocationPolicy: Never
+  rules:
+  - apiGroups:
+    - ""
+    apiVersions:
+    - v1
+    operations:
+    - CREATE
+    resources:
+    - pods
+    scope: Namespaced
+  sideEffects: None
+  timeoutSeconds: 10
+- admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      name: agent
+      namespace: isthmus-system
+      path: /inject/enabled
+      port: 443
+  failurePolicy: Fail
+  matchPolicy: Equivalent
+  name: rev-pod.sidecar.isthmus.dev
+  namespaceSelector:
+    matchExpressions:
+    - key: isthmus.dev/injection
+      operator: DoesNotExist
+    - key: istio-injection
+      operator: DoesNotExist
+    - key: istio.io/rev
+      operator: DoesNotExist
+    - key: kubernetes.io/metadata.name
+      operator: NotIn
+      values:
+      - isthmus-cni
+      - isthmus-system
+      - kube-node-lease
+      - kube-public
+      - kube-system
+  objectSelector:
+    matchExpressions:
+    - key: sidecar.istio.io/inject
+      operator: NotIn
+      values:
+      - "false"
+    - key: istio.io/rev
+      operator: In
+      values:
+      - default
   reinvocationPolicy: Never
   rules:
   - apiGroups:
@@ -661,6 +760,7 @@ webhooks:
     - key: kubernetes.io/metadata.name
       operator: NotIn
       values:
+      - isthmus-cni
       - isthmus-system
       - kube-node-lease
       - kube-public
@@ -706,6 +806,7 @@ webhooks:
     - key: kubernetes.io/metadata.name
       operator: NotIn
       values:
+      - isthmus-cni
       - isthmus-system
       - kube-node-lease
       - kube-public
@@ -767,6 +868,7 @@ metadata:
   name: gateway-0
   namespace: isthmus-system
 spec:
+  ipFamilyPolicy: PreferDualStack
   ports:
   - name: udp-tunnel
     nodePort: 31443
@@ -793,6 +895,7 @@ metadata:
   name: gateway-1
   namespace: isthmus-system
 spec:
+  ipFamilyPolicy: PreferDualStack
   ports:
   - name: udp-tunnel
     nodePort: 31444
@@ -817,9 +920,9 @@ data:
     credential: /etc/isthmus/credential.json
     cache_dir: /var/lib/isthmus
     listen:
-      hbone: 0.0.0.0:15008
-      quic: 0.0.0.0:15443
-      admin: 0.0.0.0:15020
+      hbone: '[::]:15008'
+      quic: '[::]:15443'
+      admin: '[::]:15020'
     drain_seconds: 20
 metadata:
   labels:
@@ -864,7 +967,7 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: cd1027b61b477683
+        isthmus.dev/config-hash: 70b0cbb817dd10ce
       labels:
         app.kubernetes.io/name: isthmus-gateway
         app.kubernetes.io/part-of: isthmus
@@ -987,8 +1090,8 @@ data:
     credential: /etc/isthmus/credential.json
     cache_dir: /var/lib/isthmus
     listen:
-      dns: 0.0.0.0:15053
-      admin: 0.0.0.0:15020
+      dns: '[::]:15053'
+      admin: '[::]:15020'
     forward: []
     tcp: {max_connections: 2048, max_connections_per_client: 1024}
 metadata:
@@ -1032,7 +1135,7 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: 9829e8cc35f89d13
+        isthmus.dev/config-hash: d7802e6b340d5966
       labels:
         app.kubernetes.io/name: isthmus-dns
         app.kubernetes.io/part-of: isthmus
@@ -1203,8 +1306,8 @@ data:
     credential: /etc/isthmus/credential.json
     cache_dir: /var/lib/isthmus
     listen:
-      mtls: 0.0.0.0:15008
-      admin: 0.0.0.0:15020
+      mtls: '[::]:15008'
+      admin: '[::]:15020'
     drain_seconds: 20
 metadata:
   labels:
@@ -1279,7 +1382,7 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: 906630dfef66083b
+        isthmus.dev/config-hash: 2f75fe9407dc1a33
       labels:
         app: istio-ingressgateway
         app.kubernetes.io/name: isthmus-istio-ingressgateway

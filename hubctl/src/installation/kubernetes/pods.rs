@@ -36,7 +36,10 @@ pub(super) struct Pods {
 pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>) -> Cluster {
     let listener = |pod: &Pod, port| listener(pod, port, forwarder);
     let system = |component: &str| {
-        let of_component = |pod: &&Pod| label(pod, NAME) == Some(component);
+        let is_agent = injection::is_agent_label;
+        let of_component = |pod: &&Pod| {
+            label(pod, NAME).is_some_and(|name| name == component || (is_agent(name) && is_agent(component)))
+        };
         in_use(pods.system.iter().filter(of_component))
     };
     let processes = |role: &str, component: &str| {

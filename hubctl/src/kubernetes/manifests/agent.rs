@@ -3,13 +3,14 @@
 use std::fmt;
 
 use anyhow::Result;
+use injection::Revision;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
 use k8s_openapi::api::core::v1::{ConfigMapVolumeSource, Secret, SecretVolumeSource, Volume};
 use mesh::model::{ClusterName, TrustDomain};
 use serde::Serialize;
 
-use super::parts::{config_map, metadata, selector, service, service_port};
+use super::parts::{config_map, metadata, name_label, selector, service, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, mounted, port, scratch};
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
@@ -42,21 +43,31 @@ impl fmt::Debug for JoinSecret {
     }
 }
 
-pub(super) fn objects(cluster: &ClusterName, image: &str, profile: &Profile) -> Result<Vec<Object>> {
-    let mut config = config(cluster);
+/// The agents of one revision. All use one service account, and so share state and CA.
+pub(super) fn objects(
+    cluster: &ClusterName,
+    revision: Option<&Revision>,
+    image: &str,
+    profile: &Profile,
+) -> Result<Vec<Object>> {
+    let (name, mut config) = (injection::agent_name(revision), config(cluster));
     if let Some(resources) = &profile.sidecar_resources {
         config.push_str(&format!("sidecar_resources: {}\n", serde_json::to_string(resources)?));
     }
+    if profile.cni.enabled {
+        config.push_str("cni: true\n");
+    }
+    config.extend(revision.map(|revision| format!("revision: '{revision}'\n")));
     let ports = vec![
         service_port("discovery", DISCOVERY, DISCOVERY, "TCP"),
         service_port("ca", CA, CA, "TCP"),
         service_port("webhook", 443, WEBHOOK, "TCP"),
     ];
     Ok(vec![
-        Object::new(&config_map(NAME, "agent.yaml", &config))?,
-        Object::new(&service(NAME, ports))?,
-        Object::new(&disruption_budget(NAME))?,
-        Object::new(&deployment(image, &config, &profile.agent))?,
+        Object::new(&config_map(&name, "agent.yaml", &config))?,
+        Object::new(&service(&name, ports))?,
+        Object::new(&disruption_budget(&name))?,
+        Object::new(&deployment(&name, image, &config, &profile.agent))?,
     ])
 }
 
@@ -68,10 +79,10 @@ data_dir: {DATA_DIR}
 join: {JOIN_DIR}/join.json
 svid_ttl_seconds: {SVID_TTL}
 listen:
-  discovery: 0.0.0.0:{DISCOVERY}
-  ca: 0.0.0.0:{CA}
-  admin: 0.0.0.0:{ADMIN_PORT}
-  webhook: 0.0.0.0:{WEBHOOK}
+  discovery: '[::]:{DISCOVERY}'
+  ca: '[::]:{CA}'
+  admin: '[::]:{ADMIN_PORT}'
+  webhook: '[::]:{WEBHOOK}'
 "
     )
 }
@@ -81,8 +92,8 @@ pub(super) fn join_secret(join: &JoinSecret) -> Result<Secret> {
     Ok(Secret { metadata: metadata(NAME, "join"), data, ..Secret::default() })
 }
 
-fn deployment(image: &str, config: &str, options: &PodOptions) -> Deployment {
-    let config_map = ConfigMapVolumeSource { name: NAME.to_owned(), ..ConfigMapVolumeSource::default() };
+fn deployment(name: &str, image: &str, config: &str, options: &PodOptions) -> Deployment {
+    let config_map = ConfigMapVolumeSource { name: name.to_owned(), ..ConfigMapVolumeSource::default() };
     let config_volume = Volume { name: "config".to_owned(), config_map: Some(config_map), ..Volume::default() };
     // Optional, for it can be deleted once the cluster is a member.
     let join = SecretVolumeSource {
@@ -103,13 +114,15 @@ fn deployment(image: &str, config: &str, options: &PodOptions) -> Deployment {
         grace_seconds: 10,
         calls_api_server: true,
     };
+    let mut template = pod.template();
+    template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(name_label(name));
     let spec = DeploymentSpec {
         // Without an agent no pod with a sidecar can be created.
         replicas: Some(options.replicas.unwrap_or(2).into()),
-        selector: selector(NAME),
+        selector: selector(name),
         strategy: Some(strategy(1, 0)),
-        template: placed(replaceable(NAME, pod.template()), options),
+        template: placed(replaceable(name, template), options),
         ..DeploymentSpec::default()
     };
-    Deployment { metadata: metadata(NAME, NAME), spec, ..Deployment::default() }
+    Deployment { metadata: metadata(name, name), spec, ..Deployment::default() }
 }

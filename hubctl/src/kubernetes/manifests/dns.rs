@@ -34,8 +34,8 @@ fn config() -> String {
         "credential: {CONFIG_DIR}/credential.json
 cache_dir: {DATA_DIR}
 listen:
-  dns: 0.0.0.0:{DNS}
-  admin: 0.0.0.0:{ADMIN_PORT}
+  dns: '[::]:{DNS}'
+  admin: '[::]:{ADMIN_PORT}'
 forward: []
 tcp: {{max_connections: 2048, max_connections_per_client: 1024}}
 "

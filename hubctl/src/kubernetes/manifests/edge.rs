@@ -55,8 +55,8 @@ role: {}
 credential: {CONFIG_DIR}/credential.json
 cache_dir: {DATA_DIR}
 listen:
-  mtls: 0.0.0.0:{MTLS}
-  admin: 0.0.0.0:{ADMIN_PORT}
+  mtls: '[::]:{MTLS}'
+  admin: '[::]:{ADMIN_PORT}'
 drain_seconds: {DRAIN_SECONDS}
 ",
         gateway.name,

@@ -26,15 +26,24 @@ const FIRST_NODE_PORT: u16 = 31443;
 const DRAIN_SECONDS: i64 = 20;
 
 /// What the operator chose.
-#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
 pub(crate) struct Gateways {
+    /// How many; each has a Service of its own.
+    #[schemars(range(min = 1, max = 64))]
     pub(crate) replicas: u16,
+    /// How other clusters reach them.
     pub(crate) service_type: ServiceType,
     /// `host:port` for each gateway, or none: the agent announces what the Services get.
     pub(crate) addresses: Vec<String>,
-    /// For the controller that makes load balancers.
+    /// Of the Services, for the controller that makes load balancers.
     pub(crate) annotations: BTreeMap<String, String>,
+}
+
+impl Default for Gateways {
+    fn default() -> Self {
+        Self { replicas: 2, service_type: ServiceType::NodePort, addresses: Vec::new(), annotations: BTreeMap::new() }
+    }
 }
 
 impl Gateways {
@@ -78,6 +87,7 @@ impl Gateways {
             ports: Some(vec![port("udp-tunnel", "UDP"), port("tcp-tunnel", "TCP")]),
             // A gateway that drains is not ready. Unlike those of TCP, its flows of UDP would end with the endpoint.
             publish_not_ready_addresses: Some(true),
+            ip_family_policy: self.service_type.ip_family_policy(),
             ..ServiceSpec::default()
         };
         let mut annotations = self.annotations.clone();
@@ -97,9 +107,9 @@ fn config() -> String {
 credential: {CONFIG_DIR}/credential.json
 cache_dir: {DATA_DIR}
 listen:
-  hbone: 0.0.0.0:{HBONE}
-  quic: 0.0.0.0:{TUNNEL}
-  admin: 0.0.0.0:{ADMIN_PORT}
+  hbone: '[::]:{HBONE}'
+  quic: '[::]:{TUNNEL}'
+  admin: '[::]:{ADMIN_PORT}'
 drain_seconds: {DRAIN_SECONDS}
 "
     )

@@ -8,16 +8,18 @@ use hub_client::Advertised;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
-    ConfigMap, ConfigMapVolumeSource, KeyToPath, PersistentVolumeClaim, PersistentVolumeClaimSpec,
+    ConfigMap, ConfigMapVolumeSource, EnvVar, KeyToPath, PersistentVolumeClaim, PersistentVolumeClaimSpec,
     ProjectedVolumeSource, Secret, SecretProjection, Service, ServiceSpec, Volume, VolumeMount, VolumeProjection,
     VolumeResourceRequirements,
 };
+use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::MeshId;
 
 use super::parts::{HUB_NAMESPACE, metadata, namespace, selector, service, service_account, service_port, to_map};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, Mounted, ProgramPod, mounted, port};
+use super::roles::{READ, WRITE, account, role_ref, rule};
 use super::rollout::disruption_budget;
 use crate::kubernetes::object::Object;
 
@@ -69,13 +71,22 @@ impl Voter {
 }
 
 /// How a voter or a gateway is reached from outside the cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, clap::ValueEnum)]
+#[derive(
+    Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, clap::ValueEnum, schemars::JsonSchema,
+)]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ServiceType {
     /// At ports of the nodes
     NodePort,
     /// At an address of the cloud for each pod
     LoadBalancer,
+}
+
+impl ServiceType {
+    /// Node ports answer in both families where a cluster has both. Some clouds refuse that for their load balancers.
+    pub(super) fn ip_family_policy(self) -> Option<String> {
+        (self == Self::NodePort).then(|| "PreferDualStack".to_owned())
+    }
 }
 
 /// The port of the nodes that leads to the API of a voter; the next one leads to its join listener.
@@ -92,10 +103,15 @@ impl Hub {
     /// All objects, in the order in which they are applied.
     pub(crate) fn objects(&self) -> Result<Vec<Object>> {
         let voters = self.voters.len() as u64;
-        let mut objects = Self::prerequisites()?;
-        for voter in &self.voters {
-            objects.push(Object::new(&tls_secret(voter))?);
-        }
+        let mut objects = self.namespace_and_keys()?;
+        let profiles =
+            rule("multicluster.x-k8s.io", &["clusterprofiles", "clusterprofiles/status"], &[READ, WRITE].concat());
+        let (role_ref, subjects) = (role_ref("Role", NAME), Some(vec![account(NAME)]));
+        objects.extend([
+            Object::new(&service_account(NAME))?,
+            Object::new(&Role { metadata: metadata(NAME, NAME), rules: Some(vec![profiles]) })?,
+            Object::new(&RoleBinding { metadata: metadata(NAME, NAME), role_ref, subjects })?,
+        ]);
         for service in voter_services(self.service_type, voters) {
             objects.push(Object::new(&service)?);
         }
@@ -106,6 +122,16 @@ impl Hub {
         }
         objects.push(Object::new(&self.stateful_set())?);
         Ok(objects)
+    }
+
+    /// What the Helm chart does not have, so that no key is among its values.
+    pub(crate) fn namespace_and_keys(&self) -> Result<Vec<Object>> {
+        let mut namespace = namespace(HUB_NAMESPACE);
+        // The ClusterProfiles in it are one clusterset.
+        let clusterset = ("multicluster.x-k8s.io/clusterset", self.mesh_id.as_str());
+        namespace.metadata.labels.get_or_insert_default().extend(to_map([clusterset]));
+        let keys = self.voters.iter().map(|voter| Object::new(&tls_secret(voter)));
+        [Object::new(&namespace)].into_iter().chain(keys).collect()
     }
 
     /// What any pod of the hub needs.
@@ -132,9 +158,9 @@ impl Hub {
 mesh_id: {}
 data_dir: {DATA_DIR}
 listen:
-  api: 0.0.0.0:{API_PORT}
-  join: 0.0.0.0:{JOIN_PORT}
-  admin: 0.0.0.0:{ADMIN_PORT}
+  api: '[::]:{API_PORT}'
+  join: '[::]:{JOIN_PORT}'
+  admin: '[::]:{ADMIN_PORT}'
 members:
 ",
             self.mesh_id
@@ -167,12 +193,14 @@ members:
             cpu: "20m",
             memory: "64Mi",
             grace_seconds: 30,
-            calls_api_server: false,
+            calls_api_server: true,
         };
         let mut template = super::rollout::spread(NAME, pod.template());
         let pod = template.spec.get_or_insert_default();
         pod.volumes.get_or_insert_default().push(Self::tls_volume());
         for container in &mut pod.containers {
+            let (name, value) = ("ISTHMUS_CLUSTER_PROFILES".to_owned(), Some(HUB_NAMESPACE.to_owned()));
+            container.env.get_or_insert_default().push(EnvVar { name, value, value_from: None });
             let mounts = container.volume_mounts.get_or_insert_default();
             // Before the mounts of the files inside of it.
             mounts
@@ -298,6 +326,7 @@ fn voter_service(service_type: ServiceType, voter: u64) -> Service {
         ports: Some(ports.into()),
         // An operator who looks for the leader reaches voters that are not ready, too.
         publish_not_ready_addresses: Some(true),
+        ip_family_policy: service_type.ip_family_policy(),
         ..ServiceSpec::default()
     };
     Service { metadata: metadata(NAME, &pod_name(voter)), spec: Some(spec), ..Service::default() }

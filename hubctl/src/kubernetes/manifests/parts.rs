@@ -20,9 +20,16 @@ pub(crate) const OF_PROFILE: (&str, &str) = ("app.kubernetes.io/component", "ist
 /// The hub has a namespace of its own, because the agent may read all Secrets of its namespace.
 pub(crate) const HUB_NAMESPACE: &str = "isthmus-hub";
 
+/// The only one whose pods have privileges.
+pub(crate) const CNI_NAMESPACE: &str = "isthmus-cni";
+
 /// Where a component runs.
 pub(crate) fn namespace_of(component: &str) -> &'static str {
-    if component == "hub" { HUB_NAMESPACE } else { SYSTEM_NAMESPACE }
+    match component {
+        "hub" => HUB_NAMESPACE,
+        "cni" => CNI_NAMESPACE,
+        _ => SYSTEM_NAMESPACE,
+    }
 }
 
 /// One of our namespaces. Its pods need no privilege.

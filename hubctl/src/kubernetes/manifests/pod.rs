@@ -153,15 +153,19 @@ fn projected(name: &str, path: &str, sources: Vec<VolumeProjection>) -> Mounted 
 fn downward_api() -> Vec<EnvVar> {
     let variables =
         [("POD_NAME", "metadata.name"), ("POD_NAMESPACE", "metadata.namespace"), ("POD_IP", "status.podIP")];
-    let variable = |(name, path): (&str, &str)| EnvVar {
+    variables.map(|(name, path)| from_field(name, path)).into()
+}
+
+/// A variable with a field of the pod.
+pub(super) fn from_field(name: &str, path: &str) -> EnvVar {
+    EnvVar {
         name: name.to_owned(),
         value_from: Some(EnvVarSource {
             field_ref: Some(ObjectFieldSelector { field_path: path.to_owned(), ..ObjectFieldSelector::default() }),
             ..EnvVarSource::default()
         }),
         ..EnvVar::default()
-    };
-    variables.map(variable).into()
+    }
 }
 
 fn probe(path: &str, period_seconds: i32, failures: i32) -> Probe {

@@ -1,4 +1,4 @@
-//! Accounts and what they may do. Only the agent calls the API server; each rule says what for.
+//! Accounts and what they may do. Each rule says what for.
 
 use std::collections::BTreeMap;
 
@@ -6,16 +6,15 @@ use anyhow::Result;
 use federation_crds::about::{CLUSTER_ID, CLUSTERSET_ID};
 use federation_crds::crds;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
-use mesh::model::SYSTEM_NAMESPACE;
 
-use super::parts::{cluster_metadata, metadata, service_account};
+use super::parts::{cluster_metadata, metadata, namespace_of, service_account};
 use crate::kubernetes::object::Object;
 
 const AGENT: &str = "agent";
 /// Roles of the cluster are named after the product, for they share one space with everybody's.
 const CLUSTER_ROLE: &str = "isthmus-agent";
-const READ: &[&str] = &["get", "list", "watch"];
-const WRITE: &[&str] = &["create", "patch", "update", "delete"];
+pub(super) const READ: &[&str] = &["get", "list", "watch"];
+pub(super) const WRITE: &[&str] = &["create", "patch", "update", "delete"];
 
 pub(super) fn objects() -> Result<Vec<Object>> {
     let role = Role { metadata: metadata(AGENT, AGENT), rules: Some(namespace_rules()) };
@@ -24,17 +23,7 @@ pub(super) fn objects() -> Result<Vec<Object>> {
         rules: Some(cluster_rules()),
         aggregation_rule: None,
     };
-    let subjects = Some(vec![Subject {
-        kind: "ServiceAccount".to_owned(),
-        name: AGENT.to_owned(),
-        namespace: Some(SYSTEM_NAMESPACE.to_owned()),
-        api_group: None,
-    }]);
-    let role_ref = |kind: &str, name: &str| RoleRef {
-        api_group: Some("rbac.authorization.k8s.io".to_owned()),
-        kind: kind.to_owned(),
-        name: name.to_owned(),
-    };
+    let subjects = Some(vec![account(AGENT)]);
     let binding =
         RoleBinding { metadata: metadata(AGENT, AGENT), role_ref: role_ref("Role", AGENT), subjects: subjects.clone() };
     let cluster_binding = ClusterRoleBinding {
@@ -51,6 +40,16 @@ pub(super) fn objects() -> Result<Vec<Object>> {
         Object::new(&role)?,
         Object::new(&binding)?,
     ])
+}
+
+/// The service account of a component.
+pub(super) fn account(component: &str) -> Subject {
+    let namespace = Some(namespace_of(component).to_owned());
+    Subject { kind: "ServiceAccount".to_owned(), name: component.to_owned(), namespace, api_group: None }
+}
+
+pub(super) fn role_ref(kind: &str, name: &str) -> RoleRef {
+    RoleRef { api_group: Some("rbac.authorization.k8s.io".to_owned()), kind: kind.to_owned(), name: name.to_owned() }
 }
 
 fn cluster_rules() -> Vec<PolicyRule> {
@@ -110,7 +109,7 @@ fn custom_kinds() -> BTreeMap<String, Vec<String>> {
     kinds
 }
 
-fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
+pub(super) fn rule(group: &str, resources: &[&str], verbs: &[&str]) -> PolicyRule {
     let owned = |words: &[&str]| words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>();
     PolicyRule {
         api_groups: Some(vec![group.to_owned()]),

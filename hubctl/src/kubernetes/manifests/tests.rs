@@ -18,7 +18,7 @@ fn golden(name: &str, objects: &[Object]) {
     );
 }
 
-fn hub(voters: u64) -> Hub {
+pub(in crate::kubernetes) fn hub(voters: u64) -> Hub {
     let voter = |id: u64| Voter {
         pod: id,
         id,
@@ -49,7 +49,8 @@ fn member() -> Vec<Object> {
         Gateways { replicas: 2, service_type: ServiceType::NodePort, addresses: Vec::new(), annotations: [].into() };
     let secrets_in = vec!["ingress".parse().unwrap()];
     let profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
-    let member = Member { cluster: "east".parse().unwrap(), image: "isthmus:1".to_owned(), gateways, profile };
+    let (cluster, image) = ("east".parse().unwrap(), "isthmus:1".to_owned());
+    let member = Member { cluster, image, gateways, profile, revisions: [].into(), beside_istio: false };
     let recorded: Member = serde_json::from_str(&serde_json::to_string(&member).unwrap()).unwrap();
     let control_plane = recorded.control_plane(Some(&Grants { secrets_in, join })).unwrap();
     [control_plane, recorded.proxies().unwrap(), recorded.profile_objects().unwrap()].concat()
@@ -92,7 +93,7 @@ fn no_container_has_a_privilege() {
             assert_eq!(security["capabilities"], serde_json::json!({"drop": ["ALL"]}), "{title}");
             assert_eq!(security["readOnlyRootFilesystem"], true, "{title}");
             assert_eq!(pod["securityContext"]["runAsNonRoot"], true, "{title}");
-            let calls_api_server = pod["serviceAccountName"] == "agent";
+            let calls_api_server = pod["serviceAccountName"] == "agent" || pod["serviceAccountName"] == "hub";
             assert_eq!(pod["automountServiceAccountToken"], calls_api_server, "{title}");
         }
     }

@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 
 use super::fields::Fields;
 use super::overlay::{self, merge};
-use super::{Profile, Quantities, gateways};
+use super::{Cni, Profile, Quantities, gateways};
 use crate::manifests::SourceText;
 
 /// The members of the spec of an IstioOperator.
@@ -32,12 +32,11 @@ const SPEC_FIELDS: [&str; 13] = [
 const COMPONENTS: [&str; 7] = ["base", "cni", "egressGateways", "ingressGateways", "istiodRemote", "pilot", "ztunnel"];
 
 /// What to know instead, by the beginning or end of a field's path.
-const HINTS: [(&str, &str); 7] = [
+const HINTS: [(&str, &str); 6] = [
     ("spec.hub", "all programs are in one image: --image"),
     ("spec.tag", "all programs are in one image: --image"),
     ("spec.namespace", "the control plane runs in isthmus-system"),
-    ("spec.revision", "a cluster has one control plane"),
-    ("spec.components.cni", "an init container of each pod sets up the capture"),
+    ("spec.revision", "a revision has the settings of the others and an image of its own: --revision, --image"),
     ("spec.components.ztunnel", "workloads have sidecars"),
     ("]", "load balancers check the ports that serve"),
 ];
@@ -73,6 +72,7 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
         sidecar_resources: sidecar_resources(spec.take("values.global.proxy.resources"))?,
         agent: pilot.pod_options()?,
         edge_gateways: gateways::read(&mut spec, &mut unused)?,
+        cni: cni(&mut spec, &mut unused)?,
     };
     if profile.agent.replicas == Some(0) {
         return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "write 1 or more"));
@@ -97,6 +97,28 @@ fn with_hint(path: String) -> (String, String) {
     let hint =
         HINTS.iter().find(|(part, _)| path.starts_with(part) || (path.ends_with(part) && path.contains(".ports[")));
     (path, hint.map_or("docs/install.md lists the fields that are in force", |(_, hint)| hint).to_owned())
+}
+
+fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
+    let (mut component, mut cni) = (spec.take("components.cni"), Cni::default());
+    cni.enabled = component.get("enabled")?.unwrap_or_default();
+    if cni.enabled {
+        unused.extend(component.take("k8s.replicaCount").leaves());
+        cni.pods = component.pod_options()?;
+        for (path, directory) in
+            [("values.cni.cniBinDir", &mut cni.bin_dir), ("values.cni.cniConfDir", &mut cni.conf_dir)]
+        {
+            let given = spec.take(path);
+            *directory = given.parse()?.unwrap_or_else(|| directory.clone());
+            // The plugin is a `#!` line with two paths below it, and kernels read 255 bytes of that.
+            let allowed = |it: char| it.is_ascii_alphanumeric() || "_./-".contains(it);
+            if !directory.starts_with('/') || !(2..=65).contains(&directory.len()) || !directory.chars().all(allowed) {
+                return Err(given.refuse("it is no usable directory", "write a short absolute path without spaces"));
+            }
+        }
+    }
+    unused.extend(component.leaves());
+    Ok(cni)
 }
 
 fn sidecar_resources(fields: Fields) -> Result<Option<Quantities>> {

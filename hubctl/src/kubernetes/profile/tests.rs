@@ -96,6 +96,7 @@ fn mistakes_are_refused_with_their_field_and_a_hint() {
         ("{}", "components.pilot.enabled=false".into(), "spec.components.pilot.enabled: it cannot be left out"),
         ("{}", "components.ingressGateways[9].enabled=true".into(), "a list of 1 has no element [9]"),
         ("{}", "values.global.proxy.resources.requests.cpu=3".into(), "resources: the request of cpu is above"),
+        ("{}", "components.cni.enabled=true values.cni.cniBinDir=bin".into(), "spec.values.cni.cniBinDir: it is no"),
         ("{}", "values.global.meshID=A_B".into(), "spec.values.global.meshID: "),
         ("{}", format!("{gateway}.name=A"), "[0].name: it is missing or not valid"),
         ("{}", format!("{gateway}.namespace=isthmus-hub"), "[0].namespace: isthmus-hub is for Isthmus itself"),

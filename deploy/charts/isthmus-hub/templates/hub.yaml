@@ -1,0 +1,48 @@
+{{- /* Takes the objects that hubctl applies from files/objects.yaml, and puts the values into them. */}}
+{{- if ne .Release.Namespace "isthmus-hub" }}
+  {{- fail "the hub runs in the namespace isthmus-hub\nhint: --namespace isthmus-hub" }}
+{{- end }}
+{{- $objects := .Files.Get "files/objects.yaml" | fromYaml }}
+{{- $configMap := get $objects "ConfigMap hub" }}
+
+{{- /* Each node has a file with its id, what all share, and all members. */}}
+{{- $parts := get $configMap.data "hub-1.yaml" | trimPrefix "node_id: 1\n" | splitList "members:\n" }}
+{{- $shared := print (first $parts | replace "the-mesh" .Values.meshId) "members:\n" }}
+{{- $members := "" }}
+{{- range $index, $node := .Values.nodes }}
+  {{- $member := last $parts | replace "id: 1" (printf "id: %d" (int64 .id)) | replace "hub-1." (printf "hub-%d." (add1 $index)) }}
+  {{- $members = printf "%s%s  advertised:\n    api: '%s'\n    join: '%s'\n" $members (splitList "  advertised:" $member | first) .api .join }}
+{{- end }}
+
+{{- $running := (lookup "v1" "ConfigMap" "isthmus-hub" "hub").data }}
+{{- $outdated := and $running (ne (len $running) (len .Values.nodes)) }}
+{{- range $index, $node := .Values.nodes }}
+  {{- $name := printf "hub-%d" (add1 $index) }}
+  {{- $id := printf "node_id: %d\n" (int64 .id) }}
+  {{- $_ := set $configMap.data (print $name ".yaml") (print $id $shared $members) }}
+  {{- if and $running (not (hasPrefix $id (get $running (print $name ".yaml")))) }}{{ $outdated = true }}{{ end }}
+
+  {{- $service := get $objects "Service hub-1" | toJson | replace "hub-1" $name | fromJson }}
+  {{- range $port := $service.spec.ports }}{{ $_ = set $port "nodePort" (add $port.nodePort (mul 2 $index)) }}{{ end }}
+  {{- if eq $.Values.serviceType "load-balancer" }}
+    {{- $_ = set (unset $service.spec "ipFamilyPolicy") "type" "LoadBalancer" }}
+    {{- range $service.spec.ports }}{{ $_ = unset . "nodePort" }}{{ end }}
+  {{- end }}
+---
+{{ toYaml $service }}
+{{- end }}
+{{- if $outdated }}
+  {{- fail "nodes: they are not those that run\nhint: `hubctl install hub --helm-values` prints them; `hubctl hub add`, `remove` and `replace` change them" }}
+{{- end }}
+
+{{- $set := (get $objects "StatefulSet hub").spec }}
+{{- $_ := set $set "replicas" (len .Values.nodes) }}
+{{- $_ = set (first $set.template.spec.containers) "image" .Values.image }}
+{{- $_ = set $set.template.metadata.annotations "isthmus.dev/config-hash" (print "node_id: 0\n" $shared | sha256sum | trunc 16) }}
+{{- with .Values.storageClass }}{{ $_ = set (first $set.volumeClaimTemplates).spec "storageClassName" . }}{{ end }}
+{{- $_ = unset $objects "Service hub-1" }}
+{{- if eq (len .Values.nodes) 1 }}{{ $_ = unset $objects "PodDisruptionBudget hub" }}{{ end }}
+{{- range $objects }}
+---
+{{ toYaml . }}
+{{- end }}

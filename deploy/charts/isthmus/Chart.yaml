@@ -1,0 +1,8 @@
+# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+apiVersion: v2
+name: isthmus
+description: "A member cluster of an Isthmus mesh: agent, east-west gateways and DNS shim"
+type: application
+version: "0.1.0"
+appVersion: "0.1.0"
+kubeVersion: ">=1.29.0-0"

@@ -1,0 +1,1915 @@
+# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+ServiceAccount agent:
+  apiVersion: v1
+  kind: ServiceAccount
+  automountServiceAccountToken: false
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+ServiceAccount gateway:
+  apiVersion: v1
+  kind: ServiceAccount
+  automountServiceAccountToken: false
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: gateway
+    namespace: isthmus-system
+ServiceAccount dns:
+  apiVersion: v1
+  kind: ServiceAccount
+  automountServiceAccountToken: false
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-dns
+      app.kubernetes.io/part-of: isthmus
+    name: dns
+    namespace: isthmus-system
+ClusterRole isthmus-agent:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-agent
+  rules:
+  - apiGroups:
+    - ""
+    resources:
+    - namespaces
+    - nodes
+    - pods
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - ""
+    resources:
+    - services
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - update
+    - delete
+  - apiGroups:
+    - discovery.k8s.io
+    resources:
+    - endpointslices
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - update
+    - delete
+  - apiGroups:
+    - ""
+    resourceNames:
+    - istio
+    - isthmus-proxy
+    resources:
+    - configmaps
+    verbs:
+    - get
+    - list
+    - watch
+    - patch
+    - update
+    - delete
+  - apiGroups:
+    - ""
+    resources:
+    - configmaps
+    verbs:
+    - create
+  - apiGroups:
+    - ""
+    resources:
+    - events
+    verbs:
+    - create
+    - patch
+  - apiGroups:
+    - events.k8s.io
+    resources:
+    - events
+    verbs:
+    - create
+    - patch
+  - apiGroups:
+    - apiextensions.k8s.io
+    resources:
+    - customresourcedefinitions
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - authentication.k8s.io
+    resources:
+    - tokenreviews
+    verbs:
+    - create
+  - apiGroups:
+    - admissionregistration.k8s.io
+    resourceNames:
+    - isthmus-sidecar-injector
+    resources:
+    - mutatingwebhookconfigurations
+    verbs:
+    - get
+    - list
+    - watch
+    - patch
+    - update
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceimports
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceimports/finalizers
+    verbs:
+    - update
+  - apiGroups:
+    - about.k8s.io
+    resourceNames:
+    - cluster.clusterset.k8s.io
+    - clusterset.k8s.io
+    resources:
+    - clusterproperties
+    verbs:
+    - get
+    - update
+  - apiGroups:
+    - about.k8s.io
+    resources:
+    - clusterproperties
+    verbs:
+    - create
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - clustertrafficpolicies
+    - ratelimitpolicies
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - clustertrafficpolicies/status
+    - ratelimitpolicies/status
+    verbs:
+    - get
+    - patch
+    - update
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports
+    - serviceimports
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports/status
+    - serviceimports/status
+    verbs:
+    - get
+    - patch
+    - update
+  - apiGroups:
+    - networking.istio.io
+    resources:
+    - virtualservices
+    - destinationrules
+    - gateways
+    - serviceentries
+    - workloadentries
+    - sidecars
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - networking.istio.io
+    resources:
+    - virtualservices/status
+    - destinationrules/status
+    - gateways/status
+    - serviceentries/status
+    - workloadentries/status
+    - sidecars/status
+    verbs:
+    - get
+    - patch
+    - update
+  - apiGroups:
+    - security.istio.io
+    resources:
+    - peerauthentications
+    - requestauthentications
+    - authorizationpolicies
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - security.istio.io
+    resources:
+    - peerauthentications/status
+    - requestauthentications/status
+    - authorizationpolicies/status
+    verbs:
+    - get
+    - patch
+    - update
+ClusterRoleBinding isthmus-agent:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-agent
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: ClusterRole
+    name: isthmus-agent
+  subjects:
+  - kind: ServiceAccount
+    name: agent
+    namespace: isthmus-system
+Role agent:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+  rules:
+  - apiGroups:
+    - ""
+    resources:
+    - secrets
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - update
+    - delete
+  - apiGroups:
+    - coordination.k8s.io
+    resourceNames:
+    - agent
+    resources:
+    - leases
+    verbs:
+    - get
+    - list
+    - watch
+    - update
+  - apiGroups:
+    - coordination.k8s.io
+    resources:
+    - leases
+    verbs:
+    - create
+RoleBinding agent:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: Role
+    name: agent
+  subjects:
+  - kind: ServiceAccount
+    name: agent
+    namespace: isthmus-system
+Role isthmus-secret-reader:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-secret-reader
+    namespace: the-namespace
+  rules:
+  - apiGroups:
+    - ""
+    resources:
+    - secrets
+    verbs:
+    - get
+    - list
+    - watch
+RoleBinding isthmus-secret-reader:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-secret-reader
+    namespace: the-namespace
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: Role
+    name: isthmus-secret-reader
+  subjects:
+  - kind: ServiceAccount
+    name: agent
+    namespace: isthmus-system
+Secret join:
+  apiVersion: v1
+  kind: Secret
+  data:
+    join.json: eyJodWIiOltdLCJ0b2tlbiI6IiIsImNhX2hhc2giOiIiLCJ0cnVzdF9kb21haW4iOm51bGx9
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: join
+    namespace: isthmus-system
+ConfigMap agent:
+  apiVersion: v1
+  kind: ConfigMap
+  data:
+    agent.yaml: |
+      cluster: the-cluster
+      source: {kubernetes: {}}
+      data_dir: /var/lib/isthmus
+      join: /etc/isthmus-join/join.json
+      svid_ttl_seconds: 86400
+      listen:
+        discovery: '[::]:15010'
+        ca: '[::]:15012'
+        admin: '[::]:15020'
+        webhook: '[::]:15017'
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+Service agent:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+  spec:
+    ports:
+    - name: discovery
+      port: 15010
+      protocol: TCP
+      targetPort: 15010
+    - name: ca
+      port: 15012
+      protocol: TCP
+      targetPort: 15012
+    - name: webhook
+      port: 443
+      protocol: TCP
+      targetPort: 15017
+    selector:
+      app.kubernetes.io/name: isthmus-agent
+PodDisruptionBudget agent:
+  apiVersion: policy/v1
+  kind: PodDisruptionBudget
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+  spec:
+    maxUnavailable: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-agent
+Deployment agent:
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: agent
+    namespace: isthmus-system
+  spec:
+    replicas: 2
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-agent
+    strategy:
+      rollingUpdate:
+        maxSurge: 1
+        maxUnavailable: 0
+      type: RollingUpdate
+    template:
+      metadata:
+        annotations:
+          isthmus.dev/config-hash: 23b1975e73f5e324
+        labels:
+          app.kubernetes.io/name: isthmus-agent
+          app.kubernetes.io/part-of: isthmus
+      spec:
+        automountServiceAccountToken: true
+        containers:
+        - args:
+          - --config
+          - /etc/isthmus/agent.yaml
+          command:
+          - isthmus-agent
+          env:
+          - name: POD_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.name
+          - name: POD_NAMESPACE
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.namespace
+          - name: POD_IP
+            valueFrom:
+              fieldRef:
+                fieldPath: status.podIP
+          image: isthmus:0.1.0
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                - sleep
+                - "5"
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /healthz
+              port: 15020
+            periodSeconds: 10
+            timeoutSeconds: 2
+          name: isthmus-agent
+          ports:
+          - containerPort: 15010
+            name: discovery
+            protocol: TCP
+          - containerPort: 15012
+            name: ca
+            protocol: TCP
+          - containerPort: 15017
+            name: webhook
+            protocol: TCP
+          - containerPort: 15020
+            name: admin
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 2
+            httpGet:
+              path: /readyz
+              port: 15020
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests:
+              cpu: 20m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+          - mountPath: /etc/isthmus
+            name: config
+            readOnly: true
+          - mountPath: /etc/isthmus-join
+            name: join
+            readOnly: true
+          - mountPath: /var/lib/isthmus
+            name: data
+        enableServiceLinks: false
+        securityContext:
+          fsGroup: 1337
+          runAsGroup: 1337
+          runAsNonRoot: true
+          runAsUser: 1337
+          seccompProfile:
+            type: RuntimeDefault
+        serviceAccountName: agent
+        terminationGracePeriodSeconds: 15
+        topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-agent
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        volumes:
+        - configMap:
+            name: agent
+          name: config
+        - name: join
+          secret:
+            optional: true
+            secretName: join
+        - emptyDir: {}
+          name: data
+Service dns:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-dns
+      app.kubernetes.io/part-of: isthmus
+    name: dns
+    namespace: isthmus-system
+  spec:
+    ports:
+    - name: dns-udp
+      port: 53
+      protocol: UDP
+      targetPort: 15053
+    - name: dns-tcp
+      port: 53
+      protocol: TCP
+      targetPort: 15053
+    selector:
+      app.kubernetes.io/name: isthmus-dns
+Service gateway-0:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: gateway-0
+    namespace: isthmus-system
+  spec:
+    ipFamilyPolicy: PreferDualStack
+    ports:
+    - name: udp-tunnel
+      nodePort: 31443
+      port: 15443
+      protocol: UDP
+      targetPort: 15443
+    - name: tcp-tunnel
+      nodePort: 31443
+      port: 15443
+      protocol: TCP
+      targetPort: 15443
+    publishNotReadyAddresses: true
+    selector:
+      statefulset.kubernetes.io/pod-name: gateway-0
+    type: NodePort
+ConfigMap gateway:
+  apiVersion: v1
+  kind: ConfigMap
+  data:
+    gateway.yaml: |
+      name: gateway
+      credential: /etc/isthmus/credential.json
+      cache_dir: /var/lib/isthmus
+      listen:
+        hbone: '[::]:15008'
+        quic: '[::]:15443'
+        admin: '[::]:15020'
+      drain_seconds: 20
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: gateway
+    namespace: isthmus-system
+PodDisruptionBudget gateway:
+  apiVersion: policy/v1
+  kind: PodDisruptionBudget
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: gateway
+    namespace: isthmus-system
+  spec:
+    maxUnavailable: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-gateway
+StatefulSet gateway:
+  apiVersion: apps/v1
+  kind: StatefulSet
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: gateway
+    namespace: isthmus-system
+  spec:
+    minReadySeconds: 5
+    podManagementPolicy: Parallel
+    replicas: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-gateway
+    serviceName: gateway
+    template:
+      metadata:
+        annotations:
+          isthmus.dev/config-hash: 70b0cbb817dd10ce
+        labels:
+          app.kubernetes.io/name: isthmus-gateway
+          app.kubernetes.io/part-of: isthmus
+      spec:
+        automountServiceAccountToken: false
+        containers:
+        - args:
+          - --config
+          - /etc/isthmus/gateway.yaml
+          - --name
+          - $(POD_NAME)
+          command:
+          - isthmus-gateway
+          env:
+          - name: POD_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.name
+          - name: POD_NAMESPACE
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.namespace
+          - name: POD_IP
+            valueFrom:
+              fieldRef:
+                fieldPath: status.podIP
+          image: isthmus:0.1.0
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                - sleep
+                - "5"
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /healthz
+              port: 15020
+            periodSeconds: 10
+            timeoutSeconds: 2
+          name: isthmus-gateway
+          ports:
+          - containerPort: 15008
+            name: hbone
+            protocol: TCP
+          - containerPort: 15443
+            name: tunnel-udp
+            protocol: UDP
+          - containerPort: 15443
+            name: tunnel-tcp
+            protocol: TCP
+          - containerPort: 15020
+            name: admin
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 2
+            httpGet:
+              path: /readyz
+              port: 15020
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests:
+              cpu: 100m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+          - mountPath: /etc/isthmus
+            name: config
+            readOnly: true
+          - mountPath: /var/run/secrets/isthmus
+            name: token
+            readOnly: true
+          - mountPath: /var/lib/isthmus
+            name: data
+        enableServiceLinks: false
+        securityContext:
+          fsGroup: 1337
+          runAsGroup: 1337
+          runAsNonRoot: true
+          runAsUser: 1337
+          seccompProfile:
+            type: RuntimeDefault
+        serviceAccountName: gateway
+        terminationGracePeriodSeconds: 35
+        topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-gateway
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        volumes:
+        - name: config
+          projected:
+            sources:
+            - configMap:
+                name: gateway
+            - configMap:
+                name: isthmus-proxy
+        - name: token
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: isthmus
+                expirationSeconds: 3600
+                path: token
+        - emptyDir: {}
+          name: data
+ConfigMap dns:
+  apiVersion: v1
+  kind: ConfigMap
+  data:
+    dns.yaml: |
+      credential: /etc/isthmus/credential.json
+      cache_dir: /var/lib/isthmus
+      listen:
+        dns: '[::]:15053'
+        admin: '[::]:15020'
+      forward: []
+      tcp: {max_connections: 2048, max_connections_per_client: 1024}
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-dns
+      app.kubernetes.io/part-of: isthmus
+    name: dns
+    namespace: isthmus-system
+PodDisruptionBudget dns:
+  apiVersion: policy/v1
+  kind: PodDisruptionBudget
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-dns
+      app.kubernetes.io/part-of: isthmus
+    name: dns
+    namespace: isthmus-system
+  spec:
+    maxUnavailable: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-dns
+Deployment dns:
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-dns
+      app.kubernetes.io/part-of: isthmus
+    name: dns
+    namespace: isthmus-system
+  spec:
+    minReadySeconds: 5
+    replicas: 2
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-dns
+    template:
+      metadata:
+        annotations:
+          isthmus.dev/config-hash: d7802e6b340d5966
+        labels:
+          app.kubernetes.io/name: isthmus-dns
+          app.kubernetes.io/part-of: isthmus
+      spec:
+        automountServiceAccountToken: false
+        containers:
+        - args:
+          - --config
+          - /etc/isthmus/dns.yaml
+          command:
+          - isthmus-dns
+          env:
+          - name: POD_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.name
+          - name: POD_NAMESPACE
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.namespace
+          - name: POD_IP
+            valueFrom:
+              fieldRef:
+                fieldPath: status.podIP
+          image: isthmus:0.1.0
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                - sleep
+                - "5"
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /healthz
+              port: 15020
+            periodSeconds: 10
+            timeoutSeconds: 2
+          name: isthmus-dns
+          ports:
+          - containerPort: 15053
+            name: dns-udp
+            protocol: UDP
+          - containerPort: 15053
+            name: dns-tcp
+            protocol: TCP
+          - containerPort: 15020
+            name: admin
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 2
+            httpGet:
+              path: /readyz
+              port: 15020
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests:
+              cpu: 20m
+              memory: 32Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+          - mountPath: /etc/isthmus
+            name: config
+            readOnly: true
+          - mountPath: /var/run/secrets/isthmus
+            name: token
+            readOnly: true
+          - mountPath: /var/lib/isthmus
+            name: data
+        enableServiceLinks: false
+        securityContext:
+          fsGroup: 1337
+          runAsGroup: 1337
+          runAsNonRoot: true
+          runAsUser: 1337
+          seccompProfile:
+            type: RuntimeDefault
+        serviceAccountName: dns
+        terminationGracePeriodSeconds: 15
+        topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-dns
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        volumes:
+        - name: config
+          projected:
+            sources:
+            - configMap:
+                name: dns
+            - configMap:
+                name: isthmus-proxy
+        - name: token
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: isthmus
+                expirationSeconds: 3600
+                path: token
+        - emptyDir: {}
+          name: data
+Namespace isthmus-cni:
+  apiVersion: v1
+  kind: Namespace
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
+      istio-injection: disabled
+      pod-security.kubernetes.io/enforce: privileged
+    name: isthmus-cni
+ResourceQuota cni:
+  apiVersion: v1
+  kind: ResourceQuota
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-cni
+      app.kubernetes.io/part-of: isthmus
+    name: cni
+    namespace: isthmus-cni
+  spec:
+    hard:
+      pods: 100k
+    scopeSelector:
+      matchExpressions:
+      - operator: In
+        scopeName: PriorityClass
+        values:
+        - system-node-critical
+ServiceAccount cni:
+  apiVersion: v1
+  kind: ServiceAccount
+  automountServiceAccountToken: false
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-cni
+      app.kubernetes.io/part-of: isthmus
+    name: cni
+    namespace: isthmus-cni
+ClusterRole isthmus-cni:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-cni
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-cni
+  rules:
+  - apiGroups:
+    - ""
+    resources:
+    - pods
+    verbs:
+    - get
+    - list
+    - watch
+ClusterRoleBinding isthmus-cni:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-cni
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-cni
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: ClusterRole
+    name: isthmus-cni
+  subjects:
+  - kind: ServiceAccount
+    name: cni
+    namespace: isthmus-cni
+DaemonSet cni:
+  apiVersion: apps/v1
+  kind: DaemonSet
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-cni
+      app.kubernetes.io/part-of: isthmus
+    name: cni
+    namespace: isthmus-cni
+  spec:
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-cni
+    template:
+      metadata:
+        annotations:
+          isthmus.dev/config-hash: e3b0c44298fc1c14
+        labels:
+          app.kubernetes.io/name: isthmus-cni
+          app.kubernetes.io/part-of: isthmus
+      spec:
+        automountServiceAccountToken: true
+        containers:
+        - args:
+          - --node
+          - $(NODE_NAME)
+          - --bin-dir
+          - /opt/cni/bin
+          command:
+          - isthmus-cni
+          env:
+          - name: POD_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.name
+          - name: POD_NAMESPACE
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.namespace
+          - name: POD_IP
+            valueFrom:
+              fieldRef:
+                fieldPath: status.podIP
+          - name: NODE_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: spec.nodeName
+          image: isthmus:0.1.0
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /healthz
+              port: 15020
+            periodSeconds: 10
+            timeoutSeconds: 2
+          name: isthmus-cni
+          ports:
+          - containerPort: 15020
+            name: admin
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 2
+            httpGet:
+              path: /readyz
+              port: 15020
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests:
+              cpu: 20m
+              memory: 32Mi
+          securityContext:
+            privileged: true
+            readOnlyRootFilesystem: true
+            runAsGroup: 0
+            runAsUser: 0
+          volumeMounts:
+          - mountPath: /host/bin
+            name: plugins
+          - mountPath: /host/net.d
+            name: networks
+          - mountPath: /run/isthmus-cni
+            name: socket
+          - mountPath: /var/lib/isthmus
+            name: data
+        enableServiceLinks: false
+        hostPID: true
+        nodeSelector:
+          kubernetes.io/os: linux
+        priorityClassName: system-node-critical
+        serviceAccountName: cni
+        terminationGracePeriodSeconds: 10
+        tolerations:
+        - operator: Exists
+        volumes:
+        - hostPath:
+            path: /opt/cni/bin
+            type: Directory
+          name: plugins
+        - hostPath:
+            path: /etc/cni/net.d
+            type: Directory
+          name: networks
+        - hostPath:
+            path: /run/isthmus-cni
+            type: DirectoryOrCreate
+          name: socket
+        - emptyDir: {}
+          name: data
+ConfigMap istio:
+  apiVersion: v1
+  kind: ConfigMap
+  data:
+    mesh: |
+      key: value
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: istio
+    namespace: istio-system
+Role isthmus-gateway-secret-reader:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-gateway-secret-reader
+    namespace: the-namespace
+  rules:
+  - apiGroups:
+    - ""
+    resources:
+    - secrets
+    verbs:
+    - get
+    - list
+    - watch
+RoleBinding isthmus-gateway-secret-reader:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-gateway-secret-reader
+    namespace: the-namespace
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: Role
+    name: isthmus-gateway-secret-reader
+  subjects:
+  - kind: ServiceAccount
+    name: agent
+    namespace: isthmus-system
+ServiceAccount the-gateway-service-account:
+  apiVersion: v1
+  kind: ServiceAccount
+  automountServiceAccountToken: false
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway-service-account
+    namespace: the-namespace
+ConfigMap the-gateway:
+  apiVersion: v1
+  kind: ConfigMap
+  data:
+    gateway.yaml: |
+      name: 'the-gateway'
+      role: ingress
+      credential: /etc/isthmus/credential.json
+      cache_dir: /var/lib/isthmus
+      listen:
+        mtls: '[::]:15008'
+        admin: '[::]:15020'
+      drain_seconds: 20
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway
+    namespace: the-namespace
+Service the-gateway:
+  apiVersion: v1
+  kind: Service
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway
+    namespace: the-namespace
+  spec:
+    selector:
+      app.kubernetes.io/name: isthmus-the-gateway
+PodDisruptionBudget the-gateway:
+  apiVersion: policy/v1
+  kind: PodDisruptionBudget
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway
+    namespace: the-namespace
+  spec:
+    maxUnavailable: 1
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-the-gateway
+Deployment the-gateway:
+  apiVersion: apps/v1
+  kind: Deployment
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway
+    namespace: the-namespace
+  spec:
+    selector:
+      matchLabels:
+        app.kubernetes.io/name: isthmus-the-gateway
+    strategy:
+      rollingUpdate:
+        maxSurge: 1
+        maxUnavailable: 0
+      type: RollingUpdate
+    template:
+      metadata:
+        annotations:
+          isthmus.dev/config-hash: b39b1423eba44442
+        labels:
+          app.kubernetes.io/name: isthmus-the-gateway
+          app.kubernetes.io/part-of: isthmus
+          gateway.isthmus.dev/role: ingress
+          isthmus.dev/meshed: "true"
+          sidecar.istio.io/inject: "false"
+      spec:
+        automountServiceAccountToken: false
+        containers:
+        - args:
+          - --config
+          - /etc/isthmus/gateway.yaml
+          command:
+          - isthmus-gateway
+          env:
+          - name: POD_NAME
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.name
+          - name: POD_NAMESPACE
+            valueFrom:
+              fieldRef:
+                fieldPath: metadata.namespace
+          - name: POD_IP
+            valueFrom:
+              fieldRef:
+                fieldPath: status.podIP
+          image: isthmus:0.1.0
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                - sleep
+                - "5"
+          livenessProbe:
+            failureThreshold: 6
+            httpGet:
+              path: /healthz
+              port: 15020
+            periodSeconds: 10
+            timeoutSeconds: 2
+          name: isthmus-gateway
+          ports:
+          - containerPort: 15008
+            name: mtls
+            protocol: TCP
+          - containerPort: 15020
+            name: admin
+            protocol: TCP
+          readinessProbe:
+            failureThreshold: 2
+            httpGet:
+              path: /readyz
+              port: 15020
+            periodSeconds: 2
+            timeoutSeconds: 2
+          resources:
+            requests:
+              cpu: 100m
+              memory: 64Mi
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop:
+              - ALL
+            readOnlyRootFilesystem: true
+          volumeMounts:
+          - mountPath: /etc/isthmus
+            name: config
+            readOnly: true
+          - mountPath: /var/run/secrets/isthmus
+            name: token
+            readOnly: true
+          - mountPath: /var/lib/isthmus
+            name: data
+        enableServiceLinks: false
+        securityContext:
+          fsGroup: 1337
+          runAsGroup: 1337
+          runAsNonRoot: true
+          runAsUser: 1337
+          seccompProfile:
+            type: RuntimeDefault
+          sysctls:
+          - name: net.ipv4.ip_unprivileged_port_start
+            value: "0"
+        serviceAccountName: the-gateway-service-account
+        terminationGracePeriodSeconds: 35
+        topologySpreadConstraints:
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-the-gateway
+          maxSkew: 1
+          topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        volumes:
+        - name: config
+          projected:
+            sources:
+            - configMap:
+                name: the-gateway
+            - configMap:
+                name: isthmus-proxy
+        - name: token
+          projected:
+            sources:
+            - serviceAccountToken:
+                audience: isthmus
+                expirationSeconds: 3600
+                path: token
+        - emptyDir: {}
+          name: data
+HorizontalPodAutoscaler the-gateway:
+  apiVersion: autoscaling/v2
+  kind: HorizontalPodAutoscaler
+  metadata:
+    labels:
+      app.kubernetes.io/component: isthmus-profile
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-the-gateway
+      app.kubernetes.io/part-of: isthmus
+    name: the-gateway
+    namespace: the-namespace
+  spec:
+    maxReplicas: 1
+    minReplicas: 1
+    scaleTargetRef:
+      apiVersion: apps/v1
+      kind: Deployment
+      name: the-gateway
+webhooks:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: MutatingWebhookConfiguration
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-sidecar-injector
+  webhooks:
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: namespace.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: rev-namespace.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: DoesNotExist
+      - key: istio.io/rev
+        operator: In
+        values:
+        - default
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: rev-pod.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: DoesNotExist
+      - key: istio.io/rev
+        operator: DoesNotExist
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+      - key: istio.io/rev
+        operator: In
+        values:
+        - default
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: istio-namespace.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: In
+        values:
+        - enabled
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/on-request
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: pod.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: DoesNotExist
+      - key: istio.io/rev
+        operator: DoesNotExist
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: In
+        values:
+        - "true"
+        - "yes"
+        - "y"
+        - "on"
+      - key: istio.io/rev
+        operator: DoesNotExist
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: namespace.the-revision.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: rev-namespace.the-revision.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: DoesNotExist
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: rev-pod.the-revision.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: DoesNotExist
+      - key: istio-injection
+        operator: DoesNotExist
+      - key: istio.io/rev
+        operator: DoesNotExist
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+webhooks beside Istio:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: MutatingWebhookConfiguration
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-sidecar-injector
+  webhooks:
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: namespace.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /inject/enabled
+        port: 443
+    failurePolicy: Fail
+    matchPolicy: Equivalent
+    name: namespace.the-revision.sidecar.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: sidecar.istio.io/inject
+        operator: NotIn
+        values:
+        - "false"
+    reinvocationPolicy: Never
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - v1
+      operations:
+      - CREATE
+      resources:
+      - pods
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 10

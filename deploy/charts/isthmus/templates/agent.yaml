@@ -1,0 +1,55 @@
+{{- if ne .Release.Namespace "isthmus-system" }}
+  {{- fail "Isthmus runs in the namespace isthmus-system\nhint: --namespace isthmus-system --create-namespace" }}
+{{- end }}
+{{- $objects := .Files.Get "files/objects.yaml" | fromYaml }}
+{{- with (lookup "v1" "ConfigMap" "isthmus-system" "agent").data }}
+  {{- if not (hasPrefix (printf "cluster: %s\n" $.Values.cluster) (get . "agent.yaml")) }}
+    {{- fail "cluster: this cluster is a member under another name\nhint: is the context the right one?" }}
+  {{- end }}
+{{- end }}
+
+{{- range list "ServiceAccount agent" "ClusterRole isthmus-agent" "ClusterRoleBinding isthmus-agent" "Role agent" "RoleBinding agent" }}
+  {{- include "isthmus.print" (get $objects .) }}
+{{- end }}
+
+{{- range $namespace := uniq .Values.secretsIn }}
+  {{- range list "Role" "RoleBinding" }}
+    {{- $object := get $objects (print . " isthmus-secret-reader") }}
+    {{- $_ := set $object.metadata "namespace" $namespace }}
+    {{- include "isthmus.print" $object }}
+  {{- end }}
+{{- end }}
+
+{{- with .Values.join }}
+  {{- $json := printf `{"hub":%s,"token":%s,"ca_hash":%s,"trust_domain":%s}` (toJson .hub) (toJson .token) (toJson .caHash) (toJson .trustDomain) }}
+  {{- include "isthmus.print" (set (get $objects "Secret join") "data" (dict "join.json" (b64enc $json))) }}
+{{- end }}
+
+{{- $shared := get (get $objects "ConfigMap agent").data "agent.yaml" | replace "the-cluster" .Values.cluster }}
+{{- with .Values.sidecarResources }}
+  {{- $shared = printf "%ssidecar_resources: {\"requests\":%s,\"limits\":%s}\n" $shared (.requests | default dict | toJson) (.limits | default dict | toJson) }}
+{{- end }}
+{{- if .Values.cni.enabled }}{{ $shared = print $shared "cni: true\n" }}{{ end }}
+
+{{- /* The default revision has no name. */}}
+{{- range $revision, $image := set (deepCopy .Values.revisions) "" .Values.image }}
+  {{- $name := list "agent" $revision | compact | join "-" }}
+  {{- $config := $shared }}
+  {{- if $revision }}{{ $config = printf "%srevision: '%s'\n" $config $revision }}{{ end }}
+  {{- range $kind := list "ConfigMap" "Service" "PodDisruptionBudget" "Deployment" }}
+    {{- $label := printf `"app.kubernetes.io/name":"isthmus-%s"` $name }}
+    {{- $object := get $objects (print $kind " agent") | toJson | replace `"app.kubernetes.io/name":"isthmus-agent"` $label }}
+    {{- $object = $object | replace `"name":"agent"` (printf `"name":"%s"` $name) | fromJson }}
+    {{- if eq $kind "ConfigMap" }}
+      {{- $_ := set $object.data "agent.yaml" $config }}
+    {{- else if eq $kind "Deployment" }}
+      {{- with $.Values.agent.replicas }}{{ $_ := set $object.spec "replicas" . }}{{ end }}
+      {{- include "isthmus.setPods" (dict "workload" $object "image" $image "config" $config "pods" $.Values.agent) }}
+    {{- end }}
+    {{- include "isthmus.print" $object }}
+  {{- end }}
+{{- end }}
+
+{{- with .Values.meshConfig }}
+  {{- include "isthmus.print" (set (get $objects "ConfigMap istio") "data" (dict "mesh" (toYaml .))) }}
+{{- end }}

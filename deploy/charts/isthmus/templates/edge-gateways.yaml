@@ -1,0 +1,48 @@
+{{- $namespaces := dict }}
+{{- range $index, $gateway := .Values.edgeGateways }}
+  {{- $json := $.Files.Get "files/objects.yaml" | fromYaml | toJson | replace "the-namespace" .namespace }}
+  {{- $objects := $json | replace "role: ingress" (print "role: " .role) | fromJson }}
+  {{- if not (hasKey $namespaces .namespace) }}
+    {{- $_ := set $namespaces .namespace true }}
+    {{- range list "Role" "RoleBinding" }}{{ include "isthmus.print" (get $objects (print . " isthmus-gateway-secret-reader")) }}{{ end }}
+  {{- end }}
+  {{- $own := dict }}
+  {{- range $title, $object := $objects }}
+    {{- if contains " the-gateway" $title }}
+      {{- $_ := set $own $object.kind (toJson $object | replace "the-gateway" $gateway.name | fromJson) }}
+    {{- end }}
+  {{- end }}
+
+  {{- $service := $own.Service }}
+  {{- $_ := set $service "spec" (set (deepCopy .service) "selector" $service.spec.selector) }}
+  {{- $_ = merge $service.metadata.labels .labels }}
+  {{- with .serviceAnnotations }}{{ $_ = set $service.metadata "annotations" . }}{{ end }}
+
+  {{- /* By padded numbers, which are in the order of the numbers. */}}
+  {{- $ports := dict }}
+  {{- range $at, $port := .service.ports }}
+    {{- $target := int $port.targetPort }}
+    {{- if or (not $target) (has $target (list 15008 15020)) }}
+      {{- fail (printf "edgeGateways[%d].service.ports[%d]: it has no usable targetPort\nhint: write a number such as 8080" $index $at) }}
+    {{- end }}
+    {{- $port = dict "name" (printf "port-%d" $target) "containerPort" $target "protocol" "TCP" }}
+    {{- with get ($gateway.hostPorts | default dict) (toString $target) }}{{ $_ = set $port "hostPort" . }}{{ end }}
+    {{- $_ = set $ports (printf "%05d" $target) $port }}
+  {{- end }}
+  {{- $sorted := list }}
+  {{- range $ports }}{{ $sorted = append $sorted . }}{{ end }}
+
+  {{- $spec := $own.Deployment.spec }}
+  {{- $container := first $spec.template.spec.containers }}
+  {{- $_ = set $container "ports" (concat $sorted $container.ports) }}
+  {{- $_ = merge (set $spec.template.metadata.labels "gateway.isthmus.dev/role" .role) .labels }}
+  {{- if .hostPorts }}{{ $_ = set $spec.strategy "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" 1) }}{{ end }}
+  {{- include "isthmus.setPods" (dict "workload" $own.Deployment "image" $.Values.image "config" (get $own.ConfigMap.data "gateway.yaml") "pods" .pods) }}
+  {{- with .autoscaling }}
+    {{- $_ = mergeOverwrite $own.HorizontalPodAutoscaler.spec . }}
+  {{- else }}
+    {{- $_ = unset $own "HorizontalPodAutoscaler" }}
+    {{- with (.pods).replicas }}{{ $_ = set $spec "replicas" . }}{{ end }}
+  {{- end }}
+  {{- range $own }}{{ include "isthmus.print" . }}{{ end }}
+{{- end }}

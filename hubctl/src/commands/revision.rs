@@ -1,0 +1,52 @@
+//! `hubctl uninstall --revision`.
+
+use anyhow::Result;
+use fleet::Hint;
+use injection::{ISTIO_REVISION_LABEL, REVISION_LABEL, Revision};
+use k8s_openapi::api::core::v1::{Namespace, Pod};
+use kube::api::{Api, ListParams};
+use kube::{Client, ResourceExt as _};
+
+use super::join::recorded_member;
+use crate::kubernetes::apply;
+use crate::kubernetes::changes::{self, Action, Change};
+use crate::kubernetes::client::explain;
+use crate::output::note;
+
+/// Users that an error names.
+const NAMED: usize = 5;
+
+pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8> {
+    let member = recorded_member(client).await?.filter(|member| member.revisions.contains_key(revision));
+    let hint = "`kubectl -n isthmus-system get deployments` shows each as agent-<revision>";
+    let mut member = member.ok_or_else(|| Hint::error(format!("--revision: there is no revision {revision}"), hint))?;
+    let users = users(client, revision).await?;
+    if !users.is_empty() {
+        let more = if users.len() > NAMED { format!(" and {} more", users.len() - NAMED) } else { String::new() };
+        let what = format!("the revision {revision} is in use: {}{more}", users[..users.len().min(NAMED)].join(", "));
+        return Err(Hint::error(
+            what,
+            "give the namespaces another istio.io/rev, such as default, and restart their pods",
+        ));
+    }
+    let agents = member.agents_of(revision)?.into_iter().rev().map(|object| Change::new(Action::Delete, object));
+    member.revisions.remove(revision);
+    // The record last, so that the command can be run again.
+    apply::apply(client, &[member.webhooks()?]).await?;
+    changes::execute(client, &agents.collect::<Vec<_>>()).await?;
+    apply::apply(client, &member.record_and_roles()?[..1]).await?;
+    note(&format!("the revision {revision} is removed"));
+    Ok(0)
+}
+
+/// Namespaces whose next pods would have no sidecar, and pods whose sidecars would have no agent.
+async fn users(client: &Client, revision: &Revision) -> Result<Vec<String>> {
+    let labelled = ListParams::default().labels(&format!("{ISTIO_REVISION_LABEL}={revision}"));
+    let namespaces = Api::<Namespace>::all(client.clone()).list_metadata(&labelled).await.map_err(explain)?;
+    let running = ListParams::default().labels(&format!("{REVISION_LABEL}={revision}"));
+    let running = running.fields("status.phase!=Succeeded,status.phase!=Failed");
+    let pods = Api::<Pod>::all(client.clone()).list_metadata(&running).await.map_err(explain)?;
+    let pods = pods.iter().filter(|pod| pod.metadata.deletion_timestamp.is_none());
+    let pods = pods.map(|pod| format!("pod {}/{}", pod.namespace().unwrap_or_default(), pod.name_any()));
+    Ok(namespaces.iter().map(|namespace| format!("namespace {}", namespace.name_any())).chain(pods).collect())
+}

@@ -1,0 +1,161 @@
+//! The values of the Helm charts in `deploy/charts`.
+//!
+//! A chart's objects, schema, defaults and README are generated from [`super::manifests`] and these types (`generate`). Its
+//! templates only put the values into those objects, and `tests` compares the outcome with what `hubctl` applies.
+
+#[cfg(test)]
+mod generate;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use injection::Revision;
+use schemars::JsonSchema;
+use serde::Serialize;
+use serde_json::Value;
+
+use super::manifests::{Gateways, Grants, HUB_PODS_MAX, Hub, Member, ServiceType, Voter};
+use super::profile::{DNS_LABEL, Profile};
+
+/// A member cluster.
+#[derive(Debug, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct ClusterValues {
+    /// The cluster's name, as in its token. It never changes.
+    #[schemars(pattern(DNS_LABEL))]
+    cluster: String,
+    /// The image with all programs.
+    image: String,
+    /// What the agent joins with, from `hubctl token create`. Leave it out once the cluster is a member.
+    join: Option<JoinValues>,
+    /// The east-west gateways.
+    gateways: Gateways,
+    /// Namespaces in which the agent may read the Secrets that Gateways and DestinationRules name.
+    #[schemars(inner(pattern(DNS_LABEL)))]
+    secrets_in: Vec<String>,
+    /// Images of further revisions, by their names: `{canary: isthmus:0.2.0}`.
+    #[schemars(with = "BTreeMap<String, String>")]
+    #[schemars(extend("propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$", "not": {"const": "default"}}))]
+    revisions: BTreeMap<Revision, String>,
+    /// Leaves Istio its labels and CRDs. Helm finds that out by itself, except in `helm template` and tools that use it.
+    beside_istio: bool,
+    /// Whether CRDs are installed and upgraded. Those that others installed stay as they are, and none is ever deleted.
+    crds: bool,
+    #[serde(flatten)]
+    profile: Profile,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+struct JoinValues {
+    /// Join listeners of the hub, `host:port`.
+    #[schemars(length(min = 1))]
+    hub: Vec<String>,
+    /// The token; it is good for one use.
+    token: String,
+    /// The hash of the hub's root, `sha256:…`.
+    ca_hash: String,
+    /// If the token is for another one than `<cluster>.<mesh>`.
+    trust_domain: Option<String>,
+}
+
+/// Never prints the token's secret.
+impl std::fmt::Debug for JoinValues {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("JoinValues").field("hub", &self.hub).finish_non_exhaustive()
+    }
+}
+
+impl ClusterValues {
+    pub(crate) fn new(member: Member, grants: Option<Grants>) -> Self {
+        let Member { cluster, image, gateways, profile, revisions, beside_istio } = member;
+        let secrets_in = grants.iter().flat_map(|grants| &grants.secrets_in).map(ToString::to_string).collect();
+        let join = grants.map(|Grants { join, .. }| JoinValues {
+            hub: join.hub,
+            token: join.token,
+            ca_hash: join.ca_hash,
+            trust_domain: join.trust_domain.map(|domain| domain.to_string()),
+        });
+        Self {
+            cluster: cluster.to_string(),
+            image,
+            join,
+            gateways,
+            secrets_in,
+            revisions,
+            beside_istio,
+            crds: true,
+            profile,
+        }
+    }
+}
+
+/// The hub.
+#[derive(Debug, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct HubValues {
+    /// The id of the mesh, as in the nodes' certificates.
+    #[schemars(pattern(DNS_LABEL))]
+    mesh_id: String,
+    /// The image with all programs.
+    image: String,
+    /// How other clusters reach the nodes.
+    service_type: ServiceType,
+    /// Of the nodes' volumes; without it the cluster's default.
+    storage_class: Option<String>,
+    /// The pods `hub-1`, `hub-2`, … Only `hubctl hub add`, `remove` and `replace` change them.
+    #[schemars(length(min = 1, max = HUB_PODS_MAX))]
+    nodes: Vec<NodeValues>,
+}
+
+#[derive(Debug, Serialize, JsonSchema)]
+struct NodeValues {
+    /// Its id in Raft.
+    #[schemars(range(min = 1))]
+    id: u64,
+    /// `host:port` at which agents and operators reach its API.
+    #[schemars(pattern(HOST_PORT))]
+    api: String,
+    /// `host:port` at which clusters join.
+    #[schemars(pattern(HOST_PORT))]
+    join: String,
+}
+
+const HOST_PORT: &str = r"^[\w.:\[\]-]+:[0-9]+$";
+
+impl HubValues {
+    pub(crate) fn new(hub: &Hub) -> Self {
+        let node = |Voter { id, advertised, .. }: &Voter| NodeValues {
+            id: *id,
+            api: advertised.api.clone(),
+            join: advertised.join.clone(),
+        };
+        Self {
+            mesh_id: hub.mesh_id.to_string(),
+            image: hub.image.clone(),
+            service_type: hub.service_type,
+            storage_class: hub.storage_class.clone(),
+            nodes: hub.voters.iter().map(node).collect(),
+        }
+    }
+}
+
+/// A file of values. To Helm `null` means that a default is removed, so what is absent is left out.
+pub(crate) fn to_yaml(values: &impl Serialize) -> Result<String> {
+    let mut values = serde_json::to_value(values)?;
+    remove_nulls(&mut values);
+    Ok(serde_saphyr::to_string(&values)?)
+}
+
+fn remove_nulls(value: &mut Value) {
+    match value {
+        Value::Object(members) => {
+            members.retain(|_, member| !member.is_null());
+            members.values_mut().for_each(remove_nulls);
+        }
+        Value::Array(elements) => elements.iter_mut().for_each(remove_nulls),
+        _ => {}
+    }
+}

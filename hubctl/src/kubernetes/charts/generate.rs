@@ -1,0 +1,177 @@
+//! The generated files of the charts.
+
+use std::path::PathBuf;
+
+use federation_crds::crds::istio_crds;
+use schemars::generate::SchemaSettings;
+use serde_json::{Map, json};
+
+use super::*;
+use crate::cli::IMAGE;
+use crate::kubernetes::manifests::{JoinSecret, MANAGED_BY, all_crds, tests::hub};
+use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
+
+const COMMAND: &str = "ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts";
+
+pub(super) fn directory(chart: &str) -> PathBuf {
+    PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart)
+}
+
+/// As Helm labels it.
+pub(super) fn for_helm(object: &Object) -> Value {
+    let mut content = object.content.clone();
+    content["metadata"]["labels"][MANAGED_BY.0] = json!("Helm");
+    content
+}
+
+/// Whether a chart has it. Helm is told the namespace of its release, and the record is for `hubctl install`.
+pub(super) fn is_in_chart(object: &Object) -> bool {
+    let is_of_hubctl = ["Namespace isthmus-system", "Namespace isthmus-hub", "ConfigMap installation"];
+    let is_key = object.resource.kind == "Secret" && object.name.ends_with("-tls");
+    !is_of_hubctl.contains(&object.title().as_str()) && !is_key
+}
+
+pub(super) fn plain_member() -> Member {
+    let (cluster, image) = ("the-cluster".parse().unwrap(), IMAGE.to_owned());
+    Member {
+        cluster,
+        image,
+        gateways: Gateways::default(),
+        profile: Profile::default(),
+        revisions: [].into(),
+        beside_istio: false,
+    }
+}
+
+/// One of everything that a chart can have, by title. Names that begin with `the-` are replaced by the templates.
+fn prototypes(objects: impl IntoIterator<Item = Object>) -> Map<String, Value> {
+    objects.into_iter().filter(is_in_chart).map(|object| (object.title(), for_helm(&object))).collect()
+}
+
+fn member_prototypes() -> Map<String, Value> {
+    let mut member = plain_member();
+    member.gateways.replicas = 1;
+    member.revisions.insert("the-revision".parse().unwrap(), IMAGE.to_owned());
+    let join = JoinSecret { hub: Vec::new(), token: String::new(), ca_hash: String::new(), trust_domain: None };
+    let grants = Grants { secrets_in: vec!["the-namespace".parse().unwrap()], join };
+    let mut objects = [member.control_plane(Some(&grants)).unwrap(), member.proxies().unwrap()].concat();
+    // Those of a revision differ from the default ones only in their names.
+    objects.retain(|object| {
+        object.name != injection::WEBHOOK_CONFIGURATION && !object.title().ends_with(" agent-the-revision")
+    });
+    member.profile.cni.enabled = true;
+    member.profile.mesh_config.insert("key".to_owned(), json!("value"));
+    member.profile.edge_gateways.push(EdgeGateway {
+        name: "the-gateway".to_owned(),
+        namespace: "the-namespace".parse().unwrap(),
+        role: fleet::file::EdgeRole::Ingress,
+        labels: [].into(),
+        pods: Default::default(),
+        autoscaling: Some(Autoscaling { min_replicas: 1, max_replicas: 1, metrics: None }),
+        service: Default::default(),
+        service_annotations: [].into(),
+        host_ports: [].into(),
+    });
+    let mut all = prototypes(objects.into_iter().chain(member.profile_objects().unwrap()));
+    for (key, beside_istio) in [("webhooks", false), ("webhooks beside Istio", true)] {
+        all.insert(key.to_owned(), for_helm(&Member { beside_istio, ..member.clone() }.webhooks().unwrap()));
+    }
+    all
+}
+
+fn crds() -> Value {
+    let of_istio: Vec<_> = istio_crds().into_iter().map(|crd| crd.metadata.name).collect();
+    let (istio, others): (Vec<_>, Vec<_>) =
+        all_crds().into_iter().partition(|crd| of_istio.contains(&crd.metadata.name));
+    let list = |crds: Vec<_>| crds.iter().map(|crd| for_helm(&Object::new(crd).unwrap())).collect::<Value>();
+    json!({"istio": list(istio), "others": list(others)})
+}
+
+/// A misspelt key is an error, and each key that the defaults have is documented with its value.
+fn schema<T: JsonSchema>(defaults: &Value) -> Value {
+    fn complete(schema: &mut Value, defaults: &Value) {
+        let Some(members) = schema.as_object_mut() else { return };
+        members.remove("format");
+        members.remove("default");
+        if members.contains_key("properties") {
+            members.insert("additionalProperties".to_owned(), json!(false));
+        }
+        let properties = members.get_mut("properties").and_then(Value::as_object_mut).into_iter().flatten();
+        for (name, property) in properties {
+            complete(property, &defaults[name]);
+            if !defaults[name].is_null() && !defaults[name].is_object() {
+                property["default"] = defaults[name].clone();
+            }
+        }
+        members.get_mut("items").into_iter().for_each(|items| complete(items, &Value::Null));
+        if let Some(required) = members.get_mut("required").and_then(Value::as_array_mut) {
+            required.retain(|name| defaults[name.as_str().unwrap()].is_null());
+        }
+    }
+    let settings = SchemaSettings::draft07().for_deserialize().with(|settings| settings.inline_subschemas = true);
+    let mut schema = settings.into_generator().into_root_schema_for::<T>().to_value();
+    complete(&mut schema, defaults);
+    schema
+}
+
+/// The files of one chart; `required` are the values without a default.
+fn files<T: JsonSchema + Serialize>(
+    chart: &str,
+    about: &str,
+    values: &T,
+    required: &[&str],
+) -> Vec<(&'static str, String)> {
+    let mut defaults = json!(values);
+    remove_nulls(&mut defaults);
+    defaults.as_object_mut().unwrap().retain(|key, _| !required.contains(&key.as_str()));
+    let mut schema = schema::<T>(&defaults);
+    // Pods are described once.
+    let mut keys = settings::keys_of_schema(&schema);
+    keys.retain(|key| !key.path.contains("pods."));
+    // Helm adds it to the values of a subchart.
+    schema["properties"]["global"] = json!({"type": "object"});
+    let version = env!("CARGO_PKG_VERSION");
+    let description = json!({"apiVersion": "v2", "name": chart, "description": about, "type": "application",
+        "version": version, "appVersion": version, "kubeVersion": ">=1.29.0-0"});
+    let readme = format!(
+        "# {chart}\n\n{about}. [Helm](../../../docs/helm.md) says how to install it.\n\n{}\nMade from the schema; `{COMMAND}` writes it anew.\n",
+        settings::table(&keys)
+    );
+    vec![
+        ("Chart.yaml", yaml(&description)),
+        ("values.yaml", format!("# README.md describes all values.\n{}", yaml(&defaults))),
+        ("values.schema.json", format!("{schema:#}\n")),
+        ("README.md", readme),
+    ]
+}
+
+fn yaml(value: &impl Serialize) -> String {
+    format!("# Generated; `{COMMAND}` writes it anew.\n{}", serde_saphyr::to_string(value).unwrap())
+}
+
+#[test]
+fn the_generated_files_of_the_charts_are_current() {
+    let about = "A member cluster of an Isthmus mesh: agent, east-west gateways and DNS shim";
+    let mut of_member = files("isthmus", about, &ClusterValues::new(plain_member(), None), &["cluster"]);
+    of_member.extend([("files/objects.yaml", yaml(&member_prototypes())), ("files/crds.yaml", yaml(&crds()))]);
+
+    let mut hub = Hub { mesh_id: "the-mesh".parse().unwrap(), image: IMAGE.to_owned(), ..hub(2) };
+    let mut of_hub = files("isthmus-hub", "The hub of an Isthmus mesh", &HubValues::new(&hub), &["meshId", "nodes"]);
+    let mut objects = prototypes(hub.objects().unwrap());
+    hub.voters.truncate(1);
+    objects.extend(prototypes(hub.objects().unwrap()));
+    objects.remove("Service hub-2");
+    of_hub.push(("files/objects.yaml", yaml(&objects)));
+
+    for (chart, files) in [("isthmus", of_member), ("isthmus-hub", of_hub)] {
+        for (name, text) in files {
+            let path = directory(chart).join(name);
+            if std::env::var_os("ISTHMUS_WRITE_DOCS").is_some() {
+                std::fs::write(&path, &text).unwrap();
+            }
+            let is_current = std::fs::read_to_string(&path).is_ok_and(|stored| stored == text);
+            assert!(is_current, "{chart}/{name} is outdated; {COMMAND} writes it anew");
+        }
+    }
+}

@@ -1,0 +1,142 @@
+//! What Helm makes of the charts is what `hubctl` applies. These tests need `helm`: `multicluster-tests/charts.sh` runs them.
+
+use std::process::Command;
+
+use serde_json::json;
+
+use super::generate::{directory, for_helm, is_in_chart, plain_member};
+use super::*;
+use crate::kubernetes::manifests::{JoinSecret, all_crds, tests::hub};
+use crate::kubernetes::object::Object;
+use crate::kubernetes::profile;
+use crate::manifests::SourceText;
+
+/// Text that would be something else if a template wrote it as it is.
+const AWKWARD: &str = "a: \"b\" # {{ .c }}\n- the-gateway $(d)";
+
+fn helm(arguments: &[&str], chart: &str, values: &str) -> Result<String, String> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, values).unwrap();
+    let namespace = if chart == "isthmus" { "isthmus-system" } else { chart };
+    let mut command = Command::new("helm");
+    command.args(["--namespace", namespace]).args(arguments).arg(directory(chart)).arg("--values").arg(file.path());
+    let output = command.env("KUBECONFIG", "/dev/null").output().expect("helm runs");
+    let [printed, error] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
+    if output.status.success() { Ok(printed) } else { Err(error + &printed) }
+}
+
+/// Go and Rust write the same YAML and JSON with other words.
+fn normalized(mut object: Value) -> (String, Value) {
+    if let Some(mesh) = object["data"]["mesh"].as_str() {
+        object["data"]["mesh"] = serde_saphyr::from_str(mesh).unwrap();
+    }
+    if object["kind"] == "CustomResourceDefinition" {
+        object["metadata"]["annotations"]["helm.sh/resource-policy"] = json!("keep");
+        object["metadata"]["annotations"]["argocd.argoproj.io/sync-options"] = json!("Prune=false,Delete=false");
+    }
+    remove_nulls(&mut object);
+    (format!("{} {} {}", object["kind"], object["metadata"]["namespace"], object["metadata"]["name"]), object)
+}
+
+#[track_caller]
+fn assert_same(chart: &str, values: &impl Serialize, objects: &[Object]) {
+    let values = to_yaml(values).unwrap();
+    helm(&["lint", "--strict"], chart, &values).unwrap_or_else(|error| panic!("{error}"));
+    let rendered = helm(&["template", "release"], chart, &values).unwrap_or_else(|error| panic!("{error}"));
+    let rendered: Vec<Value> = serde_saphyr::from_multiple(&rendered).unwrap();
+    let expected: BTreeMap<_, _> = objects.iter().filter(|it| is_in_chart(it)).map(for_helm).map(normalized).collect();
+    let mut rendered: Vec<_> = rendered.into_iter().map(normalized).collect();
+    rendered.sort_by(|one, other| one.0.cmp(&other.0));
+    assert_eq!(rendered.iter().map(|(name, _)| name).collect::<Vec<_>>(), expected.keys().collect::<Vec<_>>());
+    for (name, object) in &rendered {
+        assert!(*object == expected[name], "{name}\n  helm: {object}\nhubctl: {}", expected[name]);
+    }
+}
+
+#[track_caller]
+fn assert_same_member(member: Member, grants: Option<Grants>) {
+    let is_installed = |crd: &Object| !(member.beside_istio && crd.name.ends_with(".istio.io"));
+    let crds = all_crds().iter().map(|crd| Object::new(crd).unwrap()).filter(is_installed).collect();
+    let parts = [member.control_plane(grants.as_ref()), member.proxies(), member.profile_objects(), Ok(crds)];
+    let objects = parts.map(Result::unwrap).concat();
+    assert_same("isthmus", &ClusterValues::new(member, grants), &objects);
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn the_chart_of_a_member_has_the_objects_of_hubctl() {
+    assert_same_member(plain_member(), None);
+    assert_same_member(Member { beside_istio: true, ..plain_member() }, None);
+
+    let pods = json!({"resources": {"requests": {"cpu": 1}, "limits": {"memory": "1Gi"}}, "nodeSelector": {"pool": "7"},
+        "tolerations": [{"key": "a", "operator": "Exists"}], "priorityClassName": "high", "podAnnotations": {"note": AWKWARD},
+        "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [{"topologyKey": "zone"}]}}});
+    let mut inner = json!({"name": "inner", "namespace": "shop", "label": {"tier": "true"}, "k8s": pods});
+    inner["k8s"]["serviceAnnotations"] = json!({"note": AWKWARD});
+    inner["k8s"]["hpaSpec"] = json!({"minReplicas": 2, "metrics": [{"type": "Resource"}]});
+    inner["k8s"]["service"] = json!({"ports": [{"port": 443, "targetPort": 10443, "hostPort": 443}, {"port": 81}]});
+    let mut spec = json!({
+        "profile": "demo",
+        "meshConfig": {"trustDomainAliases": ["old.example"]},
+        "values": {"cni": {"cniBinDir": "/home/kubernetes/bin", "cniConfDir": "/etc/net.d"}},
+        "components": {"pilot": {"k8s": pods}, "cni": {"enabled": true, "k8s": pods}, "ingressGateways": [inner]},
+    });
+    spec["components"]["pilot"]["k8s"]["replicaCount"] = json!(3);
+    let text = json!({"apiVersion": "install.istio.io/v1alpha1", "kind": "IstioOperator", "spec": spec}).to_string();
+    let gateways = Gateways {
+        replicas: 3,
+        service_type: ServiceType::LoadBalancer,
+        addresses: ["a.example:1", "[fd00::1]:2", "192.0.2.1:3"].map(str::to_owned).into(),
+        annotations: [("note".to_owned(), AWKWARD.to_owned())].into(),
+    };
+    let mut member = Member {
+        cluster: "east".parse().unwrap(),
+        image: "example.org/isthmus:2".to_owned(),
+        gateways,
+        profile: profile::read(&[SourceText { source: "file".to_owned(), text }], &[]).unwrap().profile,
+        revisions: ["canary", "3"].map(|name| (name.parse().unwrap(), format!("isthmus:{name}"))).into(),
+        beside_istio: false,
+    };
+    let join = JoinSecret {
+        hub: vec!["[fd00::1]:7444".to_owned()],
+        token: "id.secret".to_owned(),
+        ca_hash: "sha256:00".to_owned(),
+        trust_domain: None,
+    };
+    let mut grants = Grants { secrets_in: ["shop", "7"].map(|name| name.parse().unwrap()).into(), join };
+    assert_same_member(member.clone(), Some(grants.clone()));
+    (member.beside_istio, member.profile.cni.pods) = (true, Default::default());
+    grants.join.trust_domain = "east.example".parse().ok();
+    assert_same_member(member, Some(grants));
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn the_chart_of_the_hub_has_the_objects_of_hubctl() {
+    let mut large = Hub { service_type: ServiceType::LoadBalancer, storage_class: Some("fast".to_owned()), ..hub(5) };
+    (large.voters[1].id, large.voters[1].advertised.api) = (12, "[fd00::1]:7443".to_owned());
+    for hub in [hub(1), hub(3), large] {
+        assert_same("isthmus-hub", &HubValues::new(&hub), &hub.objects().unwrap());
+    }
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn mistakes_in_values_are_refused_with_their_key() {
+    let gateway = "{name: a, namespace: b, role: ingress, labels: {}, service: {ports: [{port: 80}]}}";
+    for (chart, values, expected) in [
+        ("isthmus", "{}", "cluster"),
+        ("isthmus", "{cluster: East}", "/cluster"),
+        ("isthmus", "{cluster: a, gateways: {replica: 3}}", "replica"),
+        ("isthmus", "{cluster: a, gateways: {addresses: ['a:1']}}", "gateways.addresses: 2 gateways need"),
+        ("isthmus", "{cluster: a, revisions: {default: b}}", "default"),
+        ("isthmus", &format!("{{cluster: a, edgeGateways: [{gateway}]}}"), "edgeGateways[0].service.ports[0]"),
+        ("isthmus-hub", "{meshId: a}", "nodes"),
+        ("isthmus-hub", "{meshId: a, nodes: [{id: 1, api: \"a':1\", join: 'a:2'}]}", "/nodes/0/api"),
+    ] {
+        let error = helm(&["template", "release"], chart, values).expect_err(values);
+        assert!(error.contains(expected), "{values}: {error}");
+    }
+    let error = helm(&["template", "release", "--namespace", "default"], "isthmus", "{cluster: a}").unwrap_err();
+    assert!(error.contains("hint: --namespace isthmus-system"), "{error}");
+}

@@ -1,0 +1,30 @@
+//! Who else manages parts of a cluster: Istio, and Helm.
+
+use anyhow::Result;
+use fleet::Hint;
+use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
+use k8s_openapi::api::core::v1::ServiceAccount;
+use kube::api::{Api, ListParams};
+use kube::{Client, ResourceExt as _};
+
+use super::client::explain;
+use super::manifests::namespace_of;
+
+/// Whether Istio adds sidecars to pods there.
+pub(crate) async fn has_istio(client: &Client) -> Result<bool> {
+    let configurations = Api::<MutatingWebhookConfiguration>::all(client.clone());
+    Ok(configurations.list(&ListParams::default()).await.map_err(explain)?.iter().any(injection::is_istios_injector))
+}
+
+/// Fails if a component is part of a Helm release: each would undo what the other one does.
+pub(crate) async fn refuse_helm(client: &Client, component: &str, hint: &str) -> Result<()> {
+    let namespace = namespace_of(component);
+    let account =
+        Api::<ServiceAccount>::namespaced(client.clone(), namespace).get_opt(component).await.map_err(explain)?;
+    match account.as_ref().and_then(|account| account.annotations().get("meta.helm.sh/release-name")) {
+        None => Ok(()),
+        Some(release) => {
+            Err(Hint::error(format!("the {component} belongs to the Helm release {release} in {namespace}"), hint))
+        }
+    }
+}

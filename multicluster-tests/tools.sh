@@ -1,0 +1,28 @@
+# shellcheck shell=bash
+# What the heavier tiers need beside cargo. Scripts read this file in the root of the workspace.
+
+# Puts Helm 4 on the PATH: one that is there, conda-forge's, or one built from its Go module.
+need_helm() {
+  local tools=${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-tools
+  PATH=$PATH:$tools/bin
+  [[ $(helm version --short 2>/dev/null) == v4.* ]] && return
+  PATH=$tools/bin:$PATH
+  [ -x "$tools/bin/helm" ] && return
+  mkdir -p "$tools/bin"
+  if command -v micromamba >/dev/null && micromamba create -q -y -p "$tools/helm-env" -c conda-forge kubernetes-helm=4.2.0 >&2; then
+    cp "$tools/helm-env/bin/helm" "$tools/bin/"
+  else
+    GOBIN=$tools/bin CGO_ENABLED=0 go install helm.sh/helm/v4/cmd/helm@v4.3.2
+  fi
+}
+
+# For a machine that can pull no image, ISTHMUS_KIND_TOOLS names a directory with two programs: start-docker, and
+# kind-node-image, which builds a node image with kind and kubectl and prints its name.
+need_kind() {
+  local tools=${ISTHMUS_KIND_TOOLS:-../shared/tools}
+  if [ -x "$tools/kind-node-image" ] && [ -z "${ISTHMUS_KIND_NODE_IMAGE:-}" ]; then
+    "$tools/start-docker"
+    ISTHMUS_KIND_NODE_IMAGE=$("$tools/kind-node-image")
+    export ISTHMUS_KIND_NODE_IMAGE BASE=localhost/base PATH="${ISTHMUS_KIND_CACHE:-$HOME/.cache/isthmus-kind}/bin:$PATH"
+  fi
+}
