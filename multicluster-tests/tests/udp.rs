@@ -63,9 +63,9 @@ async fn datagrams_and_dns_cross_clusters() {
     assert_eq!(web.ask("near", 7, &[5; 1200]).await, [5; 1200]);
 
     step("a DNS server answers");
-    let question = dns::question(4711, "www.answer.example").unwrap();
+    let question = dns::question(4711, "www.answer.example", dns::RecordType::A).unwrap();
     let answer = dns::parse(4711, &web.ask(NAMES, 53, &question).await).expect("an answer");
-    assert_eq!((answer.code, answer.addresses), (0, vec![Ipv4Addr::new(192, 0, 2, 7)]));
+    assert_eq!((answer.code, answer.addresses), (0, vec![Ipv4Addr::new(192, 0, 2, 7).into()]));
 
     step("both ends record the flow, with the identity of the client");
     drop(web);

@@ -62,7 +62,8 @@ pub async fn wait_converged(fleet: &Fleet, deadline: Instant) -> Result<()> {
 pub async fn is_visible(import: Import<'_>) -> Result<(), String> {
     let host = format!("{}.{}.svc.clusterset.local", import.service.name, import.service.namespace);
     let shim = import.to.resolver();
-    let answer = dns::query(shim, &host, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
+    let answer =
+        dns::query(shim, &host, dns::RecordType::A, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
     if answer.addresses.is_empty() {
         return Err(format!("{host} has no address in {} (response code {})", import.to.name, answer.code));
     }

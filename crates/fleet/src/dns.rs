@@ -1,6 +1,6 @@
-//! Queries a DNS shim: enough of RFC 1035 for an A record over UDP, so that probes need no resolver of the host.
+//! Queries a DNS shim: enough of RFC 1035 for addresses, so that probes need no resolver of the host.
 
-use std::net::{Ipv4Addr, SocketAddr};
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
@@ -10,13 +10,22 @@ use tokio::net::UdpSocket;
 /// Response code "no such name".
 pub const NXDOMAIN: u8 = 3;
 
+/// What is asked for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RecordType {
+    /// IPv4 addresses.
+    A = 1,
+    /// IPv6 addresses.
+    Aaaa = 28,
+}
+
 /// The answer of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct DnsAnswer {
     /// Response code; 0 is success.
     pub code: u8,
-    /// The A records.
-    pub addresses: Vec<Ipv4Addr>,
+    /// The A and AAAA records.
+    pub addresses: Vec<IpAddr>,
 }
 
 /// Why there is no answer.
@@ -49,12 +58,18 @@ pub enum QueryError {
     },
 }
 
-/// Queries `server` for the A records of `name`.
-pub async fn query(server: SocketAddr, name: &str, within: Duration) -> Result<DnsAnswer, QueryError> {
+/// Queries `server` for the records of `name`.
+pub async fn query(
+    server: SocketAddr,
+    name: &str,
+    kind: RecordType,
+    within: Duration,
+) -> Result<DnsAnswer, QueryError> {
     let id: u16 = rand::random();
-    let question = question(id, name).ok_or_else(|| QueryError::Name(name.to_owned()))?;
+    let question = question(id, name, kind).ok_or_else(|| QueryError::Name(name.to_owned()))?;
     let failed = |source| QueryError::Socket { server, source };
-    let socket = UdpSocket::bind((Ipv4Addr::UNSPECIFIED, 0)).await.map_err(failed)?;
+    let any: IpAddr = if server.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
+    let socket = UdpSocket::bind((any, 0)).await.map_err(failed)?;
     socket.connect(server).await.map_err(failed)?;
     socket.send(&question).await.map_err(failed)?;
     let mut buffer = vec![0; 4096];
@@ -64,10 +79,14 @@ pub async fn query(server: SocketAddr, name: &str, within: Duration) -> Result<D
 }
 
 /// Queries over an open TCP connection to a server, for those that can only be reached through others.
-pub async fn query_over(mut stream: impl AsyncRead + AsyncWrite + Unpin, name: &str) -> Result<DnsAnswer> {
+pub async fn query_over(
+    mut stream: impl AsyncRead + AsyncWrite + Unpin,
+    name: &str,
+    kind: RecordType,
+) -> Result<DnsAnswer> {
     // The connection has no other query.
     const ID: u16 = 1;
-    let question = question(ID, name).with_context(|| format!("{name:?} is no domain name"))?;
+    let question = question(ID, name, kind).with_context(|| format!("{name:?} is no domain name"))?;
     stream.write_u16(u16::try_from(question.len())?).await?;
     stream.write_all(&question).await?;
     let mut answer = vec![0; stream.read_u16().await?.into()];
@@ -75,8 +94,8 @@ pub async fn query_over(mut stream: impl AsyncRead + AsyncWrite + Unpin, name: &
     parse(ID, &answer).context("the DNS server sent a malformed answer")
 }
 
-/// A query with this id for the A records of `name`; `None` if it is not a valid domain name.
-pub fn question(id: u16, name: &str) -> Option<Vec<u8>> {
+/// A query with this id for the records of `name`; `None` if it is not a valid domain name.
+pub fn question(id: u16, name: &str, kind: RecordType) -> Option<Vec<u8>> {
     let mut message = id.to_be_bytes().to_vec();
     // Recursion desired, one question.
     message.extend([0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0]);
@@ -85,8 +104,8 @@ pub fn question(id: u16, name: &str) -> Option<Vec<u8>> {
         message.push(length);
         message.extend(label.as_bytes());
     }
-    // Root label, type A, class IN.
-    message.extend([0, 0, 1, 0, 1]);
+    // Root label, type, class IN.
+    message.extend([0, 0, kind as u8, 0, 1]);
     Some(message)
 }
 
@@ -105,8 +124,9 @@ pub fn parse(id: u16, message: &[u8]) -> Option<DnsAnswer> {
         at = skip_name(message, at)?;
         let (kind, length) = (short(at)?, usize::from(short(at + 8)?));
         let data = message.get(at + 10..at + 10 + length)?;
-        if let (1, Ok(octets)) = (kind, <[u8; 4]>::try_from(data)) {
-            addresses.push(Ipv4Addr::from(octets));
+        if [RecordType::A as u16, RecordType::Aaaa as u16].contains(&kind) {
+            let four = <[u8; 4]>::try_from(data).map(IpAddr::from);
+            addresses.extend(four.or_else(|_| <[u8; 16]>::try_from(data).map(IpAddr::from)));
         }
         at += 10 + length;
     }
@@ -130,11 +150,12 @@ mod tests {
 
     #[test]
     fn an_answer_with_a_compressed_name_is_read() {
-        let mut message = question(7, "web.default.svc.clusterset.local").expect("a name");
+        let mut message = question(7, "web.default.svc.clusterset.local", RecordType::A).expect("a name");
         message[3] = 0x80;
-        message[7] = 1;
+        message[7] = 2;
         message.extend([0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 5, 0, 4, 240, 0, 0, 9]);
-        let expected = DnsAnswer { code: 0, addresses: vec![Ipv4Addr::new(240, 0, 0, 9)] };
+        message.extend([0xc0, 12, 0, 28, 0, 1, 0, 0, 0, 5, 0, 16].into_iter().chain(Ipv6Addr::LOCALHOST.octets()));
+        let expected = DnsAnswer { code: 0, addresses: vec![[240, 0, 0, 9].into(), Ipv6Addr::LOCALHOST.into()] };
         assert_eq!(parse(7, &message), Some(expected));
         assert_eq!(parse(8, &message), None, "the answer to another query");
         assert_eq!(parse(7, &message[..message.len() - 1]), None, "cut short");
@@ -142,7 +163,7 @@ mod tests {
 
     #[test]
     fn invalid_names_are_not_queried() {
-        assert_eq!(question(1, "a..b"), None);
-        assert_eq!(question(1, &"x".repeat(64)), None);
+        assert_eq!(question(1, "a..b", RecordType::A), None);
+        assert_eq!(question(1, &"x".repeat(64), RecordType::A), None);
     }
 }

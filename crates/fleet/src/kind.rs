@@ -22,6 +22,6 @@ pub use install::{base_image, create_cluster, deploy, join};
 pub use network::isolate;
 pub(crate) use network::wan_end_args;
 pub(crate) use options::check_file;
-pub use options::{ENV_NODE_IMAGE, KindOptions};
+pub use options::{ENV_NODE_IMAGE, IpFamily, KindOptions};
 pub use pod::{ExplicitProxy, exec_command, logs_command};
 pub use tool::run;

@@ -4,7 +4,7 @@ use std::net::SocketAddr;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
-use fleet::dns::{self, DnsAnswer};
+use fleet::dns::{self, DnsAnswer, RecordType};
 use fleet::http;
 use hyper::StatusCode;
 use hyper::body::Bytes;
@@ -51,11 +51,11 @@ impl Listener {
         Ok(http::parse_json(self.address(), path, self.get(path, within).await?)?)
     }
 
-    /// Queries a DNS server for the A records of a name.
-    pub(crate) async fn resolve(&self, name: &str, within: Duration) -> Result<DnsAnswer> {
+    /// Queries a DNS server for the records of a name.
+    pub(crate) async fn resolve(&self, name: &str, kind: RecordType, within: Duration) -> Result<DnsAnswer> {
         match self {
-            Self::Socket(address) => Ok(dns::query(*address, name, within).await?),
-            Self::Forwarded(port) => port.with_connection(within, |stream| dns::query_over(stream, name)).await,
+            Self::Socket(address) => Ok(dns::query(*address, name, kind, within).await?),
+            Self::Forwarded(port) => port.with_connection(within, |stream| dns::query_over(stream, name, kind)).await,
             Self::Absent(why) => bail!("{why}"),
         }
     }

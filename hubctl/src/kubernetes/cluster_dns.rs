@@ -114,7 +114,7 @@ pub(crate) async fn until_loaded(client: &Client, deadline: Instant) -> Result<(
 async fn query(pods: &Api<Pod>, name: &str) -> Result<DnsAnswer> {
     let mut forwarded = pods.portforward(name, &[53]).await.map_err(explain)?;
     let stream = forwarded.take_stream(53).context("the port is not forwarded")?;
-    dns::query_over(stream, CLUSTERSET_ZONE).await
+    dns::query_over(stream, CLUSTERSET_ZONE, dns::RecordType::A).await
 }
 
 /// Takes our lines back. True if there were any.

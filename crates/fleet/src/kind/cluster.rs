@@ -75,13 +75,13 @@ impl KindCluster {
         run(&mut self.kind(&["delete", "cluster"]), "").await.map(drop)
     }
 
-    /// Makes the cluster anew, with pods in `10.<range>.0.0/17` and Services in the other half, and loads the image.
-    pub(super) async fn create(&self, node_image: Option<&str>, range: usize) -> Result<()> {
+    /// Makes the cluster anew, and loads the image.
+    pub(super) async fn create(&self, node_image: Option<&str>, networking: Value) -> Result<()> {
         self.delete().await?;
         let config = json!({
             "kind": "Cluster",
             "apiVersion": "kind.x-k8s.io/v1alpha4",
-            "networking": {"podSubnet": format!("10.{range}.0.0/17"), "serviceSubnet": format!("10.{range}.128.0/17")},
+            "networking": networking,
         });
         let mut create = self.kind(&["create", "cluster", "--config", "-"]);
         run(create.args(node_image.map(|image| format!("--image={image}"))), &config.to_string()).await?;

@@ -10,7 +10,7 @@ use tokio::time::Instant;
 
 use super::cluster::KindCluster;
 use super::containers::{POLL_INTERVAL, until_ready};
-use super::options::{IMAGE, KindOptions};
+use super::options::{IMAGE, IpFamily, KindOptions};
 use super::tool::run;
 use super::{network, objects};
 use crate::handle::Fleet;
@@ -68,8 +68,11 @@ async fn build_image(fleet: &Fleet, options: &KindOptions) -> Result<()> {
 /// The base of images; `None`: the public one of the Dockerfile.
 pub fn base_image(options: &KindOptions) -> Option<String> {
     // A machine that makes its own node image cannot pull a base either.
-    let local = options.node_image.as_ref().is_some_and(|image| image.starts_with("localhost/"));
-    std::env::var(ENV_BASE_IMAGE).ok().or_else(|| local.then(|| "localhost/base".to_owned()))
+    std::env::var(ENV_BASE_IMAGE).ok().or_else(|| is_local_node_image(options).then(|| "localhost/base".to_owned()))
+}
+
+fn is_local_node_image(options: &KindOptions) -> bool {
+    options.node_image.as_ref().is_some_and(|image| image.starts_with("localhost/"))
 }
 
 /// Makes an empty cluster with the image of the programs, in the place of one of the same name.
@@ -77,7 +80,11 @@ pub async fn create_cluster(fleet: &Fleet, plan: &ClusterPlan, options: &KindOpt
     let cluster = KindCluster::of(fleet, plan.name.as_str());
     let position = fleet.plan().clusters.iter().position(|other| other.name == plan.name);
     let range = 1 + position.filter(|_| !options.equal_cidrs).unwrap_or(0);
-    cluster.create(options.node_image.as_deref(), range).await?;
+    let family = options.ip_families.get(plan.name.as_str()).copied().unwrap_or_default();
+    cluster.create(options.node_image.as_deref(), family.networking(range)).await?;
+    if family != IpFamily::Ipv4 && is_local_node_image(options) {
+        network::give_pods_ipv6(&cluster).await?;
+    }
     let mut volumes = Vec::new();
     for name in (1..=VOLUMES).map(|number| format!("volume-{number}")) {
         let path = format!("/var/lib/isthmus-{name}");

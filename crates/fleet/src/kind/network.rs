@@ -3,9 +3,11 @@
 use std::net::Ipv4Addr;
 
 use anyhow::Result;
+use serde_json::json;
 use wan::WanSpec;
 
 use super::cluster::KindCluster;
+use super::tool::run;
 use crate::handle::Fleet;
 
 /// The node ports of the hub's voters, as `hubctl install hub` chooses them.
@@ -21,6 +23,27 @@ pub async fn isolate(fleet: &Fleet) -> Result<()> {
         cluster.on_node(&format!("echo '{rules}' | nft -f -")).await?;
     }
     Ok(())
+}
+
+/// Replaces the pod network of a node image without kindnet, which knows IPv4 only, by one for all ranges of the node.
+pub(super) async fn give_pods_ipv6(cluster: &KindCluster) -> Result<()> {
+    let assigned = ["wait", "nodes", "--all", "--timeout=120s", "--for=jsonpath={.spec.podCIDR}"];
+    run(cluster.kubectl().args(assigned), "").await?;
+    let ranges =
+        run(cluster.kubectl().args(["get", "nodes", "-o", "jsonpath={.items[0].spec.podCIDRs[*]}"]), "").await?;
+    let (mut subnets, mut routes, mut script) = (Vec::new(), Vec::new(), "systemctl stop pod-network\n".to_owned());
+    // It has no default route either, and the API server needs one to Services.
+    script.push_str("ip -6 route add fd00::/16 dev eth0\n");
+    for range in ranges.split_whitespace() {
+        let (anywhere, iptables) = if range.contains(':') { ("::/0", "ip6tables") } else { ("0.0.0.0/0", "iptables") };
+        subnets.push(json!([{"subnet": range}]));
+        routes.push(json!({"dst": anywhere}));
+        script.push_str(&format!("{iptables} -t nat -A POSTROUTING -s {range} ! -d {range} -j MASQUERADE\n"));
+    }
+    let ptp = json!({"type": "ptp", "ipam": {"type": "host-local", "ranges": subnets, "routes": routes}});
+    let portmap = json!({"type": "portmap", "capabilities": {"portMappings": true}});
+    let network = json!({"cniVersion": "0.4.0", "name": "pods", "plugins": [ptp, portmap]});
+    cluster.on_node(&format!("{script}echo '{network}' >/etc/cni/net.d/10-pods.conflist")).await.map(drop)
 }
 
 /// The hook lies after connection tracking and before kube-proxy translates node ports.

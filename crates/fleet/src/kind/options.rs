@@ -1,5 +1,7 @@
 //! What can be chosen on the ground `kind`, and which fleet files it takes.
 
+use std::collections::BTreeMap;
+
 use anyhow::Result;
 
 use crate::file::{FleetFile, HUB};
@@ -21,6 +23,35 @@ pub struct KindOptions {
     pub equal_cidrs: bool,
     /// Only the clusters, with the image loaded: no hub, no member, no workload.
     pub no_install: bool,
+    /// By the name of a cluster; the others have IPv4.
+    pub ip_families: BTreeMap<String, IpFamily>,
+}
+
+/// The addresses of a cluster's pods and Services.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub enum IpFamily {
+    /// IPv4 only.
+    #[default]
+    Ipv4,
+    /// IPv6 only.
+    Ipv6,
+    /// Both, IPv4 first.
+    Dual,
+}
+
+impl IpFamily {
+    /// `networking` of kind's configuration, for the cluster with this number.
+    pub(super) fn networking(self, number: usize) -> serde_json::Value {
+        let pods = [format!("10.{number}.0.0/17"), format!("fd00:{number}::/56")];
+        let services = [format!("10.{number}.128.0/17"), format!("fd00:{number}:1::/112")];
+        let (name, used) = match self {
+            Self::Ipv4 => ("ipv4", 0..1),
+            Self::Ipv6 => ("ipv6", 1..2),
+            Self::Dual => ("dual", 0..2),
+        };
+        let (pods, services) = (pods[used.clone()].join(","), services[used].join(","));
+        serde_json::json!({"ipFamily": name, "podSubnet": pods, "serviceSubnet": services})
+    }
 }
 
 /// Refuses what the ground cannot do, before anything is made.

@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use fleet::call::{Call, CallProtocol, connect_over};
+use fleet::dns::RecordType;
 use fleet::file::PortProtocol;
 use serde_json::Value;
 use tokio::io::AsyncReadExt;
@@ -43,7 +44,11 @@ pub(super) fn checks(import: &Import, to: &Cluster) -> Vec<Check> {
 fn dns_check(host: &str, to: &Cluster) -> Check {
     let (shim, name) = (to.resolver.clone(), host.to_owned());
     Check::new(format!("{}: dns {host}", to.name), async move {
-        let answer = shim.resolve(&name, PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
+        let ask = async |kind| shim.resolve(&name, kind, PROBE_TIMEOUT).await.map_err(|error| error.to_string());
+        let mut answer = ask(RecordType::A).await?;
+        if answer.addresses.is_empty() {
+            answer = ask(RecordType::Aaaa).await?;
+        }
         match answer.addresses.first() {
             Some(address) => Ok(address.to_string()),
             None => Err(format!("no address (response code {})", answer.code)),
