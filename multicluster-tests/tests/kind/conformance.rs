@@ -1,4 +1,4 @@
-//! The upstream conformance suite of the MCS API, and the About API.
+//! The upstream conformance suite of the MCS API, the About API, and ClusterProfiles.
 
 use fleet::kind::{base_image, run};
 use multicluster_tests::{KindScenario, require_tool, step};
@@ -38,6 +38,24 @@ async fn the_mcs_suite_passes_whole() {
     if std::env::var_os("ISTHMUS_WRITE_DOCS").is_some() {
         std::fs::write(REPORT, report).expect("the report is stored");
     }
+}
+
+#[tokio::test]
+async fn the_hub_lists_its_members_in_the_upstream_kind_cluster_profile() {
+    let scenario = KindScenario::up(FLEET, Default::default()).await;
+    let module = "sigs.k8s.io/cluster-inventory-api@v0.1.2";
+    let directory = format!("cd /; go mod download {module}; cd $(go list -m -f '{{{{.Dir}}}}' {module})");
+    scenario
+        .sh(&format!("{directory}; east create -f config/crd/bases/multicluster.x-k8s.io_clusterprofiles.yaml"))
+        .await;
+    let profiles = "east -n isthmus-hub get clusterprofiles -o \
+        'jsonpath=[{range .items[*]}{.metadata.name} {.status.properties[2].value} {.status.conditions[1].status};{end}]'";
+    scenario.until(profiles, "[east east.demo True;west west.demo True;]").await;
+    step("a cluster falls silent, and leaves");
+    scenario.sh("west -n isthmus-system scale deployment/agent --replicas 0").await;
+    scenario.until(profiles, "[east east.demo True;west west.demo Unknown;]").await;
+    scenario.sh("hubctl cluster leave west --force").await;
+    scenario.until(profiles, "[east east.demo True;]").await;
 }
 
 /// The suite's pods have no sidecars, and it expects one network of pods.

@@ -2,15 +2,20 @@
 
 #![expect(clippy::expect_used, reason = "whatever fails here is a failed test")]
 
+mod adoption;
 mod conformance;
 mod everyday;
 mod faults;
 mod figures;
 mod guide;
+mod helm;
 mod hub;
+mod ipv6;
 mod manual;
 mod rejoin;
+mod restricted;
 mod revocation;
 mod support;
 mod trust;
 mod unusual;
+mod upgrades;

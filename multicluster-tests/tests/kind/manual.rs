@@ -3,12 +3,12 @@
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{FROM_WEST, manual};
+use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, manual};
 
 #[tokio::test]
 async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behind() {
     let empty = KindOptions { no_install: true, equal_cidrs: true, ..KindOptions::default() };
-    let scenario = KindScenario::up("{name: test, clusters: [{name: east}, {name: west}]}", empty).await;
+    let scenario = KindScenario::up(EMPTY, empty).await;
 
     step("join two clusters");
     let answer = scenario.sh(manual("Join two clusters")[0]).await;
@@ -40,12 +40,6 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     step("remove it");
     scenario.sh(manual("Remove it")[0]).await;
     for cluster in ["east", "west"] {
-        let kinds = "all,namespaces,configmaps,secrets,clusterroles,clusterrolebindings,mutatingwebhookconfigurations,serviceimports";
-        let all = scenario.sh(&format!("{cluster} get {kinds} -A -o name")).await;
-        let ours = |name: &&str| ["isthmus", "derived-", "serviceimport"].iter().any(|word| name.contains(word));
-        let left: Vec<_> = all.lines().filter(|name| !name.ends_with("-control-plane")).filter(ours).collect();
-        assert!(left.is_empty(), "left in {cluster}: {left:?}");
-        let corefile = scenario.sh(&format!("{cluster} -n kube-system get configmap coredns -o yaml")).await;
-        assert!(!corefile.contains("clusterset"), "CoreDNS of {cluster} is as it was");
+        assert_nothing_is_left(&scenario, cluster).await;
     }
 }

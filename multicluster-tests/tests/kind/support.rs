@@ -14,9 +14,48 @@ pub(crate) async fn two_clusters() -> KindScenario {
     KindScenario::up(include_str!("fleet.yaml"), KindOptions::default()).await
 }
 
+/// Two clusters without Isthmus.
+pub(crate) const EMPTY: &str = "{name: test, clusters: [{name: east}, {name: west}]}";
+/// The least that has a call between clusters.
+pub(crate) const SMALL: &str = "{name: test, mesh: demo, hub: {nodes: 1}, clusters: [
+  {name: east, gateways: 2, workloads: [{name: web}]},
+  {name: west, gateways: 2, workloads: [{name: reviews, export: true, ports: [{name: http, port: 9080, protocol: http}]}]}]}";
+
+/// Puts the samples on two members, and waits until `web` of east reaches `reviews` of west.
+pub(crate) async fn deploy_samples(scenario: &KindScenario) {
+    scenario.sh("east label namespace default istio-injection=enabled; east apply -f deploy/samples/web.yaml").await;
+    scenario
+        .sh("west label namespace default istio-injection=enabled; west apply -f deploy/samples/reviews.yaml")
+        .await;
+    scenario.until(&curl("web", "reviews"), "/ns/default/sa/web").await;
+}
+
+/// Waits until the Deployments of a namespace have only pods of their newest form.
+pub(crate) async fn until_rolled_out(scenario: &KindScenario, cluster: &str, namespace: &str) {
+    scenario.sh(&format!("{cluster} -n {namespace} rollout status deployment --timeout=300s")).await;
+    let ending = format!("{cluster} -n {namespace} get pods -o 'jsonpath=[{{..metadata.deletionTimestamp}}]'");
+    scenario.until(&ending, "[]").await;
+}
+
+/// Fails if a cluster has anything of Isthmus but CRDs.
+pub(crate) async fn assert_nothing_is_left(scenario: &KindScenario, cluster: &str) {
+    let kinds = "all,namespaces,configmaps,secrets,clusterroles,clusterrolebindings,mutatingwebhookconfigurations,serviceimports";
+    let all = scenario.sh(&format!("{cluster} get {kinds} -A -o name")).await;
+    let ours = |name: &&str| ["isthmus", "derived-", "serviceimport"].iter().any(|word| name.contains(word));
+    let left: Vec<_> = all.lines().filter(|name| !name.ends_with("-control-plane")).filter(ours).collect();
+    assert!(left.is_empty(), "left in {cluster}: {left:?}");
+    let corefile = scenario.sh(&format!("{cluster} -n kube-system get configmap coredns -o yaml")).await;
+    assert!(!corefile.contains("clusterset"), "CoreDNS of {cluster} is as it was");
+}
+
 /// The shell blocks of a section of docs/kubernetes.md.
 pub(crate) fn manual(heading: &str) -> Vec<&'static str> {
-    let mut sections = include_str!("../../../docs/kubernetes.md").split("\n## ");
+    shell_blocks(include_str!("../../../docs/kubernetes.md"), heading)
+}
+
+/// Those of a section of any page.
+pub(crate) fn shell_blocks(page: &'static str, heading: &str) -> Vec<&'static str> {
+    let mut sections = page.split("\n## ");
     let section = sections.find(|section| section.starts_with(heading)).expect("the heading is there");
     section.split("```sh\n").skip(1).filter_map(|rest| rest.split("```").next()).collect()
 }

@@ -1,0 +1,10 @@
+# All that the node agents of the CNI plugin need where everything else is denied.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: cni, namespace: isthmus-cni}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-cni}}
+  policyTypes: [Ingress, Egress]
+  egress:
+    # The API server.
+    - ports: [{port: 443}, {port: 6443}]

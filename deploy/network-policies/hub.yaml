@@ -1,0 +1,16 @@
+# All that the hub needs where everything else is denied.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: hub, namespace: isthmus-hub}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-hub}}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 7443, endPort: 7444}]
+  egress:
+    # The cluster's DNS, also a cache on the node.
+    - ports: [{port: 53, protocol: UDP}, {port: 53}]
+    # The API server.
+    - ports: [{port: 443}, {port: 6443}]
+    - to: [{podSelector: {}}]
+      ports: [{port: 7443}]

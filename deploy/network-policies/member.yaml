@@ -1,0 +1,59 @@
+# All that the pods of isthmus-system need where everything else is denied.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: agent, namespace: isthmus-system}
+spec:
+  podSelector:
+    # Those of all revisions.
+    matchExpressions: [{key: app.kubernetes.io/name, operator: NotIn, values: [isthmus-gateway, isthmus-dns]}]
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from: [{namespaceSelector: {}}]
+      ports: [{port: 15010}, {port: 15012}]
+    # The API server calls the webhook.
+    - ports: [{port: 15017}]
+  egress:
+    # The cluster's DNS, also a cache on the node.
+    - ports: [{port: 53, protocol: UDP}, {port: 53}]
+    # The API server.
+    - ports: [{port: 443}, {port: 6443}]
+    # The hub, behind load balancers or node ports.
+    - ports: [{port: 7443, endPort: 7444}, {port: 30443, endPort: 30456}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: gateway, namespace: isthmus-system}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    # Clients with a sidecar, and without one.
+    - from: [{namespaceSelector: {}}]
+      ports: [{port: 15008}, {port: 20000, endPort: 27999}]
+    # Gateways of other clusters.
+    - ports: [{port: 15443, protocol: UDP}, {port: 15443}]
+  egress:
+    # The cluster's DNS, also a cache on the node.
+    - ports: [{port: 53, protocol: UDP}, {port: 53}]
+    # Configuration and certificates.
+    - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
+      ports: [{port: 15010}, {port: 15012}]
+    - to: [{namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}]
+      ports: [{port: 15008}]
+    # Gateways of other clusters, behind load balancers or node ports.
+    - ports: [{port: 15443, protocol: UDP}, {port: 15443}, {port: 31443, endPort: 31506, protocol: UDP}, {port: 31443, endPort: 31506}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: dns, namespace: isthmus-system}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-dns}}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - ports: [{port: 15053, protocol: UDP}, {port: 15053}]
+  egress:
+    # The cluster's DNS, also a cache on the node.
+    - ports: [{port: 53, protocol: UDP}, {port: 53}]
+    # Configuration and certificates.
+    - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
+      ports: [{port: 15010}, {port: 15012}]

@@ -1,0 +1,50 @@
+//! The commands of docs/helm.md, typed as they stand there.
+
+use fleet::kind::KindOptions;
+use multicluster_tests::{KindScenario, step};
+
+use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, curl, deploy_samples, shell_blocks};
+
+const PAGE: &str = include_str!("../../../docs/helm.md");
+
+/// A script in the directory of the values.
+fn typed(script: &str) -> String {
+    format!("charts=$PWD/deploy/charts; cd $XDG_CONFIG_HOME\n{script}")
+}
+
+#[tokio::test]
+async fn the_charts_install_change_and_remove_a_mesh() {
+    let scenario = KindScenario::up(EMPTY, KindOptions { no_install: true, ..KindOptions::default() }).await;
+    step("install");
+    scenario.sh(&typed(shell_blocks(PAGE, "Install")[0])).await;
+    deploy_samples(&scenario).await;
+    scenario.sh("hubctl verify-install --context kind-east; hubctl verify-install --context kind-west").await;
+    for command in ["install -y", "install hub", "uninstall"] {
+        let refused = scenario.try_sh(&format!("hubctl {command} --context kind-east")).await.expect_err(command);
+        assert!(refused.contains("belongs to the Helm release"), "{refused}");
+    }
+
+    step("other values, without the token");
+    let values = PAGE.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the values");
+    let upgrade = "helm --kube-context kind-west upgrade isthmus $charts/isthmus -n isthmus-system --wait";
+    scenario.sh(&typed(&format!("{upgrade} --set cluster=west -f - <<END\n{values}END"))).await;
+    scenario.sh("west get deployment/istio-ingressgateway; west -n isthmus-system get deployment/agent-canary").await;
+    scenario.try_sh("west -n isthmus-system get secret join").await.expect_err("the token is gone");
+    let renamed = scenario.try_sh(&typed(&format!("{upgrade} --set cluster=north"))).await.expect_err("another name");
+    assert!(renamed.contains("a member under another name"), "{renamed}");
+
+    step("a node of the hub is replaced");
+    scenario.sh("hubctl hub replace 2").await;
+    let outdated = "helm --kube-context kind-east upgrade hub $charts/isthmus-hub -n isthmus-hub -f hub.yaml";
+    let refused = scenario.try_sh(&typed(outdated)).await.expect_err("it would bring the old id back");
+    assert!(refused.contains("they are not those that run"), "{refused}");
+    scenario.sh(&typed(shell_blocks(PAGE, "Change and upgrade")[0])).await;
+    scenario.until("hubctl check >/dev/null && echo passed", "passed").await;
+    assert!(scenario.sh(&curl("web", "reviews")).await.contains(FROM_WEST));
+
+    step("remove it");
+    scenario.sh(&typed(shell_blocks(PAGE, "Remove it")[0])).await;
+    for cluster in ["east", "west"] {
+        assert_nothing_is_left(&scenario, cluster).await;
+    }
+}
