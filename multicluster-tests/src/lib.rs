@@ -196,6 +196,10 @@ fn texts(output: &Output) -> (String, String) {
 pub fn binaries() -> PathBuf {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     let built = BUILT.get_or_init(|| {
+        // Those that somebody else has built.
+        if let Some(directory) = std::env::var_os("ISTHMUS_TEST_PROGRAMS") {
+            return directory.into();
+        }
         // target/<profile>/{deps,examples}/<this> -> target/<profile>
         let this = std::env::current_exe().expect("the path of the test");
         let directory = this.ancestors().nth(2).expect("a target directory").to_owned();

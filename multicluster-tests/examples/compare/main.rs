@@ -10,6 +10,9 @@
 //! voluntary context switches per MB of bulk alone. Percentages of packets are those of the emulator, from the server's
 //! side to the client's.
 //!
+//! `ISTHMUS_TEST_PROGRAMS` names a directory with the programs to measure, such as those of another commit. For `pair` only
+//! the sidecar has to be a release build.
+//!
 //! Small requests are 50 a second on 10 connections, bulk is one download; 1 KiB bodies. A connection waits for its
 //! response before it sends again, so that a stall counts once. Every proxy has one worker thread. Ours receives
 //! captured connections, as from an application; Envoy has explicit listeners and neither capture, policies nor access
@@ -77,6 +80,9 @@ fn main() {
         return;
     }
     let arguments = arguments();
+    step("tools");
+    setup::install();
+    step("programs");
     let files = setup::files();
     with_netns_fleet(&setup::fleet(files.path()), async |scenario| {
         let setup = EnvoySetup::new(scenario).await;

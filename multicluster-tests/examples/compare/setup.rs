@@ -28,6 +28,14 @@ pub(crate) struct EnvoySetup<'a> {
     certificates: Certificates,
 }
 
+/// Installs what is missing. The namespaces of the fleet reach no registry.
+pub(crate) fn install() {
+    for (name, package) in [("wrk", "wrk"), ("h2load", "nghttp2-client"), ("nginx", "nginx-light"), ("curl", "curl")] {
+        require_tool(name, package);
+    }
+    python(&PACKAGES);
+}
+
 /// The files of the servers, and their configuration.
 pub(crate) fn files() -> TempDir {
     let files = tempfile::tempdir().expect("a directory");
@@ -73,11 +81,6 @@ clusters:
 
 impl<'a> EnvoySetup<'a> {
     pub(crate) async fn new(scenario: &'a Scenario) -> Self {
-        for (name, package) in
-            [("wrk", "wrk"), ("h2load", "nghttp2-client"), ("nginx", "nginx-light"), ("curl", "curl")]
-        {
-            require_tool(name, package);
-        }
         let certificates = Certificates::new(&["envoy=envoy.example"]);
         let mut setup = Self { scenario, envoys: Vec::new(), certificates };
         // Istio's topology needs sidecars that reach the other cluster's gateway themselves.
