@@ -92,7 +92,7 @@ async fn earlier_build(scenario: &KindScenario) -> Build {
 
 async fn replace(scenario: &KindScenario, part: Part<'_>, Build { hubctl, image }: &Build) {
     let script = match part {
-        Part::Hub => format!("{hubctl} install hub --context kind-east --image {image}"),
+        Part::Hub => format!("{hubctl} install hub --context kind-east --voters 3 --image {image}"),
         // The earlier build has no other command for it.
         Part::Member(cluster) => format!("{hubctl} $(cat $XDG_CONFIG_HOME/{cluster}.join) --image {image}"),
         Part::Gateways(cluster) => format!(

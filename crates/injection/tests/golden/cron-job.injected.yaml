@@ -157,3 +157,4 @@ spec:
             isthmus.dev/meshed: "true"
           annotations:
             isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+            sidecar.istio.io/inject: "false"

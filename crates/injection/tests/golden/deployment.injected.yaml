@@ -14,6 +14,7 @@ spec:
         sidecar.istio.io/proxyCPU: 100m
         traffic.sidecar.istio.io/excludeOutboundPorts: "3306"
         isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+        sidecar.istio.io/inject: "false"
     spec:
       initContainers:
       - name: isthmus-capture

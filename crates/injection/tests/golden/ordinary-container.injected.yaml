@@ -6,6 +6,7 @@ metadata:
     sidecar.istio.io/nativeSidecar: "false"
     sidecar.istio.io/rewriteAppHTTPProbers: "false"
     isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+    sidecar.istio.io/inject: "false"
     kubectl.kubernetes.io/default-container: web
   labels:
     isthmus.dev/meshed: "true"
