@@ -8,7 +8,7 @@ use mesh::model::ServiceName;
 #[derive(Debug, Args)]
 pub(crate) struct Register {
     /// The proxy; east-west gateways and DNS shims are in isthmus-system
-    #[arg(value_name = "NAMESPACE/NAME")]
+    #[arg(value_name = "NAMESPACE/NAME", value_parser = parse_workload)]
     pub(crate) workload: ServiceName,
     /// Of its identity: gateway for an east-west gateway, dns for a DNS shim
     #[arg(long, value_name = "NAME")]
@@ -28,4 +28,8 @@ pub(crate) struct Register {
     /// The agent's data directory; run this as its owner
     #[arg(long, value_name = "DIR", default_value = "/var/lib/isthmus/agent")]
     pub(crate) data: PathBuf,
+}
+
+fn parse_workload(text: &str) -> Result<ServiceName, String> {
+    text.parse().map_err(|why| format!("{why}\nhint: write it as default/web-1"))
 }
