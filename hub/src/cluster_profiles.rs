@@ -26,6 +26,8 @@ const RESYNC: Duration = Duration::from_secs(30);
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Profiles = BTreeMap<String, Value>;
+/// All that profiles are made of.
+type Members = Vec<(ClusterName, ClusterRecord, Option<LeaseRecord>)>;
 
 /// Runs until it is dropped. Outside Kubernetes it does nothing.
 pub(crate) async fn run(node: Node) {
@@ -36,19 +38,23 @@ pub(crate) async fn run(node: Node) {
     };
     let kind = GroupVersionKind::gvk("multicluster.x-k8s.io", "v1alpha1", "ClusterProfile");
     let api = Api::namespaced_with(client, &namespace, &ApiResource::from_gvk(&kind));
-    let (mut written, mut resync) = (Profiles::new(), Instant::now());
+    let (mut written, mut resync) = (Members::new(), Instant::now());
     loop {
         sleep(INTERVAL).await;
         if node.raft().server_metrics().borrow().current_leader != Some(node.id()) {
             continue;
         }
-        let wanted = node.replica().read(|state| profiles(state, &node.inner.mesh));
+        let is_current = node.replica().read(members) == written && Instant::now() < resync;
         // One that believes itself the leader may be behind, and would delete the profiles of newer members.
-        if (wanted == written && Instant::now() < resync) || node.barrier().await.is_err() {
+        if is_current || node.barrier().await.is_err() {
             continue;
         }
-        written = node.replica().read(|state| profiles(state, &node.inner.mesh));
-        match timeout(TIMEOUT, write(&api, &written)).await {
+        written = node.replica().read(members);
+        let wanted = written
+            .iter()
+            .map(|(name, record, lease)| (name.to_string(), profile(name, &node.inner.mesh, record, lease.as_ref())));
+        let wanted: Profiles = wanted.collect();
+        match timeout(TIMEOUT, write(&api, &wanted)).await {
             Ok(Ok(())) => {}
             // The cluster has no such kind.
             Ok(Err(kube::Error::Api(status))) if status.is_not_found() => {}
@@ -75,15 +81,14 @@ async fn write(api: &Api<DynamicObject>, wanted: &Profiles) -> kube::Result<()> 
     Ok(())
 }
 
-fn profiles(state: &State, mesh: &MeshId) -> Profiles {
+/// Only copies: writes wait while the state is read.
+fn members(state: &State) -> Members {
     let lease = |name: &ClusterName| match state.resources().get(&Key::Lease(name.clone())).map(|it| &it.value) {
-        Some(Stored::Lease(lease)) => Some(lease),
+        Some(Stored::Lease(lease)) => Some(lease.clone()),
         _ => None,
     };
     let members = state.of_kind(Kind::Cluster).filter_map(|(key, resource)| match (key, &resource.value) {
-        (Key::Cluster(name), Stored::Cluster(record)) => {
-            Some((name.to_string(), profile(name, mesh, record, lease(name))))
-        }
+        (Key::Cluster(name), Stored::Cluster(record)) => Some((name.clone(), record.clone(), lease(name))),
         _ => None,
     });
     members.collect()
