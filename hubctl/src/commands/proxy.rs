@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 use crate::context::Context;
 use crate::installation::Listener;
+use crate::kubernetes::hub_address::bracketed;
 use crate::output::{self, Table};
 
 /// Timeout of a request to an admin listener.
@@ -67,8 +68,7 @@ fn known_endpoints(view: &Value, loads: &Value) -> Vec<Value> {
     for service in ["services", "entries"].iter().flat_map(|kind| view[kind].as_object().into_iter().flatten()) {
         let (name, service) = service;
         for endpoint in service["endpoints"].as_array().into_iter().flatten() {
-            let ip = endpoint["address"].as_str().unwrap_or_default();
-            let ip = if ip.contains(':') { format!("[{ip}]") } else { ip.to_owned() };
+            let ip = bracketed(endpoint["address"].as_str().unwrap_or_default());
             let ports: Vec<String> =
                 endpoint["ports"].as_object().into_iter().flatten().map(|(_, port)| port.to_string()).collect();
             let address = format!("{ip}:{}", ports.join(","));

@@ -34,7 +34,7 @@ pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8
     // The record last, so that the command can be run again.
     apply::apply(client, &[member.webhooks()?]).await?;
     changes::execute(client, &agents.collect::<Vec<_>>()).await?;
-    apply::apply(client, &member.record_and_roles()?[..1]).await?;
+    apply::apply(client, &[member.record()?]).await?;
     note(&format!("the revision {revision} is removed"));
     Ok(0)
 }

@@ -91,7 +91,8 @@ pub(crate) fn split(text: &str) -> Option<(String, Option<u16>)> {
     hub_client::is_host_port(&format!("{host}:1")).then(|| (host.to_owned(), port))
 }
 
-fn bracketed(host: &str) -> String {
+/// An IPv6 address as it stands before a port; any other host as it is.
+pub(crate) fn bracketed(host: &str) -> String {
     if host.contains(':') { format!("[{host}]") } else { host.to_owned() }
 }
 

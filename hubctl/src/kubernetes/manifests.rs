@@ -86,10 +86,14 @@ impl Member {
         Ok(objects)
     }
 
+    /// The ConfigMap [`Self::RECORD`].
+    pub(crate) fn record(&self) -> Result<Object> {
+        Object::new(&parts::config_map(Self::RECORD.0, Self::RECORD.1, &serde_json::to_string(self)?))
+    }
+
     /// What the agents of all revisions share.
     pub(crate) fn record_and_roles(&self) -> Result<Vec<Object>> {
-        let record = parts::config_map(Self::RECORD.0, Self::RECORD.1, &serde_json::to_string(self)?);
-        Ok([vec![Object::new(&record)?], roles::objects()?].concat())
+        Ok([vec![self.record()?], roles::objects()?].concat())
     }
 
     /// Nothing if there is no such revision.
