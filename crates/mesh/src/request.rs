@@ -33,7 +33,7 @@ pub use authorize::{
 };
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
 pub use facts::{Claims, ConnectionFacts, HttpRequest};
-pub use format::{FormatFacts, render_format, rfc3339, unsupported_operators};
+pub use format::{FormatFacts, render_format, rfc3339, rfc3339_ascii, unsupported_operators};
 pub use hash::{HashMember, HashRing};
 pub use head::{
     AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEADERS_MAX, RequestHead, TARGET_MAX,
@@ -64,7 +64,7 @@ pub use retry::{
 pub use route::{
     Affinity, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault, LocalTiers,
     REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie, Target, Tier,
-    apply_headers, cors, rewrite, route, route_to,
+    apply_headers, cors, has_address, rewrite, route, route_to,
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

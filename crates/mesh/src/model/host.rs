@@ -41,25 +41,32 @@ impl Host {
     /// Parses a host as a workload in `namespace` uses it: `reviews`, `reviews.ns`, `reviews.ns.svc`,
     /// `reviews.ns.svc.cluster.local` and `reviews.ns.svc.clusterset.local`; a trailing dot and upper case are fine.
     pub fn parse(host: &str, namespace: &Namespace) -> Self {
-        let host = host.trim_end_matches('.').to_ascii_lowercase();
+        let host = host.trim_end_matches('.');
+        if host.bytes().any(|byte| byte.is_ascii_uppercase()) {
+            return Self::parse(&host.to_ascii_lowercase(), namespace);
+        }
         if let Ok(address) = host.trim_start_matches('[').trim_end_matches(']').parse() {
             return Self::Address(address);
         }
-        let labels: Vec<&str> = host.split('.').collect();
-        let service = |name: &str, namespace: &str| {
-            Namespace::new(namespace).and_then(|namespace| ServiceName::new(namespace, name)).ok()
+        // The last labels, one more than any name of the mesh has.
+        let mut last = [""; 8];
+        let count = last.iter_mut().rev().zip(host.rsplit('.')).map(|(slot, label)| *slot = label).count();
+        let labels = &last[last.len() - count..];
+        let service = |name: &str, of: &str| {
+            let of = if of == namespace.as_str() { namespace.clone() } else { Namespace::new(of).ok()? };
+            ServiceName::new(of, name).ok()
         };
-        let known = match labels.as_slice() {
+        let known = match labels {
             [name, ns, "svc", "clusterset", "local"] => service(name, ns).map(Self::Clusterset),
             [pod, cluster, name, ns, "svc", "clusterset", "local"] => {
                 match (service(name, ns), ClusterName::new(*cluster)) {
                     (Some(service), Ok(cluster)) => {
                         Some(Self::Pod { service, cluster: Some(cluster), pod: (*pod).to_owned() })
                     }
-                    _ => return Self::Invalid(host),
+                    _ => return Self::Invalid(host.to_owned()),
                 }
             }
-            [.., "clusterset", "local"] => return Self::Invalid(host),
+            [.., "clusterset", "local"] => return Self::Invalid(host.to_owned()),
             [pod, name, ns, "svc", "cluster", "local"] => {
                 service(name, ns).map(|service| Self::Pod { service, cluster: None, pod: (*pod).to_owned() })
             }
@@ -71,8 +78,8 @@ impl Host {
         };
         match known {
             Some(known) => known,
-            None if labels.ends_with(&["clusterset", "local"]) => Self::Invalid(host),
-            None => Self::External(host),
+            None if labels.ends_with(&["clusterset", "local"]) => Self::Invalid(host.to_owned()),
+            None => Self::External(host.to_owned()),
         }
     }
 

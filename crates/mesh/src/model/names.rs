@@ -70,10 +70,9 @@ macro_rules! label_name {
 
         impl $name {
             /// Parses the name; an error says which rule the text breaks.
-            pub fn new(value: impl Into<String>) -> Result<Self, NameError> {
-                let value = value.into();
-                check_label($what, &value)?;
-                Ok(Self(value.into()))
+            pub fn new(value: impl AsRef<str>) -> Result<Self, NameError> {
+                check_label($what, value.as_ref())?;
+                Ok(Self(value.as_ref().into()))
             }
 
             /// The name as text.
@@ -127,31 +126,30 @@ label_name!(
 );
 
 /// A service's identity in the mesh: the same namespace and name mean the same service in every cluster (KEP-1645,
-/// "namespace sameness").
+/// "namespace sameness"). Clones share the text.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ServiceName {
     namespace: Namespace,
-    name: String,
+    name: Arc<str>,
 }
 
 impl ServiceName {
     /// Builds the name from its two parts.
-    pub fn new(namespace: Namespace, name: impl Into<String>) -> Result<Self, NameError> {
-        let name = name.into();
-        check_label("service name", &name)?;
-        Ok(Self { namespace, name })
+    pub fn new(namespace: Namespace, name: impl AsRef<str>) -> Result<Self, NameError> {
+        check_label("service name", name.as_ref())?;
+        Ok(Self { namespace, name: name.as_ref().into() })
     }
 
     /// The host that a ServiceEntry (or a route) adds to the registry: a DNS name or a wildcard, instead of a service's
     /// name, in the namespace of the object.
     pub fn of_service_entry(namespace: Namespace, host: &HostPattern) -> Self {
-        Self { namespace, name: host.as_str().to_owned() }
+        Self { namespace, name: host.as_str().into() }
     }
 
     /// Whether it names a ServiceEntry: it has a dot or is a wildcard, unlike any service's name.
     pub fn is_service_entry(&self) -> bool {
-        self.name.contains(['.', '*', ':'])
+        self.name.bytes().any(|byte| matches!(byte, b'.' | b'*' | b':'))
     }
 
     /// The namespace.

@@ -89,14 +89,6 @@ impl View {
         self.mesh.as_deref().map(|mesh| &mesh.cluster)
     }
 
-    /// Whether a service of the view has the address, or a pod behind one.
-    pub fn has_address(&self, address: IpAddr) -> bool {
-        self.services.values().any(|service| {
-            let own = service.cluster_addresses.contains(&address) || service.clusterset_addresses.contains(&address);
-            own || service.endpoints.iter().any(|endpoint| endpoint.has_address(address))
-        })
-    }
-
     /// How paths of requests are normalized.
     pub fn paths(&self) -> PathNormalization {
         self.workload.as_deref().map(|workload| workload.config.paths).unwrap_or_default()

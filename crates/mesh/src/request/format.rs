@@ -223,6 +223,11 @@ fn field(headers: &HeaderMap, name: &str) -> Option<String> {
 /// `2026-11-23T00:51:05.123Z`, of a time since the Unix epoch; proleptic Gregorian (Howard Hinnant, "chrono-compatible
 /// low-level date algorithms").
 pub fn rfc3339(since: Duration) -> String {
+    rfc3339_ascii(since).into_iter().map(char::from).collect()
+}
+
+/// The same without an allocation. Of a year it has the last four digits.
+pub fn rfc3339_ascii(since: Duration) -> [u8; 24] {
     let (days, seconds) = (since.as_secs() / 86_400, since.as_secs() % 86_400);
     let shifted = days + 719_468;
     let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
@@ -233,7 +238,15 @@ pub fn rfc3339(since: Duration) -> String {
     let month = if shifted_month < 10 { shifted_month + 3 } else { shifted_month - 9 };
     let year = year_of_era + era * 400 + u64::from(month <= 2);
     let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
-    format!("{year:04}-{month:02}-{day:02}T{hour:02}:{minute:02}:{second:02}.{:03}Z", since.subsec_millis())
+    let mut text = *b"0000-00-00T00:00:00.000Z";
+    let millis = u64::from(since.subsec_millis());
+    let fields = [(0..4, year), (5..7, month), (8..10, day), (11..13, hour), (14..16, minute), (17..19, second)];
+    for (place, mut number) in fields.into_iter().chain([(20..23, millis)]) {
+        for digit in text[place].iter_mut().rev() {
+            (*digit, number) = (b'0' + (number % 10) as u8, number / 10);
+        }
+    }
+    text
 }
 
 #[cfg(test)]

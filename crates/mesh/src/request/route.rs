@@ -15,6 +15,7 @@ mod destination;
 mod draw;
 mod edits;
 mod gateway;
+mod index;
 mod locality;
 mod lookup;
 mod matching;
@@ -23,7 +24,6 @@ mod redirect;
 mod request_overrides;
 mod rules;
 mod scope;
-mod target_cache;
 mod targets;
 
 use serde::Serialize;
@@ -38,6 +38,7 @@ pub use decision::{
     Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, SetCookie, Target, Tier,
 };
 pub use edits::{RequestEdits, apply_headers, rewrite};
+pub use index::has_address;
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
 
 /// The request or connection to route.

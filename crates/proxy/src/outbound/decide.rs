@@ -151,7 +151,7 @@ impl Engine {
             self.config.directory.demand(service).await;
         }
         if let (Host::Address(address), EntryPoint::Workload) = (host, entry)
-            && !self.config.directory.view().has_address(*address)
+            && !mesh::request::has_address(&self.config.directory.view(), *address)
         {
             self.config.directory.demand_address(*address).await;
         }

@@ -6,7 +6,7 @@ use super::context::Context;
 use super::decision::{CrossClusterRouting, LocalTiers, RouteDecision, Target, Tier};
 use super::draw::{DrawPurpose, draw};
 use super::locality::{self, TargetCandidate};
-use crate::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, Reason, Service};
+use crate::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, Reason, Service, View};
 
 /// Without a policy of the service.
 static DEFAULT: LazyLock<Arc<ClusterTraffic>> = LazyLock::new(Arc::default);
@@ -14,6 +14,13 @@ static DEFAULT: LazyLock<Arc<ClusterTraffic>> = LazyLock::new(Arc::default);
 /// The cluster traffic rules of a service.
 pub(super) fn rules(service: &Service) -> &Arc<ClusterTraffic> {
     service.config.clusters.as_ref().unwrap_or(&DEFAULT)
+}
+
+/// Whether the order of a service's clusters may differ between requests: by weights, or while one drains.
+pub(super) fn is_order_drawn(view: &View, service: &Service) -> bool {
+    let drains = |name| view.clusters.get(name).is_some_and(|cluster| (1..100).contains(&cluster.share_percent));
+    let mut named = rules(service).tiers.iter().flat_map(|tier| &tier.clusters);
+    !service.imports.is_empty() && (named.any(|cluster| cluster.weight.is_some()) || service.imports.keys().any(drains))
 }
 
 /// The targets that a service may have.

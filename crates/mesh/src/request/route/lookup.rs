@@ -4,6 +4,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use super::context::Context;
+use super::index;
 use crate::model::{ClusterName, Endpoint, Host, ImportPod, Service, ServiceEntryConfig, ServiceName};
 use crate::request::ip_to_label;
 
@@ -138,7 +139,7 @@ fn of_remote_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedS
     let has = |service: &Service| {
         service.imports.values().flat_map(|import| &import.pods).any(|pod| pod.addresses.contains(&address))
     };
-    let service = services(context).find(|service| has(service))?;
+    let service = services_at(context, address).find(|service| has(service))?;
     let pod = Some(DialledPod { address, service_port: context.request.port });
     Some(ResolvedService { clusterset: true, pod, ..ResolvedService::of(service) })
 }
@@ -157,7 +158,7 @@ fn entry_named<'a>(context: &Context<'a>, name: &ServiceName) -> Option<Resolved
 /// The ServiceEntry that the client sees: the exact host before the longest wildcard, then the client's own namespace first.
 fn entry<'a>(context: &Context<'a>, host: &str) -> Option<ResolvedService<'a>> {
     let mut best: Option<((bool, usize, bool), &Service)> = None;
-    for service in context.view.service_entries.values() {
+    for service in index::entries_for(context.view, host) {
         let name = service.name.name();
         let matches = match name.strip_prefix('*') {
             Some(suffix) => host.len() > suffix.len() && host.ends_with(suffix),
@@ -179,9 +180,9 @@ fn service<'a>(context: &Context<'a>, name: &ServiceName) -> Option<&'a Service>
     context.view.services.get(name).map(Arc::as_ref).filter(|service| is_visible(context, service))
 }
 
-/// The services that the client sees.
-fn services<'a>(context: &Context<'a>) -> impl Iterator<Item = &'a Service> {
-    context.view.services.values().map(Arc::as_ref).filter(|service| is_visible(context, service))
+/// The services with this address, their own or a pod's, that the client sees.
+fn services_at<'a>(context: &Context<'a>, address: IpAddr) -> impl Iterator<Item = &'a Service> {
+    index::services_at(context.view, address).filter(|service| is_visible(context, service))
 }
 
 fn is_visible(context: &Context<'_>, service: &Service) -> bool {
@@ -190,7 +191,7 @@ fn is_visible(context: &Context<'_>, service: &Service) -> bool {
 }
 
 fn by_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
-    let of_service = services(context).find_map(|service| {
+    let of_service = services_at(context, address).find_map(|service| {
         let clusterset = service.clusterset_addresses.contains(&address);
         let found = clusterset || service.cluster_addresses.contains(&address);
         found.then(|| ResolvedService { clusterset, ..ResolvedService::of(service) })
@@ -211,7 +212,7 @@ fn of_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<
         let service_port = ports.find(leads).map(|(number, _)| *number)?;
         Some(ResolvedService { pod: Some(DialledPod { address, service_port }), ..ResolvedService::of(service) })
     };
-    let mut services_at_address = services(context).filter_map(resolve);
+    let mut services_at_address = services_at(context, address).filter_map(resolve);
     let first = services_at_address.next()?;
     Some(if first.service.headless {
         first

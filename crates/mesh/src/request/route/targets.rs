@@ -7,9 +7,9 @@ use std::sync::Arc;
 use super::clusters::{self, ServiceCandidates};
 use super::context::Context;
 use super::decision::{RouteDecision, Target, Tier};
+use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
-use super::target_cache::{CachedTargets, Key, TargetCache};
 use crate::model::{
     ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import, Labels, Protocol,
     Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
@@ -34,25 +34,24 @@ pub(super) fn tiers(
     filter: &EndpointFilter<'_>,
     decision: &mut RouteDecision,
 ) -> Arc<[Tier]> {
-    // A wildcard's host and the dialled address depend on the request; which cluster comes first may be random.
-    let is_cacheable =
-        filter.cacheable && !resolved.wildcard && filter.address.is_none() && resolved.service.imports.is_empty();
-    let Some(cache) = context.view.derived.get::<TargetCache>().filter(|_| is_cacheable) else {
+    // A wildcard's host and the dialled address depend on the request.
+    let is_fixed = filter.cacheable
+        && !resolved.wildcard
+        && filter.address.is_none()
+        && !clusters::is_order_drawn(context.view, resolved.service);
+    let port = (decision.port, decision.protocol.is_udp());
+    let variant = Variant::of(filter.labels, &decision.policy, port, resolved.clusterset);
+    let Some(kept) = is_fixed.then(|| index::targets(context.view, resolved.service, variant)).flatten() else {
         return compute_tiers(context, resolved, filter, decision).into();
     };
-    let key = Key::of(resolved.service, filter.labels, &decision.policy, decision.port, resolved.clusterset);
-    let CachedTargets { tiers, reasons, cross_cluster } = cache.get(key, || {
+    let KeptTargets { tiers, reasons, cross_cluster } = kept.get_or_init(|| {
         let before = decision.reasons.len();
         let tiers = compute_tiers(context, resolved, filter, decision).into();
-        CachedTargets {
-            tiers,
-            reasons: decision.reasons.split_off(before).into(),
-            cross_cluster: decision.cross_cluster.clone(),
-        }
+        KeptTargets { tiers, reasons: decision.reasons.split_off(before), cross_cluster: decision.cross_cluster.take() }
     });
-    decision.reasons.extend(reasons.iter().cloned());
-    decision.cross_cluster = cross_cluster;
-    tiers
+    decision.reasons.extend_from_slice(reasons);
+    decision.cross_cluster.clone_from(cross_cluster);
+    Arc::clone(tiers)
 }
 
 fn compute_tiers(

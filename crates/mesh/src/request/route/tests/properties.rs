@@ -73,6 +73,27 @@ fn equal_arguments_give_equal_decisions_and_other_services_do_not_matter() {
     }
 }
 
+#[test]
+fn what_a_view_keeps_of_earlier_decisions_changes_no_later_one() {
+    let config = "service reviews v1*2 v2 export\nimport west reviews v1*3\nimport north reviews v2*2\ndr reviews v1 v2\nvs reviews\n  path=/x -> reviews v2\n  -> reviews v1 50, reviews v2 50\nentry a.example dns\nentry *.example dns";
+    for share_percent in [0, 50, 100] {
+        let mut used = view(config);
+        used.clusters
+            .values_mut()
+            .take(1)
+            .for_each(|cluster| std::sync::Arc::make_mut(cluster).share_percent = share_percent);
+        for entropy in 0..50 {
+            for host in ["reviews.default.svc.clusterset.local", "reviews", "a.example", "b.example", "c.example"] {
+                for path in ["/", "/x"] {
+                    let request = format!("GET {host}{path} #{entropy}");
+                    let decide = |view| TestRequest::parse(&request).decide(view).0;
+                    assert_eq!(decide(&used), decide(&used.clone()), "{request} at {share_percent} %");
+                }
+            }
+        }
+    }
+}
+
 mod arbitrary {
     use proptest::prelude::*;
     use proptest::sample::{Index, select};
