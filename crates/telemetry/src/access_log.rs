@@ -1,7 +1,8 @@
 //! The access log: one JSON object a line on stdout, for every request or connection.
 
+use std::cell::RefCell;
 use std::io::{self, Write};
-use std::sync::mpsc::{Receiver, SyncSender, TrySendError, sync_channel};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use prometheus_client::metrics::counter::Counter;
@@ -10,23 +11,58 @@ use tokio::sync::oneshot;
 
 use crate::registry::Registry;
 
-/// How many lines wait for a slow reader before lines are dropped.
-const QUEUE: usize = 2048;
-
-/// The longest line, in bytes; longer ones are dropped. With [`QUEUE`] it bounds the memory of the log.
+/// How many bytes wait for a slow reader before lines are dropped.
+const PENDING_MAX: usize = 2 << 20;
+/// The longest line, in bytes; longer ones are dropped.
 const LINE_MAX: usize = 16 * 1024;
+/// How long the writer lets lines gather. Waking it for each would cost a request two context switches.
+const GATHER: Duration = Duration::from_millis(10);
+/// What a buffer keeps of its capacity when nothing is logged.
+const IDLE_CAPACITY: usize = 16 * 1024;
 
-/// Hands lines to a thread that writes them, so that a slow reader never holds up a request: what does not fit the queue
+thread_local! {
+    /// The line that is being made, outside the lock.
+    static LINE: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
+}
+
+/// Hands lines to a thread that writes them, so that a slow reader never holds up a request: what does not fit the buffer
 /// is dropped and counted in `isthmus_access_log_dropped_total`. Clones are the same log.
 #[derive(Debug, Clone)]
 pub struct AccessLog {
-    queue: Option<SyncSender<Message>>,
+    writer: Option<Arc<WriterHandle>>,
     dropped: Counter,
 }
 
-enum Message {
-    Line(Vec<u8>),
-    Flush(oneshot::Sender<()>),
+/// Ends the writer when the last clone of the log is dropped.
+#[derive(Debug)]
+struct WriterHandle(Arc<Shared>);
+
+#[derive(Debug, Default)]
+struct Shared {
+    pending: Mutex<Pending>,
+    wake: Condvar,
+}
+
+#[derive(Debug, Default)]
+struct Pending {
+    lines: Vec<u8>,
+    flushes: Vec<oneshot::Sender<()>>,
+    /// The writer sleeps until it is woken; otherwise it comes by itself.
+    is_idle: bool,
+    is_closed: bool,
+}
+
+impl Shared {
+    fn lock(&self) -> MutexGuard<'_, Pending> {
+        self.pending.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for WriterHandle {
+    fn drop(&mut self) {
+        self.0.lock().is_closed = true;
+        self.0.wake.notify_one();
+    }
 }
 
 impl AccessLog {
@@ -38,27 +74,46 @@ impl AccessLog {
     /// Writes to anything, from a thread of its own.
     pub fn to_writer(writer: impl Write + Send + 'static, registry: &Registry) -> io::Result<Self> {
         let dropped: Counter = registry.make("isthmus_access_log_dropped", "Access log lines dropped");
-        let (queue, lines) = sync_channel(QUEUE);
-        let lost = dropped.clone();
-        std::thread::Builder::new().name("access-log".to_owned()).spawn(move || write_lines(writer, &lines, &lost))?;
-        Ok(Self { queue: Some(queue), dropped })
+        let shared = Arc::new(Shared::default());
+        let (of_thread, lost) = (Arc::clone(&shared), dropped.clone());
+        std::thread::Builder::new()
+            .name("access-log".to_owned())
+            .spawn(move || write_lines(writer, &of_thread, &lost))?;
+        Ok(Self { writer: Some(Arc::new(WriterHandle(shared))), dropped })
     }
 
     /// Writes nothing.
     pub fn disabled() -> Self {
-        Self { queue: None, dropped: Counter::default() }
+        Self { writer: None, dropped: Counter::default() }
     }
 
-    /// Logs a line; never waits.
+    /// Logs a line, which is written within some milliseconds; never waits for that.
     pub fn record(&self, entry: &impl Serialize) {
-        let Some(queue) = &self.queue else { return };
-        let mut line = Vec::with_capacity(512);
-        if serde_json::to_writer(&mut line, entry).is_err() || line.len() >= LINE_MAX {
-            self.dropped.inc();
-            return;
-        }
-        line.push(b'\n');
-        if let Err(TrySendError::Full(_) | TrySendError::Disconnected(_)) = queue.try_send(Message::Line(line)) {
+        self.record_with(|line| serde_json::to_writer(line, entry));
+    }
+
+    /// The same for an entry that `write` appends as one JSON object, without a line break.
+    pub fn record_with(&self, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
+        let Some(WriterHandle(shared)) = self.writer.as_deref() else { return };
+        let is_taken = LINE.with_borrow_mut(|line| {
+            line.clear();
+            line.shrink_to(LINE_MAX);
+            if write(line).is_err() || line.len() >= LINE_MAX {
+                return false;
+            }
+            line.push(b'\n');
+            let mut pending = shared.lock();
+            if pending.lines.len() + line.len() > PENDING_MAX {
+                return false;
+            }
+            pending.lines.extend_from_slice(line);
+            if std::mem::take(&mut pending.is_idle) {
+                drop(pending);
+                shared.wake.notify_one();
+            }
+            true
+        });
+        if !is_taken {
             self.dropped.inc();
         }
     }
@@ -71,47 +126,40 @@ impl AccessLog {
     /// Waits until all that was recorded before is written, at most for `limit`; returns whether it is. Called once at
     /// the end of a process.
     pub async fn flush(&self, limit: Duration) -> bool {
-        let Some(queue) = self.queue.clone() else { return true };
+        let Some(WriterHandle(shared)) = self.writer.as_deref() else { return true };
         let (done, written) = oneshot::channel();
-        let deadline = tokio::time::Instant::now() + limit;
-        let mut message = Message::Flush(done);
-        // A full queue is polled: its writer is a plain thread that cannot wake a task.
-        while let Err(TrySendError::Full(back)) = queue.try_send(message) {
-            if tokio::time::Instant::now() >= deadline {
-                return false;
-            }
-            message = back;
-            tokio::time::sleep(Duration::from_millis(5)).await;
-        }
-        matches!(tokio::time::timeout_at(deadline, written).await, Ok(Ok(())))
+        shared.lock().flushes.push(done);
+        shared.wake.notify_one();
+        matches!(tokio::time::timeout(limit, written).await, Ok(Ok(())))
     }
 }
 
-impl std::fmt::Debug for Message {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str("Message")
-    }
-}
-
-/// Ends when the last clone of the log is dropped.
-fn write_lines(writer: impl Write, lines: &Receiver<Message>, lost: &Counter) {
-    let mut out = io::BufWriter::with_capacity(64 * 1024, writer);
-    while let Ok(first) = lines.recv() {
-        let mut flushed = Vec::new();
-        // Whatever else waits goes out with the same system call.
-        for message in std::iter::once(first).chain(lines.try_iter().take(QUEUE)) {
-            match message {
-                Message::Line(line) if out.write_all(&line).is_err() => {
-                    lost.inc();
-                }
-                Message::Line(_) => {}
-                Message::Flush(done) => flushed.push(done),
-            }
+fn write_lines(mut writer: impl Write, shared: &Shared, lost: &Counter) {
+    let is_urgent = |pending: &Pending| pending.is_closed || !pending.flushes.is_empty();
+    let mut lines = Vec::new();
+    loop {
+        let gathered = shared.wake.wait_timeout_while(shared.lock(), GATHER, |pending| !is_urgent(pending));
+        let (mut pending, _) = gathered.unwrap_or_else(PoisonError::into_inner);
+        if pending.lines.is_empty() && !is_urgent(&pending) {
+            pending.is_idle = true;
+            pending.lines.shrink_to(IDLE_CAPACITY);
+            lines.shrink_to(IDLE_CAPACITY);
+            let woken = shared.wake.wait_while(pending, |pending| pending.is_idle && !is_urgent(pending));
+            pending = woken.unwrap_or_else(PoisonError::into_inner);
+            pending.is_idle = false;
         }
-        let written = out.flush().is_ok();
-        for done in flushed.into_iter().filter(|_| written) {
+        std::mem::swap(&mut lines, &mut pending.lines);
+        let (flushes, is_closed) = (std::mem::take(&mut pending.flushes), pending.is_closed);
+        drop(pending);
+        if writer.write_all(&lines).and_then(|()| writer.flush()).is_ok() {
             // Nobody may be waiting any more.
-            let _ = done.send(());
+            flushes.into_iter().for_each(|done| done.send(()).unwrap_or_default());
+        } else {
+            lost.inc_by(lines.iter().filter(|byte| **byte == b'\n').count() as u64);
+        }
+        lines.clear();
+        if is_closed {
+            return;
         }
     }
 }
@@ -166,11 +214,40 @@ mod tests {
         let (go_on, stuck) = mpsc::channel();
         let log = AccessLog::to_writer(BlockedWriter(stuck), &Registry::default()).unwrap();
         let line = "x".repeat(1000);
-        for _ in 0..3 * QUEUE {
+        for _ in 0..3 * PENDING_MAX / line.len() {
             log.record(&line);
         }
         assert!(log.dropped() > 0);
         drop(go_on);
+    }
+
+    /// Sends each write.
+    struct Writes(mpsc::Sender<usize>);
+
+    impl Write for Writes {
+        fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+            let _ = self.0.send(bytes.len());
+            Ok(bytes.len())
+        }
+
+        fn flush(&mut self) -> io::Result<()> {
+            Ok(())
+        }
+    }
+
+    #[test]
+    fn lines_are_written_without_a_flush_and_at_most_once_in_each_interval() {
+        let (sender, writes) = mpsc::channel();
+        let began = std::time::Instant::now();
+        let log = AccessLog::to_writer(Writes(sender), &Registry::default()).unwrap();
+        (0..10_000).for_each(|_| log.record(&1));
+        let (mut bytes, mut count) = (0, 0);
+        while bytes < 20_000 {
+            (bytes, count) = (bytes + writes.recv_timeout(Duration::from_secs(60)).unwrap(), count + 1);
+        }
+        assert!(GATHER * count <= began.elapsed(), "{count} writes in {:?}", began.elapsed());
+        drop(log);
+        assert!(writes.recv().is_err(), "the writer ends with the log");
     }
 
     #[test]
