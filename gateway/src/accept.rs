@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy, accept_tls};
+use proxy::batch::ReadAhead;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
 
@@ -28,7 +29,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
     context: Arc<Context>,
     listener: TcpListener,
     spec: ListenerSpec,
-    serve: impl Fn(Arc<Context>, TlsStream<TcpStream>, PeerIdentity) -> F + Clone + Send + 'static,
+    serve: impl Fn(Arc<Context>, TlsStream<ReadAhead<TcpStream>>, PeerIdentity) -> F + Clone + Send + 'static,
 ) {
     let handshakes = HandshakeLimiter::new(HANDSHAKES);
     let draining = context.shutdown.draining();
@@ -73,12 +74,14 @@ async fn handshake(
     context: &Context,
     stream: TcpStream,
     spec: ListenerSpec,
-) -> Result<(TlsStream<TcpStream>, PeerIdentity), String> {
+) -> Result<(TlsStream<ReadAhead<TcpStream>>, PeerIdentity), String> {
     let config = context.credentials.server_config((spec.peers)(context), &[spec.alpn]);
     let config = config.map_err(|error| error.to_string())?;
     let _ = stream.set_nodelay(true);
-    accept_tls(config, stream, HANDSHAKE_TIMEOUT).await.map_err(|error| match std::error::Error::source(&error) {
-        Some(source) => format!("{error}: {source}"),
-        None => error.to_string(),
-    })
+    accept_tls(config, ReadAhead::new(stream), HANDSHAKE_TIMEOUT).await.map_err(
+        |error| match std::error::Error::source(&error) {
+            Some(source) => format!("{error}: {source}"),
+            None => error.to_string(),
+        },
+    )
 }

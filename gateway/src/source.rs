@@ -11,6 +11,7 @@ use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
 use mesh::transport::TunnelMode;
+use proxy::batch::ReadAhead;
 use proxy::copy::{Side, copy_bidirectional};
 use proxy::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::tunnel;
@@ -42,7 +43,7 @@ pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
 
 async fn serve(
     context: Arc<Context>,
-    stream: tokio_rustls::server::TlsStream<TcpStream>,
+    stream: tokio_rustls::server::TlsStream<ReadAhead<TcpStream>>,
     peer: PeerIdentity,
     peers: Quota<SpiffeId>,
 ) {

@@ -34,6 +34,8 @@ pub mod peers;
 
 pub mod debug;
 
+pub mod batch;
+
 mod circuit_breaker;
 
 mod delegate;

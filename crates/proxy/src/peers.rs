@@ -14,6 +14,7 @@ use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
+use crate::batch::ReadAhead;
 use crate::body::{Body, chain};
 use crate::h2body::{self, H2Body};
 use crate::hbone::{self, Incoming, Settings};
@@ -44,7 +45,7 @@ pub async fn serve<P: PeerHandler>(
     let handshake = async {
         let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
         let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
-        let accepted = identity::accept_tls(config, stream, limits.handshake_timeout).await;
+        let accepted = identity::accept_tls(config, ReadAhead::new(stream), limits.handshake_timeout).await;
         let refused = |error: &identity::TlsError| {
             tracing::info!(error = chain(error), "a peer was refused");
             telemetry::record_shed_connection(limits.listener, "handshake");

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use http::{Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::transport::Transport;
+use proxy::batch::ReadAhead;
 use proxy::hbone::{self, Incoming};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
@@ -26,7 +27,7 @@ pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
     .await;
 }
 
-async fn serve(context: Arc<Context>, stream: TlsStream<TcpStream>, peer: PeerIdentity) {
+async fn serve(context: Arc<Context>, stream: TlsStream<ReadAhead<TcpStream>>, peer: PeerIdentity) {
     // The connection ends with the stream; the metric and the log have the reason.
     let Ok(admission) = admit_peer(&context, peer, "tcp") else { return };
     let peer = Arc::clone(&admission.peer);

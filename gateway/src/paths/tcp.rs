@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use identity::{PeerIdentity, PeerPolicy, connect_tls};
 use mesh::model::TrustDomain;
+use proxy::batch::ReadAhead;
 use proxy::hbone::{H2Io, HboneConnection};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
@@ -42,7 +43,7 @@ impl TcpTunnel {
         let stream = TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?;
         let _ = stream.set_nodelay(true);
         let received = Arc::new(AtomicU64::new(0));
-        let counting = Counting { stream, received: Arc::clone(&received) };
+        let counting = ReadAhead::new(Counting { stream, received: Arc::clone(&received) });
         let (stream, peer) =
             connect_tls(config, counting, HANDSHAKE_TIMEOUT).await.map_err(|error| format!("TLS over TCP: {error}"))?;
         let hbone = HboneConnection::handshake(stream, &http2_settings()).await.map_err(|error| error.to_string())?;

@@ -17,6 +17,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::keep_alive::{StreamCounter, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, Settings};
+use crate::batch::Corked;
 
 /// Why a connection could not be established.
 #[derive(Debug, thiserror::Error)]
@@ -93,7 +94,7 @@ impl HboneConnection {
             .initial_connection_window_size(settings.connection_window)
             .max_header_list_size(settings.max_header_list)
             .enable_push(false);
-        let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(io)).await;
+        let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(Corked::new(io))).await;
         let (requests, mut connection) =
             handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
         let shared = Arc::new(HboneState {

@@ -13,6 +13,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::keep_alive::{StreamCounter, StreamGuard, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
+use crate::batch::Corked;
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
@@ -45,7 +46,8 @@ where
     }
     // Streams that were reset end a moment later; more than this many at once are a reset flood.
     let most = usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_mul(2);
-    let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake::<_, Bytes>(io)).await;
+    let handshake = builder.handshake::<_, Bytes>(Corked::new(io));
+    let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;
     let mut connection = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
     let streams = StreamCounter::default();
     let silent = wait_until_unresponsive(connection.ping_pong(), settings, &streams);

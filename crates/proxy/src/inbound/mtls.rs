@@ -11,6 +11,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use tokio::time::timeout;
 
 use super::{Caller, CallerIdentity, Engine};
+use crate::batch::ReadAhead;
 use crate::body::chain;
 use crate::capsule::TLS_CAPSULE_FIRST_BYTE;
 use crate::datagram_protection::TlsRole;
@@ -30,7 +31,7 @@ impl Engine {
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
-        Box::pin(self.serve_mtls_stream(accepted.stream, source, destination_ip)).await;
+        Box::pin(self.serve_mtls_stream(ReadAhead::new(accepted.stream), source, destination_ip)).await;
         drop(accepted.permit);
     }
 

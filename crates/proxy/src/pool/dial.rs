@@ -20,6 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::gateways::{Gateways, TunnelLease};
 use super::origin::set_keep_alive;
 use crate::access::GatewayPath;
+use crate::batch::ReadAhead;
 use crate::body::chain;
 use crate::datagram_protection::TlsRole;
 use crate::error::UpstreamError;
@@ -72,7 +73,7 @@ pub async fn local(
     key: &LocalKey,
     timeout: Duration,
     keep_alive: Option<&TcpKeepAlive>,
-) -> Result<(TlsStream<TcpStream>, PeerIdentity), UpstreamError> {
+) -> Result<(TlsStream<ReadAhead<TcpStream>>, PeerIdentity), UpstreamError> {
     wait_for_identity(credentials).await?;
     let peer = key.address;
     let dial = async {
@@ -85,7 +86,7 @@ pub async fn local(
         let config = credentials
             .client_config(PeerPolicy::only(key.expected.clone()), &[b"h2"])
             .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))?;
-        identity::connect_tls(config, stream, timeout)
+        identity::connect_tls(config, ReadAhead::new(stream), timeout)
             .await
             .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))
     };

@@ -16,6 +16,7 @@ use mesh::model::{LocalGateway, View};
 use super::expiry::end_with_identity;
 use super::{Lease, Policy, Pool, Pooled};
 use crate::balance::{Backoff, LoadGuard, LoadTable};
+use crate::batch::ReadAhead;
 use crate::body::chain;
 use crate::error::UpstreamError;
 use crate::hbone::{Connecting, HboneConnection, Settings};
@@ -131,7 +132,7 @@ impl Gateways {
                 .credentials
                 .client_config(PeerPolicy::only(gateway.identity.clone()), &[b"h2"])
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let (tls, peer) = identity::connect_tls(config, stream, timeout)
+            let (tls, peer) = identity::connect_tls(config, ReadAhead::new(stream), timeout)
                 .await
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
             let settings = Settings { stream_window: 256 * 1024, connection_window: 4 << 20, ..Settings::default() };

@@ -9,11 +9,12 @@ use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use mesh::request::{Http1Scanner, Scanned, TARGET_MAX, escape_target};
-use tokio::io::{AsyncRead, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
+use crate::batch::Corked;
 use crate::delegate::delegate_async_write;
 use crate::target::RawTarget;
 
@@ -42,7 +43,7 @@ impl RawTargets {
 }
 
 pub(super) struct ClientStream<T> {
-    inner: T,
+    inner: Corked<T>,
     scanner: Http1Scanner,
     /// The beginning of a target, held back until its end.
     partial_target: Vec<u8>,
@@ -62,7 +63,7 @@ impl<T> ClientStream<T> {
     pub(super) fn new(inner: T, head_timeout: Duration, activity: Activity, raw_targets: RawTargets) -> Self {
         let (scanner, partial_target, unread) = Default::default();
         Self {
-            inner,
+            inner: Corked::open(inner),
             scanner,
             partial_target,
             unread,
@@ -77,7 +78,7 @@ impl<T> ClientStream<T> {
 
     /// The bytes that were taken from the stream and not passed on, and the stream.
     pub(super) fn into_parts(self) -> (Bytes, T) {
-        (self.unread, self.inner)
+        (self.unread, self.inner.into_inner())
     }
 
     /// What the parser gets in place of `input`; `None`: the same, as nearly always.
@@ -108,6 +109,9 @@ impl<T> ClientStream<T> {
             }
             at += count;
         }
+        if self.scanner.is_http2() {
+            self.inner.cork();
+        }
         if self.scanner.has_lost_track() {
             self.untimed.cancel();
         }
@@ -137,7 +141,7 @@ impl<T> ClientStream<T> {
     }
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for ClientStream<T> {
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buf.filled().len();
         while self.unread.is_empty() {

@@ -1,0 +1,198 @@
+//! Collects the frames of an HTTP/2 connection into one write.
+//!
+//! h2 flushes after every DATA frame of 256 bytes or more, so each response would be a TLS record and a system call of its
+//! own, and would wake the peer.
+
+use std::io::{self, IoSlice};
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+
+use super::spare_buffers::{self, CAPACITY};
+
+/// A stream that puts off flushes: it wakes the task, and writes when that has nothing left to read. No timer is involved;
+/// what other tasks add in between goes out with the same write.
+///
+/// **Invariant:** its user reads whenever it is woken, until a read is pending. An HTTP/2 connection does.
+pub(crate) struct Corked<T> {
+    inner: T,
+    is_corked: bool,
+    buffer: Vec<u8>,
+    /// How much of the buffer was written.
+    written: usize,
+    flush: Flush,
+}
+
+#[derive(PartialEq, Eq)]
+enum Flush {
+    Done,
+    /// Something was written since.
+    Needed,
+    /// The task was woken for it, or the stream will wake it.
+    Due,
+}
+
+impl<T> Corked<T> {
+    /// For a connection that is HTTP/2.
+    pub(crate) fn new(inner: T) -> Self {
+        Self { is_corked: true, ..Self::open(inner) }
+    }
+
+    /// Passes everything on until [`Corked::cork`].
+    pub(crate) fn open(inner: T) -> Self {
+        Self { inner, is_corked: false, buffer: Vec::new(), written: 0, flush: Flush::Done }
+    }
+
+    /// The connection has turned out to be HTTP/2.
+    pub(crate) fn cork(&mut self) {
+        self.is_corked = true;
+    }
+
+    /// The stream of a connection that was never corked.
+    pub(crate) fn into_inner(self) -> T {
+        self.inner
+    }
+}
+
+impl<T: AsyncWrite + Unpin> Corked<T> {
+    fn poll_write_buffer(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while self.written < self.buffer.len() {
+            match ready!(Pin::new(&mut self.inner).poll_write(cx, &self.buffer[self.written..]))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                count => self.written += count,
+            }
+        }
+        self.written = 0;
+        spare_buffers::give_back(&mut self.buffer);
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let read = Pin::new(&mut self.inner).poll_read(cx, buf);
+        if read.is_pending() && self.flush == Flush::Due {
+            ready!(self.poll_write_buffer(cx))?;
+            ready!(Pin::new(&mut self.inner).poll_flush(cx))?;
+            self.flush = Flush::Done;
+        }
+        read
+    }
+}
+
+impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
+    fn poll_write(self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        if !self.is_corked {
+            return Pin::new(&mut self.get_mut().inner).poll_write(cx, buf);
+        }
+        self.poll_write_vectored(cx, &[IoSlice::new(buf)])
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bufs: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        if !self.is_corked {
+            return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
+        }
+        if self.buffer.len() == CAPACITY {
+            ready!(self.poll_write_buffer(cx))?;
+        }
+        if self.buffer.capacity() == 0 {
+            self.buffer = spare_buffers::take();
+        }
+        let before = self.buffer.len();
+        for buf in bufs {
+            let room = CAPACITY - self.buffer.len();
+            self.buffer.extend_from_slice(&buf[..buf.len().min(room)]);
+        }
+        self.flush = Flush::Needed;
+        Poll::Ready(Ok(self.buffer.len() - before))
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.is_corked || self.inner.is_write_vectored()
+    }
+
+    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if !self.is_corked {
+            return Pin::new(&mut self.inner).poll_flush(cx);
+        }
+        if self.flush == Flush::Needed {
+            self.flush = Flush::Due;
+            cx.waker().wake_by_ref();
+        }
+        Poll::Ready(Ok(()))
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.poll_write_buffer(cx))?;
+        Pin::new(&mut self.inner).poll_shutdown(cx)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering};
+
+    use bytes::Bytes;
+    use tokio_util::io::InspectWriter;
+
+    use super::*;
+
+    /// How many writes a server takes for 32 responses at once, over a pipe that holds so many bytes.
+    async fn writes(size: usize, pipe: usize, wrap: fn(Counted) -> Corked<Counted>) -> usize {
+        let (client, server) = tokio::io::duplex(pipe);
+        let count = Arc::new(AtomicUsize::new(0));
+        let counting = Arc::clone(&count);
+        let server = wrap(InspectWriter::new(server, Box::new(move |_| _ = counting.fetch_add(1, Ordering::Relaxed))));
+        tokio::spawn(async move {
+            let mut connection = h2::server::handshake(server).await.unwrap();
+            while let Some(Ok((_, mut respond))) = connection.accept().await {
+                tokio::spawn(async move {
+                    let mut body = respond.send_response(http::Response::new(()), false).unwrap();
+                    body.send_data(Bytes::from(vec![7; size]), true).unwrap();
+                });
+            }
+        });
+        let (mut requests, connection) = h2::client::handshake(Corked::new(client)).await.unwrap();
+        tokio::spawn(connection);
+        let mut readers = tokio::task::JoinSet::new();
+        for _ in 0..32 {
+            requests = requests.ready().await.unwrap();
+            let (response, _) =
+                requests.clone().send_request(http::Request::get("http://a/").body(()).unwrap(), true).unwrap();
+            readers.spawn(async move {
+                let (mut body, mut received) = (response.await.unwrap().into_body(), 0);
+                while let Some(data) = body.data().await {
+                    let length = data.unwrap().len();
+                    body.flow_control().release_capacity(length).unwrap();
+                    received += length;
+                }
+                received
+            });
+        }
+        let received = tokio::time::timeout(std::time::Duration::from_secs(1), readers.join_all()).await;
+        assert_eq!(received.expect("nothing stalls"), [size; 32]);
+        count.load(Ordering::Relaxed)
+    }
+
+    type Counted = InspectWriter<tokio::io::DuplexStream, Box<dyn FnMut(&[u8]) + Send>>;
+
+    #[tokio::test(start_paused = true)]
+    async fn responses_that_are_ready_together_take_one_write() {
+        assert!(writes(1024, 1 << 20, Corked::open).await >= 32);
+        let corked = writes(1024, 1 << 20, Corked::new).await;
+        assert!(corked <= 3, "{corked} writes, with those of the handshake");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn nothing_is_left_behind_when_the_stream_takes_little_at_a_time() {
+        for (size, pipe) in [(1, 1), (1024, 100), (200_000, 5_000), (200_000, 1 << 20)] {
+            assert!(writes(size, pipe, Corked::new).await > 0);
+        }
+    }
+}
