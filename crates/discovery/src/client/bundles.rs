@@ -1,6 +1,7 @@
 //! Which roots the proxy trusts: those of its credential until the agent sends more, and those of the view.
 
-use std::sync::Mutex;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex};
 
 use identity::bootstrap::{BootstrapError, Credential};
 use identity::{TrustBundle, TrustBundles};
@@ -58,4 +59,18 @@ impl TrustAnchors {
         bundles.set_revocations(view.revocations.clone().unwrap_or_default());
         bundles
     }
+}
+
+/// Whether two views share all that bundles are made of, so that no root has to be parsed again.
+pub(super) fn is_same_trust(one: &View, other: &View) -> bool {
+    fn is_same<T>(one: &Option<Arc<T>>, other: &Option<Arc<T>>) -> bool {
+        one.as_ref().map(Arc::as_ptr) == other.as_ref().map(Arc::as_ptr)
+    }
+    fn are_same<K, T>(one: &BTreeMap<K, Arc<T>>, other: &BTreeMap<K, Arc<T>>) -> bool {
+        one.values().map(Arc::as_ptr).eq(other.values().map(Arc::as_ptr))
+    }
+    is_same(&one.mesh, &other.mesh)
+        && is_same(&one.revocations, &other.revocations)
+        && are_same(&one.clusters, &other.clusters)
+        && are_same(&one.federated, &other.federated)
 }

@@ -15,7 +15,7 @@ use tokio_stream::wrappers::UnboundedReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::Streaming;
 
-use super::bundles::TrustAnchors;
+use super::bundles::{TrustAnchors, is_same_trust};
 use super::cache::CachedResponses;
 use super::connect::{self, ALPN, BACKOFF, ConnectError};
 use super::metrics::Metrics;
@@ -216,14 +216,16 @@ impl StreamTask {
     /// Publishes the session's state: trust first, so that nothing in the view is dialled without its bundle.
     fn publish(&self) {
         let known = self.session.state();
-        let bundles = self.anchors.bundles(&known.view);
-        self.senders.bundles.send_if_modified(|current| {
-            let changed = **current != bundles;
-            if changed {
-                *current = Arc::new(bundles);
-            }
-            changed
-        });
+        if !is_same_trust(&self.senders.view.borrow(), &known.view) {
+            let bundles = self.anchors.bundles(&known.view);
+            self.senders.bundles.send_if_modified(|current| {
+                let changed = **current != bundles;
+                if changed {
+                    *current = Arc::new(bundles);
+                }
+                changed
+            });
+        }
         self.metrics.revision(known.view.revision);
         self.senders.view.send_if_modified(|current| {
             let changed = !Arc::ptr_eq(current, &known.view);
