@@ -35,6 +35,10 @@ impl Directory for DiscoveryDirectory {
         })
     }
 
+    fn keep(&self, service: &ServiceName) {
+        self.client.keep_service(service);
+    }
+
     fn demand_address(&self, address: IpAddr) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
         Box::pin(async move {
             if !self.by_address {

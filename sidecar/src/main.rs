@@ -70,11 +70,9 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     if arguments.capture_udp {
         command::capture_udp(&mut config)?;
     }
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(telemetry::worker_threads())
-        .enable_all()
-        .build()
-        .context("the runtime cannot start")?;
+    // For discovery, the admin port and the listeners; connections run on workers.
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime cannot start")?;
     runtime.block_on(async {
         let shutdown = telemetry::Shutdown::on_signals().context("signals cannot be handled")?;
         sidecar::run(config, shutdown).await.map_err(anyhow::Error::from)

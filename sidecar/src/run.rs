@@ -17,6 +17,7 @@ use proxy::metrics::Metrics;
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy_enforcer::PolicyEnforcer;
 use proxy::resolve::{Resolve, SystemResolver};
+use proxy::workers::Workers;
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::signal::unix::{SignalKind, signal};
@@ -48,6 +49,9 @@ pub enum RunError {
     /// The access log has no thread.
     #[error("the access log cannot start")]
     AccessLog(#[source] io::Error),
+    /// The workers have no threads.
+    #[error("the worker threads cannot start")]
+    Workers(#[source] io::Error),
     /// The probes of the application cannot be done.
     #[error("probes of the application cannot be done")]
     Probes(#[source] ProbesError),
@@ -106,7 +110,8 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     metrics.register(&registry);
     let log = access_log.clone();
     let recorder = Recorder::new(metrics, proxy::access::log_sink(log, client.view()));
-    let life = Lifecycle::new(shutdown.draining(), shutdown.ended());
+    let workers = Workers::start(telemetry::worker_threads()).map_err(RunError::Workers)?;
+    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers);
     tokio::spawn(await_pod_termination(life.clone()));
     let directory: Arc<dyn Directory> =
         Arc::new(DiscoveryDirectory { client: client.clone(), by_address: config.capture.is_some() });
@@ -149,6 +154,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         life.drain(drain).await;
     });
     shutdown.finish(drain + Duration::from_secs(1)).await;
+    workers.stop(Duration::from_secs(1)).await;
     access_log.flush(Duration::from_secs(1)).await;
     Ok(())
 }

@@ -177,6 +177,13 @@ impl Client {
         self.wait_for_resource(&ResourceName::Service(name.clone()), timeout).await
     }
 
+    /// Notes that a service is used, as [`Client::service`] does, without waiting.
+    pub fn keep_service(&self, name: &ServiceName) {
+        if self.role.is_workload() {
+            self.touch_subscription(&ResourceName::Service(name.clone()));
+        }
+    }
+
     /// Finds out who has an address, in the same way; only for sidecars.
     pub async fn address(&self, address: IpAddr, timeout: Duration) -> ResourcePresence {
         self.wait_for_resource(&ResourceName::Address(address), timeout).await

@@ -2,7 +2,9 @@
 
 mod grpc_messages;
 mod istio_keys;
+mod json;
 mod open;
+mod party;
 pub(crate) mod record;
 pub(crate) mod workload_metadata;
 
@@ -19,33 +21,35 @@ use crate::udp::DatagramCounters;
 
 pub use istio_keys::log_sink;
 pub use open::OpenRecord;
-pub use record::{ClosedBy, GatewayPath, Record, Reporter, unmeshed};
-pub(crate) use record::{INBOUND_PASSTHROUGH, host_of};
+pub use party::Party;
+pub use record::{ClosedBy, GatewayPath, Record, Reporter, Timestamp, unmeshed};
+pub(crate) use record::{INBOUND_PASSTHROUGH, Server, host_of};
 pub use workload_metadata::WorkloadMetadata;
 
 /// Takes finished records. The sink is the access log in processes and a list in tests.
 #[derive(Clone)]
 pub struct Recorder {
     /// The standard metrics.
-    pub metrics: Metrics,
+    pub metrics: Arc<Metrics>,
     sink: Arc<dyn Fn(&Record) + Send + Sync>,
 }
 
 impl Recorder {
     /// Records into `metrics` and `sink`.
     pub fn new(metrics: Metrics, sink: impl Fn(&Record) + Send + Sync + 'static) -> Self {
-        Self { metrics, sink: Arc::new(sink) }
+        Self { metrics: Arc::new(metrics), sink: Arc::new(sink) }
     }
 
     /// A request has ended.
-    pub fn request_finished(&self, mut record: Record) {
+    pub fn request_finished(&self, record: &mut Record) {
         if record.response_code_details.is_empty() {
             record.response_code_details =
                 Cow::Borrowed(flag::response_code_details(record.flags, record.closed_by == ClosedBy::Us));
         }
-        record.duration_ms = u64::try_from(record.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.metrics.request(&record);
-        (self.sink)(&record);
+        let elapsed = record.elapsed();
+        record.duration_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+        self.metrics.request(record, elapsed);
+        (self.sink)(record);
     }
 
     /// Tracks a request until it ends; see [`OpenRecord`].
@@ -70,7 +74,7 @@ impl Recorder {
     /// Records bytes that are not a request; whoever read them has responded.
     pub fn http1_parse_error(&self, mut record: Record, why: Http1ParseError) {
         record.set_protocol_error(why.status(), why.as_str());
-        self.request_finished(record);
+        self.request_finished(&mut record);
     }
 
     /// A connection has opened.

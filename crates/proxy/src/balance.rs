@@ -5,9 +5,11 @@ use std::hash::Hash;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use foldhash::fast::RandomState;
+
 /// Requests and connections in flight per candidate. Candidates without any take no memory.
 #[derive(Debug)]
-pub struct LoadTable<K>(Arc<Mutex<HashMap<K, u32>>>);
+pub struct LoadTable<K>(Arc<Mutex<HashMap<K, u32, RandomState>>>);
 
 impl<K> Clone for LoadTable<K> {
     fn clone(&self) -> Self {
@@ -65,7 +67,10 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_se
 /// Candidates that could not be connected to, and until when others are preferred. Each failure in a row doubles the time;
 /// one success resets it.
 #[derive(Debug)]
-pub struct Backoff<K>(Arc<Mutex<HashMap<K, (Instant, u32)>>>);
+pub struct Backoff<K>(Arc<Mutex<Failures<K>>>);
+
+/// Until when, and after how many failures in a row.
+type Failures<K> = HashMap<K, (Instant, u32), RandomState>;
 
 impl<K> Clone for Backoff<K> {
     fn clone(&self) -> Self {
@@ -80,7 +85,7 @@ impl<K: Eq + Hash> Default for Backoff<K> {
 }
 
 impl<K: Eq + Hash> Backoff<K> {
-    fn lock(&self) -> MutexGuard<'_, HashMap<K, (Instant, u32)>> {
+    fn lock(&self) -> MutexGuard<'_, Failures<K>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

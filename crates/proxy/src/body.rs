@@ -64,7 +64,7 @@ pub fn incoming(body: Incoming) -> Body {
     if body.is_end_stream() {
         return empty();
     }
-    CoalescingBody::wrap(body.map_err(BodyError::Hyper).map_frame(clean).boxed_unsync())
+    CoalescingBody::wrap(body.map_err(BodyError::Hyper).map_frame(clean))
 }
 
 fn clean(mut frame: Frame<Bytes>) -> Frame<Bytes> {
@@ -134,23 +134,24 @@ pub enum BodyOutcome {
     Abandoned,
 }
 
-type OnEnd = Box<dyn FnOnce(BodyEnd) + Send>;
-
 /// A body that reports its end exactly once, also when it is dropped. It removes headers that only the mesh may set from the
 /// trailers: some servers read them as headers.
-pub struct TrackedBody {
+pub struct TrackedBody<F: FnOnce(BodyEnd)> {
     inner: Body,
     bytes: u64,
     declared: Option<u64>,
     grpc_status: Option<String>,
-    on_end: Option<OnEnd>,
+    on_end: Option<F>,
 }
 
-impl TrackedBody {
+impl<F: FnOnce(BodyEnd)> TrackedBody<F> {
     /// Wraps `inner`; `on_end` runs when the last frame passed, on an error, or on drop.
-    pub fn wrap(inner: Body, on_end: impl FnOnce(BodyEnd) + Send + 'static) -> Body {
+    pub fn wrap(inner: Body, on_end: F) -> Body
+    where
+        F: Send + 'static,
+    {
         let declared = inner.size_hint().exact();
-        Self { inner, bytes: 0, declared, grpc_status: None, on_end: Some(Box::new(on_end)) }.boxed_unsync()
+        Self { inner, bytes: 0, declared, grpc_status: None, on_end: Some(on_end) }.boxed_unsync()
     }
 
     fn end(&mut self, outcome: BodyOutcome) {
@@ -160,7 +161,10 @@ impl TrackedBody {
     }
 }
 
-impl HttpBody for TrackedBody {
+/// `F` is never pinned.
+impl<F: FnOnce(BodyEnd)> Unpin for TrackedBody<F> {}
+
+impl<F: FnOnce(BodyEnd)> HttpBody for TrackedBody<F> {
     type Data = Bytes;
     type Error = BodyError;
 
@@ -193,7 +197,7 @@ impl HttpBody for TrackedBody {
     }
 }
 
-impl Drop for TrackedBody {
+impl<F: FnOnce(BodyEnd)> Drop for TrackedBody<F> {
     /// A receiver need not poll again once it has the declared bytes, so the body is not abandoned.
     fn drop(&mut self) {
         let complete = self.inner.is_end_stream() || self.declared == Some(self.bytes);
@@ -203,7 +207,8 @@ impl Drop for TrackedBody {
 
 /// The `grpc-status` among headers or trailers.
 pub fn grpc_status(headers: &http::HeaderMap) -> Option<String> {
-    let value = headers.get("grpc-status")?.to_str().ok()?;
+    static NAME: http::HeaderName = http::HeaderName::from_static("grpc-status");
+    let value = headers.get(&NAME)?.to_str().ok()?;
     // Statuses are small numbers; anything else must not become a metric label.
     (value.len() <= 2 && value.bytes().all(|b| b.is_ascii_digit())).then(|| value.to_owned())
 }

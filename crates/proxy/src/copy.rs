@@ -14,6 +14,8 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until};
 
+use crate::when_woken::when_woken;
+
 /// A buffer's first size in bytes; most flows never need more.
 const BUFFER_MIN: usize = 16 * 1024;
 /// A buffer's last size in bytes; it doubles towards it while reads fill it.
@@ -101,7 +103,7 @@ where
         let wake = deadline.map_or(report_at, |deadline| deadline.min(report_at));
         let error = tokio::select! {
             error = copy.run(&mut a, &mut b) => error,
-            () = sleep_until(wake) => {
+            () = when_woken(sleep_until(wake)) => {
                 if copy.progress() != moved {
                     (moved, quiet_since) = (copy.progress(), Instant::now());
                     report(moved);

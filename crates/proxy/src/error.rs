@@ -170,14 +170,18 @@ impl UpstreamError {
         Self { failure: Failure::PathDown, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
     }
 
-    /// An error of a hyper client after it took the request. `unsent` when hyper returned the request.
-    pub fn from_hyper(error: &hyper::Error, unsent: bool, peer: &str) -> Self {
+    /// An error of an HTTP/1 client after it took the request. `unsent` when hyper returned the request.
+    pub fn from_hyper(error: &hyper::Error, unsent: bool, peer: impl std::fmt::Display) -> Self {
+        let failure = if unsent { Failure::Refused } else { Failure::Broken };
         let message = format!("{peer} failed: {}", chain(error));
-        let refused = unsent || h2_error(error).is_some_and(is_unprocessed);
-        let failure = if refused { Failure::Refused } else { Failure::Broken };
-        let reset = h2_error(error).is_some_and(h2::Error::is_reset);
-        let flag = if reset { flag::UPSTREAM_REMOTE_RESET } else { flag::UPSTREAM_CONNECTION_TERMINATION };
-        Self { failure, flag, message, denial: None }
+        Self { failure, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
+    }
+
+    /// An error of an HTTP/2 stream before its response. `unsent` when the stream could not be opened.
+    pub fn from_h2(error: &h2::Error, unsent: bool, peer: impl std::fmt::Display) -> Self {
+        let failure = if unsent || is_unprocessed(error) { Failure::Refused } else { Failure::Broken };
+        let flag = if error.is_reset() { flag::UPSTREAM_REMOTE_RESET } else { flag::UPSTREAM_CONNECTION_TERMINATION };
+        Self { failure, flag, message: format!("{peer} failed: {}", chain(error)), denial: None }
     }
 
     /// A CONNECT without a successful response. Bytes of the flow are sent only after one, so any retry is safe.
@@ -226,18 +230,6 @@ impl UpstreamError {
             _ => StatusCode::SERVICE_UNAVAILABLE,
         }
     }
-}
-
-/// The HTTP/2 error behind a hyper error, if there is one.
-fn h2_error(error: &hyper::Error) -> Option<&h2::Error> {
-    let mut source = std::error::Error::source(error);
-    while let Some(cause) = source {
-        if let Some(error) = cause.downcast_ref() {
-            return Some(error);
-        }
-        source = cause.source();
-    }
-    None
 }
 
 /// REFUSED_STREAM, and streams above the last one that a graceful GOAWAY admits (RFC 9113 §8.7).

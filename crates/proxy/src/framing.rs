@@ -19,7 +19,7 @@ pub(crate) fn frame_http1_request(request: &mut Request<impl Body>) {
 /// still on the body: the client would take coded bytes for the content.
 pub(crate) fn reframe_http1_response<B>(
     mut response: Response<B>,
-    upstream: &str,
+    upstream: impl std::fmt::Display,
 ) -> Result<Response<B>, UpstreamError> {
     let no_content = response.status() == StatusCode::NO_CONTENT;
     let headers = response.headers_mut();

@@ -1,7 +1,7 @@
 //! Header handling: hop-by-hop headers, headers that the mesh adds, and headers that it never trusts.
 
 use http::header::{
-    AUTHORIZATION, CONNECTION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, COOKIE, EXPECT,
+    AUTHORIZATION, CONNECTION, CONTENT_ENCODING, CONTENT_LENGTH, CONTENT_RANGE, CONTENT_TYPE, COOKIE, EXPECT, Entry,
     FORWARDED, HOST, HeaderMap, HeaderName, HeaderValue, PROXY_AUTHENTICATE, PROXY_AUTHORIZATION, SET_COOKIE, TE,
     TRAILER, TRANSFER_ENCODING, UPGRADE,
 };
@@ -18,7 +18,9 @@ pub const PORT: HeaderName = HeaderName::from_static("x-isthmus-port");
 /// Set on local replies: the reason in kebab case.
 pub const DENIAL: HeaderName = HeaderName::from_static("x-isthmus-denial");
 /// The identity that the server's sidecar verified, for its application.
-pub const XFCC: HeaderName = HeaderName::from_static("x-forwarded-client-cert");
+pub const XFCC: HeaderName = HeaderName::from_static(XFCC_NAME);
+const XFCC_NAME: &str = "x-forwarded-client-cert";
+const INTERNAL_PREFIX: &str = "x-isthmus-";
 /// One id for a request on all its hops.
 pub const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
 const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
@@ -89,6 +91,15 @@ pub fn clean_trailers(trailers: &mut HeaderMap) {
 /// Removes hop-by-hop headers (RFC 9110 §7.6.1), and those named by `connection`. `te: trailers` stays: gRPC servers require
 /// it.
 pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
+    static HOP_BY_HOP: [HeaderName; 7] =
+        [CONNECTION, KEEP_ALIVE, PROXY_CONNECTION, TRANSFER_ENCODING, UPGRADE, TE, HTTP2_SETTINGS];
+    // Comparing is cheaper than hashing each name, and most heads have none of them or only the one of HTTP/1 servers.
+    let mut found = headers.iter().filter(|(name, _)| HOP_BY_HOP.contains(name));
+    match (found.next(), found.next()) {
+        (None, _) => return,
+        (Some((&CONNECTION, value)), None) if value == "keep-alive" => return drop(headers.remove(CONNECTION)),
+        _ => {}
+    }
     let named: Vec<HeaderName> = headers
         .get_all(CONNECTION)
         .iter()
@@ -103,7 +114,7 @@ pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
     let trailers = headers.get(TE).is_some_and(|value| {
         value.to_str().is_ok_and(|value| value.split(',').any(|part| part.trim().eq_ignore_ascii_case("trailers")))
     });
-    for name in [CONNECTION, KEEP_ALIVE, PROXY_CONNECTION, TRANSFER_ENCODING, UPGRADE, TE, HTTP2_SETTINGS] {
+    for name in &HOP_BY_HOP {
         headers.remove(name);
     }
     if trailers {
@@ -113,8 +124,7 @@ pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
 
 /// Removes headers that only the mesh may set; those of a workload are not trusted.
 pub fn strip_trusted_headers(headers: &mut HeaderMap) {
-    headers.remove(XFCC);
-    strip_internal(headers);
+    strip_where(headers, |name| name.starts_with(INTERNAL_PREFIX) || name == XFCC_NAME);
 }
 
 /// Removes the request overrides for the first proxy (`mesh::request::REQUEST_OVERRIDE_HEADERS`).
@@ -128,41 +138,51 @@ pub fn strip_steering(headers: &mut HeaderMap) {
 
 /// Removes headers that only proxies set (`mesh::request::ENVOY_HEADER_PREFIX`), from requests of untrusted clients.
 pub fn strip_envoy_headers(headers: &mut HeaderMap) {
-    strip_prefix(headers, mesh::request::ENVOY_HEADER_PREFIX);
+    strip_where(headers, |name| name.starts_with(mesh::request::ENVOY_HEADER_PREFIX));
 }
 
 /// Removes headers that only the mesh's proxies send to each other.
 pub fn strip_internal(headers: &mut HeaderMap) {
-    strip_prefix(headers, "x-isthmus-");
+    strip_where(headers, |name| name.starts_with(INTERNAL_PREFIX));
 }
 
-fn strip_prefix(headers: &mut HeaderMap, prefix: &str) {
-    let found: Vec<HeaderName> = headers.keys().filter(|name| name.as_str().starts_with(prefix)).cloned().collect();
-    for name in found {
+fn strip_where(headers: &mut HeaderMap, selected: impl Fn(&str) -> bool) {
+    let mut found = headers.keys().filter(|name| selected(name.as_str())).cloned();
+    let Some(first) = found.next() else { return };
+    for name in std::iter::once(first).chain(found.collect::<Vec<_>>()) {
         headers.remove(name);
     }
 }
 
 /// Sets a request id if there is none, and returns it.
 pub fn ensure_request_id(headers: &mut HeaderMap) -> String {
-    if let Some(id) = headers.get(REQUEST_ID).and_then(|id| id.to_str().ok()).filter(|id| id.len() <= 128) {
-        return id.to_owned();
+    // Each is used once. As sensitive it stays out of HPACK's table, where it would displace the fields that repeat.
+    if let Some(value) = headers.get_mut(REQUEST_ID).filter(|id| id.len() <= 128)
+        && let Ok(id) = value.to_str().map(str::to_owned)
+    {
+        value.set_sensitive(true);
+        return id;
     }
-    let bits: u128 = rand::random();
-    let (high, low) = ((bits >> 64) as u64, bits as u64);
-    // The version and variant bits of a random UUID (RFC 9562 §5.4).
-    let id = format!(
-        "{:08x}-{:04x}-4{:03x}-{:04x}-{:012x}",
-        high >> 32,
-        (high >> 16) & 0xffff,
-        high & 0xfff,
-        0x8000 | ((low >> 48) & 0x3fff),
-        low & 0xffff_ffff_ffff,
-    );
-    if let Ok(value) = HeaderValue::from_str(&id) {
+    let id = uuid(rand::random());
+    if let Ok(mut value) = HeaderValue::from_str(&id) {
+        value.set_sensitive(true);
         headers.insert(REQUEST_ID, value);
     }
     id
+}
+
+/// A random UUID (RFC 9562 §5.4).
+fn uuid(mut bits: u128) -> String {
+    let mut text = *b"xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx";
+    for place in &mut text {
+        let digit = match *place {
+            b'x' => bits & 0xf,
+            b'y' => bits & 0x3 | 0x8,
+            _ => continue,
+        };
+        (*place, bits) = (b"0123456789abcdef"[digit as usize], bits >> 4);
+    }
+    str::from_utf8(&text).unwrap_or_default().to_owned()
 }
 
 /// Sets the client's scheme, unless a proxy before us did.
@@ -227,23 +247,27 @@ fn join_cookies(headers: &mut HeaderMap) {
     }
 }
 
-/// Replaces `x-forwarded-client-cert` by the peer's authenticated identity, in Envoy's format.
-pub fn rewrite_xfcc(headers: &mut HeaderMap, own: Option<&SpiffeId>, peer: &PeerIdentity) {
-    headers.remove(XFCC);
+/// A peer's authenticated identity as an element of `x-forwarded-client-cert`, in Envoy's format.
+pub(crate) fn xfcc_element(own: Option<&SpiffeId>, peer: &PeerIdentity) -> Option<HeaderValue> {
     let by = own.map(|own| format!("By={own};")).unwrap_or_default();
-    let value = format!("{by}Hash={};Subject=\"\";URI={}", hex(&peer.fingerprint), peer.id);
-    if let Ok(value) = HeaderValue::from_str(&value) {
-        headers.insert(XFCC, value);
-    }
+    HeaderValue::try_from(format!("{by}Hash={};Subject=\"\";URI={}", hex(&peer.fingerprint), peer.id)).ok()
 }
 
-/// Appends the peer's authenticated identity to what its proxy reports about its own client (Istio's `APPEND_FORWARD`).
-pub fn append_xfcc(headers: &mut HeaderMap, own: Option<&SpiffeId>, peer: &PeerIdentity) {
-    let before: Vec<HeaderValue> = headers.get_all(XFCC).iter().cloned().collect();
-    rewrite_xfcc(headers, own, peer);
-    let elements: Vec<&[u8]> = before.iter().chain(headers.get(XFCC)).map(HeaderValue::as_bytes).collect();
-    if let Ok(joined) = HeaderValue::from_bytes(&elements.join(&b","[..])) {
-        headers.insert(XFCC, joined);
+/// Replaces `x-forwarded-client-cert` by the peer's authenticated identity.
+pub fn rewrite_xfcc(headers: &mut HeaderMap, own: Option<&SpiffeId>, peer: &PeerIdentity) {
+    headers.remove(XFCC);
+    headers.extend(xfcc_element(own, peer).map(|element| (XFCC, element)));
+}
+
+/// Appends the peer's element to what its proxy reports about its own client (Istio's `APPEND_FORWARD`).
+pub(crate) fn append_xfcc(headers: &mut HeaderMap, element: &HeaderValue) {
+    match headers.entry(XFCC) {
+        Entry::Vacant(none) => drop(none.insert(element.clone())),
+        Entry::Occupied(mut reported) => {
+            let elements: Vec<&[u8]> = reported.iter().chain([element]).map(HeaderValue::as_bytes).collect();
+            let joined = HeaderValue::from_bytes(&elements.join(&b","[..]));
+            reported.insert(joined.unwrap_or_else(|_| element.clone()));
+        }
     }
 }
 
@@ -345,6 +369,10 @@ mod tests {
         assert_eq!(ensure_request_id(&mut given), "mine");
         let mut given = HeaderMap::new();
         let id = ensure_request_id(&mut given);
+        assert_eq!(
+            [uuid(0), uuid(u128::MAX)],
+            ["00000000-0000-4000-8000-000000000000", "ffffffff-ffff-4fff-bfff-ffffffffffff"]
+        );
         assert_eq!((id.len(), given[REQUEST_ID].to_str().unwrap()), (36, id.as_str()));
     }
 

@@ -14,17 +14,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use ::http::HeaderValue;
 use dial::Dialer;
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
-use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, View, WorkloadPort};
+use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 
-use crate::access::{INBOUND_PASSTHROUGH, Record, Recorder, Reporter, WorkloadMetadata};
+use crate::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
 use crate::circuit_breaker::CircuitBreaker;
+use crate::headers;
 use crate::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use crate::outbound::Directory;
+use crate::per_view::PerView;
 use crate::policy_enforcer::{DownstreamInfo, PolicyEnforcer};
 use crate::pool::plain::PlainPool;
 use plain_text::PlainTextClients;
@@ -97,6 +100,13 @@ enum CallerIdentity {
 }
 
 impl CallerIdentity {
+    fn authenticated(&self) -> Option<&Arc<PeerIdentity>> {
+        match self {
+            Self::Mutual(peer) => Some(peer),
+            Self::Plain => None,
+        }
+    }
+
     fn as_inbound(&self) -> InboundPeer<'_> {
         match self {
             Self::Mutual(peer) => InboundPeer::Mutual(&peer.id),
@@ -106,23 +116,38 @@ impl CallerIdentity {
 }
 
 /// One downstream connection.
-#[derive(Clone)]
 struct Caller {
     peer: CallerIdentity,
     /// The peer's address; for callers of other clusters a gateway's.
     source: SocketAddr,
     /// The original destination.
     destination_ip: Option<IpAddr>,
+    /// By the workload's own identity.
+    ends: PerView<Option<SpiffeId>, Arc<Ends>>,
+    /// By the number of the port.
+    port: PerView<u16, PortDecision>,
+}
+
+type PortDecision = (Arc<InboundDecision>, Result<Arc<AdmittedPort>, Denial>);
+
+/// The two ends of a connection, as its requests are recorded and forwarded.
+struct Ends {
+    source: Party,
+    destination: Party,
+    /// The peer in `x-forwarded-client-cert`.
+    xfcc: Option<HeaderValue>,
+    /// A remote cluster's CA vouches for its own workloads only, not for clients that they assert.
+    is_same_trust_domain: bool,
 }
 
 impl Caller {
+    fn new(peer: CallerIdentity, source: SocketAddr, destination_ip: Option<IpAddr>) -> Arc<Self> {
+        Arc::new(Self { peer, source, destination_ip, ends: PerView::default(), port: PerView::default() })
+    }
+
     fn downstream_info(&self, port: u16) -> DownstreamInfo {
-        let peer = match &self.peer {
-            CallerIdentity::Mutual(peer) => Some(peer.clone()),
-            CallerIdentity::Plain => None,
-        };
         DownstreamInfo {
-            peer,
+            peer: self.peer.authenticated().cloned(),
             port,
             source: Some(self.source),
             remote_ip: None,
@@ -137,6 +162,8 @@ impl Caller {
 struct AdmittedPort {
     port: WorkloadPort,
     app: SocketAddr,
+    /// The same for records.
+    upstream: Arc<str>,
     protocol: Protocol,
 }
 
@@ -251,48 +278,65 @@ impl Engine {
             let app = known.and_then(|known| known.app).or_else(|| application.map(own)).ok_or(Denial::UnknownPort)?;
             let protocol = declared.unwrap_or(port.protocol);
             let listeners = view.workload.as_ref().map(|workload| &workload.config.inbound.listeners);
-            Ok(match listeners.and_then(|listeners| listeners.get(&port.number)).filter(|_| !udp) {
-                Some(listener) => AdmittedPort {
-                    app: listener.endpoint.map_or(app, |endpoint| app_address(endpoint, app.ip())),
-                    protocol: if listener.protocol == Protocol::Auto { protocol } else { listener.protocol },
-                    port,
-                },
-                None => AdmittedPort { port, app, protocol },
-            })
+            let listener = listeners.and_then(|listeners| listeners.get(&port.number)).filter(|_| !udp);
+            let app =
+                listener.and_then(|listener| listener.endpoint).map_or(app, |endpoint| app_address(endpoint, app.ip()));
+            let protocol =
+                listener.map(|listener| listener.protocol).filter(|own| *own != Protocol::Auto).unwrap_or(protocol);
+            Ok(AdmittedPort { port, app, upstream: app.to_string().into(), protocol })
         });
         (decision, admitted)
     }
 
     /// Copies the decision's fields; a connection to an undeclared port belongs to no service.
-    fn apply_decision(record: &mut Record, decision: InboundDecision) {
+    fn apply_decision(record: &mut Record, decision: &InboundDecision) {
         if decision.reasons.iter().any(|reason| matches!(reason, Reason::UndeclaredPort { .. })) {
             record.service = None;
             INBOUND_PASSTHROUGH.clone_into(&mut record.upstream_cluster);
         }
         record.revision = decision.revision;
-        record.reasons = decision.reasons;
+        // With room for the reason of the policies.
+        record.reasons.reserve(decision.reasons.len() + 1);
+        record.reasons.extend_from_slice(&decision.reasons);
         record.attempts = 1;
     }
 
-    fn begin_record(&self, protocol: &'static str, authority: String, view: &View, caller: &Caller) -> Record {
-        let svid = self.config.credentials.svid();
+    fn ends(&self, view: &Arc<View>, caller: &Caller) -> Arc<Ends> {
+        let own = self.config.credentials.svid().map(|svid| svid.id().clone());
+        caller.ends.get(view, &own, || {
+            let (own, peer) = (own.as_ref(), caller.peer.authenticated());
+            Arc::new(Ends {
+                source: peer.map(|peer| WorkloadMetadata::of_peer(view, &peer.id).into()).unwrap_or_default(),
+                destination: WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), own).into(),
+                xfcc: peer.and_then(|peer| headers::xfcc_element(own, peer)),
+                is_same_trust_domain: own
+                    .zip(peer)
+                    .is_some_and(|(own, peer)| own.trust_domain() == peer.id.trust_domain()),
+            })
+        })
+    }
+
+    fn begin_record(&self, protocol: &'static str, authority: String, view: &Arc<View>, caller: &Caller) -> Record {
+        self.begin_record_between(&self.ends(view, caller), protocol, authority, view, caller)
+    }
+
+    fn begin_record_between(
+        &self,
+        ends: &Ends,
+        protocol: &'static str,
+        authority: String,
+        view: &View,
+        caller: &Caller,
+    ) -> Record {
         let mut record = Record::begin(Reporter::Destination, protocol, authority);
         record.unmeshed_server.clone_from(&self.config.unmeshed_server);
-        record.destination =
-            WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), svid.as_ref().map(|svid| svid.id()));
+        (record.source, record.destination) = (ends.source.clone(), ends.destination.clone());
         if let Some(workload) = &view.workload {
             let host = record.authority.rsplit_once(':').map_or(record.authority.as_str(), |(host, _)| host);
             record.service = Host::parse(host, &workload.namespace).service().cloned();
         }
         record.set_downstream_address(Some(caller.source), None);
-        if let CallerIdentity::Mutual(peer) = &caller.peer {
-            let own = view.mesh.as_deref().filter(|mesh| mesh.trust_domain == *peer.id.trust_domain());
-            let cluster = own.map(|mesh| mesh.cluster.to_string());
-            let other = || view.cluster_of(peer.id.trust_domain()).map(|cluster| cluster.name.to_string());
-            let cluster = cluster.or_else(other).unwrap_or_default();
-            record.source = WorkloadMetadata { cluster, ..WorkloadMetadata::of_identity(&peer.id) };
-            record.mutual_tls = true;
-        }
+        record.mutual_tls = caller.peer.authenticated().is_some();
         record
     }
 }

@@ -40,6 +40,12 @@ mod circuit_breaker;
 
 mod delegate;
 
+mod per_view;
+
+mod when_woken;
+
+pub mod workers;
+
 pub mod detect;
 
 pub mod sni;

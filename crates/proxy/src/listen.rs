@@ -16,6 +16,9 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::when_woken::when_woken;
+use crate::workers::{WorkerHandles, Workers};
+
 pub use identity::run_in_cpu_slot;
 
 /// How long a client's connection is quiet before the kernel probes it.
@@ -89,6 +92,7 @@ pub struct Lifecycle {
     /// Stop now.
     pub ended: CancellationToken,
     tasks: TaskTracker,
+    workers: WorkerHandles,
 }
 
 impl Lifecycle {
@@ -97,15 +101,37 @@ impl Lifecycle {
         Self { draining, ended, ..Self::default() }
     }
 
-    /// Runs a task that draining waits for; it is dropped when the process ends.
+    /// Runs connections on these threads instead of the caller's runtime.
+    #[must_use]
+    pub fn with_workers(self, workers: &Workers) -> Self {
+        Self { workers: workers.handles(), ..self }
+    }
+
+    /// Runs a task that draining waits for, on the caller's runtime; it is dropped when the process ends.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
         let ended = self.ended.clone();
         self.tasks.spawn(async move {
             tokio::select! {
                 () = task => {}
-                () = ended.cancelled() => {}
+                () = when_woken(ended.cancelled()) => {}
             }
         });
+    }
+
+    /// The same on the worker with the fewest connections. `open` makes the task in that worker's context, with which
+    /// it must register its sockets.
+    pub fn spawn_connection<F>(&self, open: impl FnOnce() -> io::Result<F>) -> io::Result<()>
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let worker = self.workers.least_busy();
+        let _context = worker.as_ref().map(|worker| worker.enter());
+        let (task, counted) = (Box::pin(open()?), worker.clone());
+        self.spawn(async move {
+            task.await;
+            drop(counted);
+        });
+        Ok(())
     }
 
     /// Waits until no task runs; ends nothing.
@@ -133,6 +159,13 @@ pub struct AcceptedConnection {
     pub peer: SocketAddr,
     /// Drop it when the connection ends.
     pub permit: ConnectionPermit,
+}
+
+impl AcceptedConnection {
+    /// Moves the socket to the runtime of the current context.
+    fn register_here(self) -> io::Result<Self> {
+        Ok(Self { stream: TcpStream::from_std(self.stream.into_std()?)?, ..self })
+    }
 }
 
 /// A permit for one connection.
@@ -175,7 +208,11 @@ where
             () = life.draining.cancelled() => return,
             () = life.ended.cancelled() => return,
             accepted = next => match accepted {
-                Ok(Some(accepted)) => life.spawn(handle(accepted)),
+                Ok(Some(accepted)) => {
+                    if let Err(error) = life.spawn_connection(|| accepted.register_here().map(&handle)) {
+                        tracing::warn!(%error, "a worker cannot take a connection");
+                    }
+                }
                 Ok(None) => {}
                 Err(error) => {
                     tracing::warn!(%error, "cannot accept a connection");
@@ -184,5 +221,37 @@ where
                 }
             },
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn connections_are_spread_over_the_workers_and_draining_waits_for_them() {
+        let threads = Workers::start(2).unwrap();
+        let life = Lifecycle::default().with_workers(&threads);
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (address, accepting) = (listener.local_addr().unwrap(), life.clone());
+        tokio::spawn(async move {
+            let tell_worker = |mut accepted: AcceptedConnection| async move {
+                accepted.stream.write_u8(u8::try_from(crate::workers::current()).unwrap()).await.unwrap();
+                let _closed = accepted.stream.read_u8().await;
+            };
+            accept(listener, &ListenerLimits::default(), &accepting, tell_worker).await;
+        });
+        let (mut clients, mut workers) = (Vec::new(), Vec::new());
+        for _ in 0..4 {
+            let mut client = TcpStream::connect(address).await.unwrap();
+            workers.push(client.read_u8().await.unwrap());
+            clients.push(client);
+        }
+        assert_eq!(workers, [1, 2, 1, 2]);
+        assert_eq!(life.tasks.len(), 4);
+        drop(clients);
+        life.finished().await;
     }
 }

@@ -3,10 +3,12 @@
 //! The number of series is bounded: once [`SERIES_MAX`] label sets are in use, new ones lose the labels that identify peers.
 
 mod policy;
+mod series_cache;
 
 use std::collections::HashSet;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
@@ -14,10 +16,11 @@ use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
 
-use crate::access::record::{INBOUND_PASSTHROUGH, Record, Reporter, host_of};
+use crate::access::record::{Record, Reporter, host_of, unrouted_cluster};
 use crate::access::workload_metadata::{WorkloadMetadata, workload_of};
 
 pub use policy::{MetricEvent, PolicyMetrics};
+use series_cache::{SeriesCache, SeriesKey};
 
 /// The maximum number of label sets in one process.
 pub const SERIES_MAX: usize = 1000;
@@ -111,7 +114,7 @@ struct RequestLabels {
     /// HTTP status; 0 if there was no response.
     response_code: u16,
     /// gRPC status, 0 to 16; empty for other requests.
-    grpc_response_status: String,
+    grpc_response_status: &'static str,
 }
 
 /// The standard metrics of one process; clones share them.
@@ -132,6 +135,16 @@ pub struct Metrics {
     pub policy: PolicyMetrics,
     known_series: Arc<Mutex<HashSet<u64>>>,
     hasher: RandomState,
+    request_series: Arc<SeriesCache<RequestSeries>>,
+    message_series: Arc<SeriesCache<[Counter; 2]>>,
+}
+
+/// What one request adds to.
+struct RequestSeries {
+    requests: Counter,
+    duration: Histogram,
+    request_bytes: Histogram,
+    response_bytes: Histogram,
 }
 
 impl Default for Metrics {
@@ -152,6 +165,8 @@ impl Default for Metrics {
             policy: PolicyMetrics::default(),
             known_series: Arc::default(),
             hasher: RandomState::new(),
+            request_series: Arc::default(),
+            message_series: Arc::default(),
         }
     }
 }
@@ -197,27 +212,43 @@ impl Metrics {
         self.policy.count(event, service);
     }
 
-    pub(crate) fn request(&self, record: &Record) {
+    pub(crate) fn request(&self, record: &Record, duration: Duration) {
+        let key = SeriesKey::of(record, record.status, grpc_status(record));
+        let add = |series: &RequestSeries| {
+            series.requests.inc();
+            series.duration.observe(duration.as_secs_f64() * 1e3);
+            series.request_bytes.observe(record.bytes_received as f64);
+            series.response_bytes.observe(record.bytes_sent as f64);
+        };
+        self.request_series.with(key, || self.series_of(record), add);
+    }
+
+    fn series_of(&self, record: &Record) -> RequestSeries {
         let labels = RequestLabels {
             connection: connection_labels(record),
             response_code: record.status,
-            grpc_response_status: record.grpc_status.as_deref().map(grpc_status).unwrap_or_default(),
+            grpc_response_status: grpc_status(record),
         };
         let labels = if self.admits(&labels) {
             labels
         } else {
             RequestLabels { connection: labels.connection.anonymous(), ..labels }
         };
-        self.requests.get_or_create(&labels).inc();
-        self.duration.get_or_create(&labels).observe(record.elapsed().as_secs_f64() * 1e3);
-        self.request_bytes.get_or_create(&labels).observe(record.bytes_received as f64);
-        self.response_bytes.get_or_create(&labels).observe(record.bytes_sent as f64);
+        RequestSeries {
+            requests: self.requests.get_or_create(&labels).clone(),
+            duration: self.duration.get_or_create(&labels).clone(),
+            request_bytes: self.request_bytes.get_or_create(&labels).clone(),
+            response_bytes: self.response_bytes.get_or_create(&labels).clone(),
+        }
     }
 
     /// The series for the messages of a gRPC request, and for those of its response.
     pub(crate) fn grpc_messages(&self, record: &Record) -> [Counter; 2] {
-        let labels = self.connection(record);
-        [&self.request_messages, &self.response_messages].map(|family| family.get_or_create(&labels).clone())
+        let resolve = || {
+            let labels = self.connection(record);
+            [&self.request_messages, &self.response_messages].map(|family| family.get_or_create(&labels).clone())
+        };
+        self.message_series.with(SeriesKey::of(record, 0, ""), resolve, Clone::clone)
     }
 
     pub(crate) fn tcp_opened(&self, record: &Record) {
@@ -271,22 +302,19 @@ fn connection_labels(record: &Record) -> ConnectionLabels {
         labels.destination_service = host_of(service);
         service.name().clone_into(&mut labels.destination_service_name);
         labels.destination_service_namespace = service.namespace().to_string();
-    } else if matches!(
-        record.upstream_cluster.as_str(),
-        "PassthroughCluster" | "BlackHoleCluster" | INBOUND_PASSTHROUGH
-    ) {
-        labels.destination_service.clone_from(&record.upstream_cluster);
-        labels.destination_service_name.clone_from(&record.upstream_cluster);
+    } else if let Some(cluster) = unrouted_cluster(record) {
+        cluster.clone_into(&mut labels.destination_service);
+        cluster.clone_into(&mut labels.destination_service_name);
     }
     labels
 }
 
 /// The server chooses the status: an invalid gRPC status must not create a series.
-fn grpc_status(status: &str) -> String {
-    match status.parse::<u8>() {
-        Ok(code @ 0..=16) => code.to_string(),
-        _ => UNKNOWN.to_owned(),
-    }
+fn grpc_status(record: &Record) -> &'static str {
+    const CODES: [&str; 17] =
+        ["0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10", "11", "12", "13", "14", "15", "16"];
+    let Some(status) = &record.grpc_status else { return "" };
+    status.parse().ok().and_then(|code: usize| CODES.get(code)).unwrap_or(&UNKNOWN)
 }
 
 fn labels_of(
@@ -336,11 +364,11 @@ mod tests {
         let metrics = Metrics::default();
         let mut record = Record::begin(Reporter::Source, "http", "reviews:9080".into());
         record.status = 200;
-        metrics.request(&record);
+        metrics.request(&record, Duration::ZERO);
         for number in 0..2 * SERIES_MAX {
-            record.destination.workload = format!("reviews-v{number}");
+            record.destination = WorkloadMetadata::of_pod(&format!("reviews-v{number}"), &Labels::new()).into();
             record.grpc_status = Some(format!("{}", number + 17));
-            metrics.request(&record);
+            metrics.request(&record, Duration::ZERO);
         }
         let mut registry = Registry::default();
         registry.register("istio_requests", "Requests", metrics.requests.clone());
@@ -348,6 +376,34 @@ mod tests {
         encode(&mut text, &registry).unwrap();
         assert!(text.contains("istio_requests_total{reporter=\"source\",source_workload=\"unknown\""), "{text:.300}");
         assert!(text.lines().count() < SERIES_MAX + 10);
+    }
+
+    #[test]
+    fn requests_that_differ_in_what_a_label_is_made_of_have_series_of_their_own() {
+        let changes: [fn(&mut Record); 14] = [
+            |_| {},
+            |record| record.status = 503,
+            |record| record.flags = "UH",
+            |record| record.protocol = "grpc",
+            |record| record.grpc_status = Some("14".to_owned()),
+            |record| record.reporter = Reporter::Destination,
+            |record| record.mutual_tls = true,
+            |record| record.service = "a/b".parse().ok(),
+            |record| record.service = "b/a".parse().ok(),
+            |record| record.upstream_cluster = "PassthroughCluster".to_owned(),
+            |record| record.source = WorkloadMetadata { workload: "web-0".into(), ..Default::default() }.into(),
+            |record| record.source = WorkloadMetadata { app: "web".into(), ..Default::default() }.into(),
+            |record| record.source = WorkloadMetadata { version: "web".into(), ..Default::default() }.into(),
+            |record| record.destination = WorkloadMetadata { app: "web".into(), ..Default::default() }.into(),
+        ];
+        let records = changes.map(|change| {
+            let mut record = Record::begin(Reporter::Source, "http", String::new());
+            change(&mut record);
+            record
+        });
+        let metrics = Metrics::default();
+        records.iter().chain(&records).for_each(|record| metrics.request(record, Duration::ZERO));
+        assert_eq!(records.map(|record| metrics.series_of(&record).requests.get()), [2; 14]);
     }
 
     fn text(metric: &Family<ConnectionLabels, Counter>) -> String {
@@ -362,7 +418,7 @@ mod tests {
     fn a_connection_that_runs_is_counted_once_under_its_workload() {
         let metrics = Metrics::default();
         let mut record = Record::begin(Reporter::Destination, "tcp", "db:5432".into());
-        record.destination = WorkloadMetadata::of_pod("db-0", &Labels::from([("version".into(), "v2".into())]));
+        record.destination = WorkloadMetadata::of_pod("db-0", &Labels::from([("version".into(), "v2".into())])).into();
         for (sent, received) in [(10, 1), (10, 1), (30, 2)] {
             (record.bytes_sent, record.bytes_received) = (sent, received);
             metrics.tcp_progress(&mut record);

@@ -31,15 +31,16 @@ use std::time::Duration;
 
 use dial::Dialer;
 use identity::{Credentials, KeyedSemaphore};
-use mesh::model::{ServiceName, View};
+use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 use serde::Serialize;
 use tokio::sync::watch;
 
-use crate::access::{Recorder, WorkloadMetadata};
+use crate::access::{Party, Recorder, WorkloadMetadata};
 use crate::balance::{Backoff, LoadTable};
 use crate::hbone::HboneConnection;
 use crate::listen::{Lifecycle, ListenerLimits};
+use crate::per_view::PerView;
 use crate::pool::dial::{LocalKey, RemoteKey};
 use crate::pool::direct::DirectPool;
 use crate::pool::gateways::Gateways;
@@ -66,6 +67,8 @@ pub trait Directory: Send + Sync + 'static {
     fn view(&self) -> Arc<View>;
     /// Returns when the view contains the service, or when it is known or likely that there is none.
     fn demand<'a>(&'a self, service: &'a ServiceName) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>>;
+    /// Notes that a service of the view is used: a directory may drop those that nobody uses.
+    fn keep(&self, _service: &ServiceName) {}
     /// Returns when the view contains the owner of the address, or when it is known or likely that the mesh has none. Where
     /// views are complete, or nobody connects to addresses, there is nothing to wait for.
     fn demand_address(&self, _address: std::net::IpAddr) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
@@ -123,6 +126,8 @@ struct Engine {
     destinations: Destinations,
     dns_cache: DnsCache,
     mirrors: Mirrors,
+    /// The workload in records, by its identity.
+    own_party: PerView<Option<SpiffeId>, Party>,
 }
 
 /// The key of load and backoff.
@@ -197,6 +202,7 @@ impl Outbound {
             destinations: Destinations::default(),
             dns_cache: DnsCache::default(),
             mirrors: Mirrors::default(),
+            own_party: PerView::default(),
             config,
         });
         let (swept, ended) = (Arc::downgrade(&engine), engine.config.life.ended.clone());
@@ -278,18 +284,18 @@ pub struct PoolEntry {
 
 impl Engine {
     /// The source of a request or flow, for access records: the workload, or the client of a gateway.
-    fn source(&self, ingress: &IngressKind) -> WorkloadMetadata {
-        match ingress {
-            IngressKind::Gateway(_) => ingress.peer().map(|peer| self.party_of(Some(&peer.id))).unwrap_or_default(),
-            _ => self.workload_party(),
+    fn source(&self, view: &Arc<View>, ingress: &IngressKind) -> Party {
+        if let IngressKind::Gateway(_) = ingress {
+            return ingress.peer().map(|peer| WorkloadMetadata::of_peer(view, &peer.id).into()).unwrap_or_default();
         }
+        let id = self.config.credentials.svid().map(|svid| svid.id().clone());
+        self.own_party
+            .get(view, &id, || WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), id.as_ref()).into())
     }
 
-    /// The workload, for access records.
-    fn workload_party(&self) -> WorkloadMetadata {
-        let view = self.config.directory.view();
-        let svid = self.config.credentials.svid();
-        WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), svid.as_ref().map(|svid| svid.id()))
+    /// The newest view.
+    fn view(&self) -> Arc<View> {
+        self.config.directory.view()
     }
 
     fn sweep(&self) {

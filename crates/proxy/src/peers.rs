@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::batch::ReadAhead;
 use crate::body::{Body, chain};
-use crate::h2body::{self, H2Body};
+use crate::h2body;
 use crate::hbone::{self, Incoming, Settings};
 use crate::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::pool::http::END_GRACE;
@@ -98,13 +98,5 @@ async fn handle<P: PeerHandler>(incoming: Incoming, handler: Arc<P>, peer: Arc<P
     if incoming.request.method() == Method::CONNECT {
         return handler.flow(incoming, peer).await;
     }
-    let Incoming { request, body, mut respond, .. } = incoming;
-    let body = H2Body::wrap(body, request.headers());
-    let answer = handler.request(request.map(|()| body), peer);
-    let response = tokio::select! {
-        response = answer => response,
-        // The peer reset the stream: cancel the request; its record says so.
-        _ = std::future::poll_fn(|cx| respond.poll_reset(cx)) => return,
-    };
-    h2body::respond(respond, response).await;
+    h2body::serve(incoming, |request| handler.request(request, peer)).await;
 }

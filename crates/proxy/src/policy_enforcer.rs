@@ -65,8 +65,6 @@ pub struct DownstreamInfo {
 
 /// A request that is allowed.
 pub struct Admission {
-    /// The request; headers may have been removed or added.
-    pub request: Request<Body>,
     /// Header changes for the response to the client.
     pub response_headers: ResponseHeaders,
     /// The claims of a verified token.
@@ -158,12 +156,12 @@ impl PolicyEnforcer {
     }
 
     /// Decides on a request before any of it is forwarded: tokens, then policies, then limits. The request has been
-    /// admitted ([`headers::admit`]): policies match the path that is forwarded.
+    /// admitted ([`headers::admit`]): policies match the path that is forwarded. They may remove or add headers.
     pub async fn admit(
         &self,
         policy: &InboundPolicy,
         downstream: &DownstreamInfo,
-        mut request: Request<Body>,
+        request: &mut Request<Body>,
     ) -> Result<Admission, Box<Refusal>> {
         let mut evaluation = PolicyEvaluation::default();
         // Most workloads have no policy, and skip the work.
@@ -173,14 +171,14 @@ impl PolicyEnforcer {
             && policy.body_limits.is_empty()
         {
             evaluation.reasons.push(Reason::AllowedByDefault);
-            return Ok(evaluation.admit(request));
+            return Ok(evaluation.admit());
         }
         let grpc = crate::reply::is_grpc(request.headers());
         let decided: Pin<Box<dyn Future<Output = Result<(), RefusalReason>> + Send + '_>> =
-            Box::pin(self.decide(policy, downstream, &mut request, &mut evaluation));
+            Box::pin(self.decide(policy, downstream, request, &mut evaluation));
         match decided.await {
-            Ok(()) => Ok(evaluation.admit(request)),
-            Err(reason) => Err(Box::new(reason.into_refusal(evaluation, &request, downstream, grpc))),
+            Ok(()) => Ok(evaluation.admit()),
+            Err(reason) => Err(Box::new(reason.into_refusal(evaluation, request, downstream, grpc))),
         }
     }
 
@@ -310,9 +308,9 @@ impl PolicyEnforcer {
 }
 
 impl PolicyEvaluation {
-    fn admit(self, request: Request<Body>) -> Admission {
+    fn admit(self) -> Admission {
         let Self { claims, reasons, audit, response } = self;
-        Admission { request, response_headers: response, claims, reasons, audit }
+        Admission { response_headers: response, claims, reasons, audit }
     }
 }
 

@@ -9,6 +9,7 @@ pub mod direct;
 pub(crate) mod expiry;
 pub mod gateways;
 pub mod http;
+pub mod http1;
 pub(crate) mod meter;
 pub mod origin;
 pub mod plain;
@@ -23,11 +24,12 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use foldhash::fast::RandomState;
 use tokio::sync::Notify;
 
 use crate::error::UpstreamError;
+use crate::workers;
 
-use policy::idle_of;
 pub use policy::{Policy, Preconnect};
 
 /// A connection for several requests or flows at once.
@@ -43,9 +45,12 @@ pub trait Pooled: Send + Sync + 'static {
 
 /// Shared connections by destination.
 pub struct Pool<K, C> {
-    slots: Mutex<HashMap<K, Arc<Slot<C>>>>,
+    slots: Mutex<Slots<K, C>>,
     policy: Policy,
 }
+
+/// By worker, if the policy says so, and destination.
+type Slots<K, C> = HashMap<(usize, K), Arc<Slot<C>>, RandomState>;
 
 struct Slot<C> {
     state: Mutex<SlotState<C>>,
@@ -143,6 +148,11 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         Self { slots: Mutex::default(), policy }
     }
 
+    fn slot(&self, key: &K) -> Arc<Slot<C>> {
+        let worker = if self.policy.per_worker { workers::current() } else { 0 };
+        lock(&self.slots).entry((worker, key.clone())).or_insert_with(Slot::empty).clone()
+    }
+
     /// A connection to `key`, dialled by `dial` if needed. Callers that wait for another's dial share its failure.
     pub async fn get<D, F>(&self, key: &K, dial: D) -> Result<Lease<C>, UpstreamError>
     where
@@ -158,7 +168,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         D: FnOnce() -> F,
         F: Future<Output = Result<C, UpstreamError>>,
     {
-        let slot = lock(&self.slots).entry(key.clone()).or_insert_with(Slot::empty).clone();
+        let slot = self.slot(key);
         let began = Instant::now();
         let guard = loop {
             let changed = slot.changed.notified();
@@ -171,7 +181,8 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
                 AcquireStep::Wait => changed.await,
             }
         };
-        match dial().await {
+        // Boxed: a handshake is large and rare, and every request would carry room for it.
+        match Box::pin(dial()).await {
             Ok(connection) => {
                 let member = slot.admit(&policy, connection);
                 let lease = slot.lease(&member);
@@ -187,9 +198,10 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
     /// Gives no more requests to some connections to `key`. Those in flight go on.
     pub fn evict(&self, key: &K, selected: impl Fn(&C) -> bool) {
-        let Some(slot) = lock(&self.slots).get(key).cloned() else { return };
-        lock(&slot.state).connections.retain(|member| !selected(&member.connection));
-        slot.changed.notify_waiters();
+        for (_, slot) in lock(&self.slots).iter().filter(|((_, known), _)| known == key) {
+            lock(&slot.state).connections.retain(|member| !selected(&member.connection));
+            slot.changed.notify_waiters();
+        }
     }
 
     /// Closes unused connections; called every few seconds.
@@ -209,7 +221,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 
     /// Every connection with its destination and what is in flight on it.
     pub fn for_each(&self, mut visit: impl FnMut(&K, &C, usize)) {
-        for (key, slot) in &*lock(&self.slots) {
+        for ((_, key), slot) in &*lock(&self.slots) {
             for member in &lock(&slot.state).connections {
                 visit(key, &member.connection, member.active());
             }

@@ -19,6 +19,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use crate::body::{Body, chain};
 use crate::detect::Rewind;
 use crate::listen::{Lifecycle, ListenerLimits};
+use crate::when_woken::when_woken;
 use activity::Activity;
 use client_stream::{ClientStream, RawTargets, SlowHead};
 pub use parse_error::Http1ParseError;
@@ -79,15 +80,11 @@ where
     tokio::pin!(connection);
     let result = tokio::select! {
         result = connection.as_mut() => result,
-        () = life.draining.cancelled() => {
+        _ = when_woken(life.draining.run_until_cancelled(idle)) => {
             connection.as_mut().graceful_shutdown();
             connection.await
         }
-        () = idle => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
-        }
-        () = activity.reset_flood() => {
+        () = when_woken(activity.reset_flood()) => {
             record_shed_connection(limits.listener, "resets");
             return None;
         }

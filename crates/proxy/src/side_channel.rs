@@ -170,6 +170,22 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for MaybeSideChannel<S> {
         }
     }
 
+    /// rustls passes its records so; by default each would be a system call.
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        slices: &[io::IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        match &mut *self {
+            Self::TlsOnly(io) => Pin::new(io).poll_write_vectored(cx, slices),
+            Self::WithDatagrams(io) => Pin::new(io).poll_write_vectored(cx, slices),
+        }
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        matches!(self, Self::TlsOnly(io) if io.is_write_vectored())
+    }
+
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         match &mut *self {
             Self::TlsOnly(io) => Pin::new(io).poll_flush(cx),

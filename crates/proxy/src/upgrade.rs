@@ -40,12 +40,12 @@ impl Switch {
 /// read requests that nobody authorised, with whatever `x-forwarded-client-cert` the client wrote. As RFC 9110 §7.8 allows,
 /// such an upgrade is ignored.
 fn requested_protocol<B>(request: &Request<B>) -> Option<HeaderValue> {
+    let mut protocols = request.headers().get_all(UPGRADE).iter();
+    let (Some(protocol), None) = (protocols.next(), protocols.next()) else { return None };
     let named = request.headers().get_all(CONNECTION).iter().any(|value| {
         value.to_str().is_ok_and(|value| value.split(',').any(|name| name.trim().eq_ignore_ascii_case("upgrade")))
     });
-    let protocols: Vec<&HeaderValue> = request.headers().get_all(UPGRADE).iter().collect();
-    let [protocol] = protocols.as_slice() else { return None };
-    (named && request.version() == Version::HTTP_11 && !may_be_http(protocol)).then(|| (*protocol).clone())
+    (named && request.version() == Version::HTTP_11 && !may_be_http(protocol)).then(|| protocol.clone())
 }
 
 fn may_be_http(protocol: &HeaderValue) -> bool {

@@ -19,6 +19,10 @@ impl Directory for DiscoveryDirectory {
         self.0.view().borrow().clone()
     }
 
+    fn keep(&self, service: &ServiceName) {
+        self.0.keep_service(service);
+    }
+
     fn demand<'a>(&'a self, service: &'a ServiceName) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
         Box::pin(async move {
             // The answer appears in the view.

@@ -106,14 +106,14 @@ impl Edge {
         if let Some(grpc_web) = &grpc_web {
             request = grpc_web.request(request);
         }
-        let response = match self.guard.admit(policy, &connection.facts(remote_ip), request).await {
+        let response = match self.guard.admit(policy, &connection.facts(remote_ip), &mut request).await {
             Ok(admission) => {
                 let policy_verdict = PolicyVerdict { reasons: admission.reasons, audit: admission.audit };
                 let request_context = RequestContext {
                     claims: admission.claims,
                     ..connection.request_context(remote_ip, policy_verdict)
                 };
-                let mut response = self.outbound.gateway_request(admission.request, request_context).await;
+                let mut response = self.outbound.gateway_request(request, request_context).await;
                 admission.response_headers.apply(response.headers_mut());
                 response
             }
@@ -161,7 +161,8 @@ impl Edge {
             None => {
                 WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), own.as_ref().map(|svid| svid.id()))
             }
-        };
+        }
+        .into();
         record.mutual_tls = connection.peer.is_some();
         record.revision = view.revision;
         record

@@ -130,7 +130,7 @@ fn values(wanted: &Type) -> String {
     let (name, arguments) = name_of(wanted);
     match name.as_str() {
         "Option" | "Arc" | "Cow" => values(arguments[0]),
-        "str" | "String" | "ServiceName" => "text".to_owned(),
+        "str" | "String" | "ServiceName" | "Method" | "SocketAddr" | "Timestamp" => "text".to_owned(),
         "bool" => "`true`, `false`".to_owned(),
         "u16" | "u32" | "u64" => "number".to_owned(),
         "Vec" => "list".to_owned(),
@@ -140,7 +140,8 @@ fn values(wanted: &Type) -> String {
 
 fn innermost(wanted: &Type) -> String {
     match name_of(wanted) {
-        (name, arguments) if name == "Option" => innermost(arguments[0]),
+        (name, arguments) if name == "Option" || name == "Arc" => innermost(arguments[0]),
+        (name, _) if name == "Party" => "WorkloadMetadata".to_owned(),
         (name, _) => name,
     }
 }

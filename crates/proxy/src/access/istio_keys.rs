@@ -7,13 +7,14 @@ use serde_json::{Value, json};
 use telemetry::AccessLog;
 use tokio::sync::watch;
 
+use super::json;
 use super::record::Record;
 
 /// Writes records to a log, with the keys that the workload's configuration asks for at that moment.
 pub fn log_sink(log: AccessLog, views: watch::Receiver<Arc<View>>) -> impl Fn(&Record) + Send + Sync + 'static {
     move |record| {
         let istio = views.borrow().workload.as_ref().is_some_and(|workload| workload.config.istio_access_log);
-        if istio { log.record(&istio_line(record)) } else { log.record(record) }
+        if istio { log.record(&istio_line(record)) } else { log.record_with(|line| json::write(record, line)) }
     }
 }
 
@@ -27,7 +28,7 @@ fn istio_line(record: &Record) -> Value {
     });
     json!({
         "start_time": record.time,
-        "method": text(&record.method),
+        "method": record.method.as_ref().map(http::Method::as_str),
         "path": text(&record.path),
         "protocol": protocol,
         "response_code": record.status,
@@ -47,7 +48,7 @@ fn istio_line(record: &Record) -> Value {
         "upstream_cluster": text(&record.upstream_cluster),
         "upstream_local_address": null,
         "downstream_local_address": null,
-        "downstream_remote_address": text(&record.downstream_remote_address),
+        "downstream_remote_address": record.downstream_remote_address,
         "requested_server_name": null,
         "route_name": text(&record.route),
     })

@@ -10,7 +10,7 @@ type Received = Box<dyn Fn() -> u64 + Send>;
 /// The record of a request in flight. If dropped before [`OpenRecord::finish`], it reports that the client went away.
 pub struct OpenRecord {
     /// `None` only once it was passed to the recorder.
-    record: Option<Record>,
+    record: Option<Box<Record>>,
     recorder: Recorder,
     received: Option<Received>,
     /// Of a gRPC request and its response, until their series are known.
@@ -20,7 +20,7 @@ pub struct OpenRecord {
 impl OpenRecord {
     pub(super) fn new(record: Record, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
-        Self { record: Some(record), recorder, messages, received: None }
+        Self { record: Some(Box::new(record)), recorder, messages, received: None }
     }
 
     /// Changes the record.
@@ -86,7 +86,7 @@ impl OpenRecord {
             if let Some(received) = &self.received {
                 record.bytes_received = received();
             }
-            self.recorder.request_finished(record);
+            self.recorder.request_finished(&mut record);
         }
     }
 }

@@ -5,11 +5,13 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use http::Method;
+use http::header::{HeaderName, USER_AGENT};
 use mesh::model::{Reason, ServiceName};
 use mesh::request::{RouteDecision, RouteOutcome};
-use serde::Serialize;
+use serde::{Serialize, Serializer};
 
-use super::workload_metadata::WorkloadMetadata;
+use super::party::Party;
 use crate::copy::Side;
 use crate::error::flag;
 
@@ -72,18 +74,45 @@ pub fn unmeshed(gateway: &str) -> Arc<str> {
     format!("unmeshed (gateway {gateway})").into()
 }
 
+/// The server of a request or connection.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Server {
+    pub(crate) party: Party,
+    pub(crate) upstream: Arc<str>,
+    pub(crate) via: Option<Arc<GatewayPath>>,
+    pub(crate) mutual_tls: bool,
+    /// Set where a gateway serves on behalf of the server.
+    pub(crate) unmeshed: Option<Arc<str>>,
+}
+
+/// A time since the Unix epoch, written as RFC 3339 in UTC.
+#[derive(Debug, Clone, Copy)]
+pub struct Timestamp(Duration);
+
+impl Timestamp {
+    pub(super) fn ascii(self) -> [u8; 24] {
+        mesh::request::rfc3339_ascii(self.0)
+    }
+}
+
+impl Serialize for Timestamp {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&mesh::request::rfc3339(self.0))
+    }
+}
+
 /// Everything that is recorded of one request or connection.
 #[derive(Debug, Clone, Serialize)]
 pub struct Record {
     /// Start of the request or connection, RFC 3339 in UTC.
-    pub time: String,
+    pub time: Timestamp,
     /// Which proxy reports.
     pub reporter: Reporter,
     /// `http`, `grpc` or `tcp`, as in Istio's `request_protocol`; `udp` for flows of datagrams.
     pub protocol: &'static str,
     /// HTTP method.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub method: String,
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "as_text")]
+    pub method: Option<Method>,
     /// `host` or `:authority` of the request; of a connection the destination that the client named.
     pub authority: String,
     /// Path of the request, without the query, which may contain secrets.
@@ -100,8 +129,8 @@ pub struct Record {
     #[serde(skip_serializing_if = "str::is_empty")]
     pub response_code_details: Cow<'static, str>,
     /// `ip:port` of the client: the peer, or the client that trusted proxies report, with port 0.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub downstream_remote_address: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub downstream_remote_address: Option<SocketAddr>,
     /// Header `x-forwarded-for` of the request.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub x_forwarded_for: String,
@@ -118,9 +147,9 @@ pub struct Record {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub request_id: String,
     /// The client's workload, as far as it is known.
-    pub source: WorkloadMetadata,
+    pub source: Party,
     /// The server's workload, with the fields of `source`.
-    pub destination: WorkloadMetadata,
+    pub destination: Party,
     /// The service, such as `default/reviews`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<ServiceName>,
@@ -131,11 +160,11 @@ pub struct Record {
     #[serde(skip_serializing_if = "String::is_empty")]
     pub upstream_cluster: String,
     /// The endpoint that was connected to.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub upstream: String,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub upstream: Arc<str>,
     /// The east-west gateways, if the server is in another cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub gateways: Option<GatewayPath>,
+    pub gateways: Option<Arc<GatewayPath>>,
     /// `unmeshed (gateway east/gateway-1)` if the client has no sidecar and that gateway serves it.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "client")]
@@ -167,39 +196,43 @@ pub struct Record {
     #[serde(skip)]
     pub(super) http_version: Option<http::Version>,
     #[serde(skip)]
-    started: Instant,
+    pub(super) started: Instant,
     /// The bytes sent and received that the metrics have counted already, while the connection ran.
     #[serde(skip)]
-    counted: [u64; 2],
+    pub(super) counted: [u64; 2],
+}
+
+fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::Ok, S::Error> {
+    method.as_ref().map(Method::as_str).serialize(serializer)
 }
 
 impl Record {
     /// Begins a record.
     pub fn begin(reporter: Reporter, protocol: &'static str, authority: String) -> Self {
         Self {
-            time: mesh::request::rfc3339(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()),
+            time: Timestamp(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()),
             reporter,
             protocol,
-            method: String::new(),
+            method: None,
             authority,
             path: String::new(),
             status: 0,
             grpc_status: None,
             flags: "-",
             response_code_details: Cow::Borrowed(""),
-            downstream_remote_address: String::new(),
+            downstream_remote_address: None,
             x_forwarded_for: String::new(),
             user_agent: String::new(),
             duration_ms: 0,
             bytes_sent: 0,
             bytes_received: 0,
             request_id: String::new(),
-            source: WorkloadMetadata::default(),
-            destination: WorkloadMetadata::default(),
+            source: Party::default(),
+            destination: Party::default(),
             service: None,
             route: String::new(),
             upstream_cluster: String::new(),
-            upstream: String::new(),
+            upstream: Arc::default(),
             gateways: None,
             unmeshed_client: None,
             unmeshed_server: None,
@@ -229,15 +262,15 @@ impl Record {
     /// Copies fields of the request's head.
     pub fn set_request<B>(&mut self, request: &http::Request<B>) {
         self.http_version = Some(request.version());
-        self.method = request.method().to_string();
+        self.method = Some(request.method().clone());
         // The client controls the path, so limit its length in the log.
-        self.path = request.uri().path().chars().take(1024).collect();
+        self.path = cut(request.uri().path(), 1024).to_owned();
         let content_type = request.headers().get(http::header::CONTENT_TYPE);
         if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
             self.protocol = "grpc";
         }
-        self.x_forwarded_for = header_text(request, "x-forwarded-for");
-        self.user_agent = header_text(request, "user-agent");
+        self.x_forwarded_for = header_text(request, &FORWARDED_FOR);
+        self.user_agent = header_text(request, &USER_AGENT);
     }
 
     /// Sets the client's address: `remote` if trusted hops report another one, else `source`.
@@ -245,8 +278,16 @@ impl Record {
         let dialled = source.map(|source| SocketAddr::new(source.ip().to_canonical(), source.port()));
         let other = remote.filter(|remote| dialled.is_none_or(|dialled| dialled.ip() != *remote));
         // The port of a reported client is unknown.
-        let client = other.map(|remote| SocketAddr::new(remote, 0)).or(dialled);
-        self.downstream_remote_address = client.map(|client| client.to_string()).unwrap_or_default();
+        self.downstream_remote_address = other.map(|remote| SocketAddr::new(remote, 0)).or(dialled);
+    }
+
+    /// Copies what is known about the server.
+    pub(crate) fn set_server(&mut self, server: &Server) {
+        self.destination.clone_from(&server.party);
+        self.upstream.clone_from(&server.upstream);
+        self.gateways.clone_from(&server.via);
+        self.unmeshed_server.clone_from(&server.unmeshed);
+        self.mutual_tls = server.mutual_tls;
     }
 
     /// The proxy rejects the client's request for this reason.
@@ -279,10 +320,24 @@ impl Record {
 /// Istio's cluster name for connections to undeclared ports of the workload.
 pub(crate) const INBOUND_PASSTHROUGH: &str = "InboundPassthroughCluster";
 
+/// Istio's name for the cluster of a record without a service, if it has one.
+pub(crate) fn unrouted_cluster(record: &Record) -> Option<&'static str> {
+    ["PassthroughCluster", "BlackHoleCluster", INBOUND_PASSTHROUGH]
+        .into_iter()
+        .find(|name| *name == record.upstream_cluster)
+}
+
+static FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+
 /// A request header, cut because the client controls it.
-fn header_text<B>(request: &http::Request<B>, name: &str) -> String {
+fn header_text<B>(request: &http::Request<B>, name: &HeaderName) -> String {
     let value = request.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
-    value.map(|value| value.chars().take(512).collect()).unwrap_or_default()
+    value.map(|value| cut(&value, 512).to_owned()).unwrap_or_default()
+}
+
+/// The first so many characters.
+fn cut(text: &str, most: usize) -> &str {
+    if text.len() <= most { text } else { text.char_indices().nth(most).map_or(text, |(end, _)| &text[..end]) }
 }
 
 /// Istio's name for the cluster that a decision selects.
@@ -292,7 +347,8 @@ fn upstream_cluster(decision: &RouteDecision) -> String {
         (RouteOutcome::Refuse, _) if decision.reasons.contains(&Reason::NotInMesh) => "BlackHoleCluster".to_owned(),
         (RouteOutcome::Forward { .. }, Some(service)) => {
             let subset = decision.subset.as_deref().unwrap_or_default();
-            format!("outbound|{}|{subset}|{}", decision.port, host_of(service))
+            let [name, dot, namespace, zone] = host_parts(service);
+            ["outbound|", &decision.port.to_string(), "|", subset, "|", name, dot, namespace, zone].concat()
         }
         _ => String::new(),
     }
@@ -300,9 +356,13 @@ fn upstream_cluster(decision: &RouteDecision) -> String {
 
 /// The host name of a service in metrics and logs.
 pub(crate) fn host_of(service: &ServiceName) -> String {
+    host_parts(service).concat()
+}
+
+fn host_parts(service: &ServiceName) -> [&str; 4] {
     if service.is_service_entry() {
-        service.name().to_owned()
+        [service.name(), "", "", ""]
     } else {
-        format!("{}.{}.svc.cluster.local", service.name(), service.namespace())
+        [service.name(), ".", service.namespace().as_str(), ".svc.cluster.local"]
     }
 }

@@ -1,6 +1,6 @@
 //! The workload at one end of a flow.
 
-use mesh::model::{Labels, SpiffeId, Workload};
+use mesh::model::{Labels, SpiffeId, View, Workload};
 use serde::Serialize;
 
 /// One end of a flow, as far as it is known. Empty texts are unknown.
@@ -63,6 +63,13 @@ impl WorkloadMetadata {
             canonical_revision: first(&CANONICAL_REVISION).map_or("latest", String::as_str).to_owned(),
             ..Self::default()
         }
+    }
+
+    /// An authenticated peer, in the cluster that owns its trust domain.
+    pub(crate) fn of_peer(view: &View, identity: &SpiffeId) -> Self {
+        let own = view.mesh.as_deref().filter(|mesh| mesh.trust_domain == *identity.trust_domain());
+        let cluster = own.map(|mesh| &mesh.cluster).or_else(|| Some(&view.cluster_of(identity.trust_domain())?.name));
+        Self { cluster: cluster.map(ToString::to_string).unwrap_or_default(), ..Self::of_identity(identity) }
     }
 
     /// A peer of which only the identity is known. Its cluster is the first label of its trust domain by default.

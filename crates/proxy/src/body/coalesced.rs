@@ -20,14 +20,14 @@ const ENOUGH: usize = 16 * 1024;
 
 type Piece = Option<Result<Frame<Bytes>, BodyError>>;
 
-pub(crate) struct CoalescingBody {
-    inner: Body,
+pub(crate) struct CoalescingBody<B> {
+    inner: B,
     /// What follows the last merged pieces, the end too.
     held: Option<Piece>,
 }
 
-impl CoalescingBody {
-    pub(crate) fn wrap(inner: Body) -> Body {
+impl<B: HttpBody<Data = Bytes, Error = BodyError> + Unpin + Send + 'static> CoalescingBody<B> {
+    pub(crate) fn wrap(inner: B) -> Body {
         Self { inner, held: None }.boxed_unsync()
     }
 
@@ -53,7 +53,7 @@ impl CoalescingBody {
     }
 }
 
-impl HttpBody for CoalescingBody {
+impl<B: HttpBody<Data = Bytes, Error = BodyError> + Unpin + Send + 'static> HttpBody for CoalescingBody<B> {
     type Data = Bytes;
     type Error = BodyError;
 

@@ -18,10 +18,13 @@ pub struct Oversize(CancellationToken);
 
 impl Oversize {
     /// Resolves when the body of the request with these extensions turns out to be too large; never if it has no limit.
-    pub async fn of(extensions: &Extensions) {
-        match extensions.get::<Self>() {
-            Some(Self(token)) => token.cancelled().await,
-            None => std::future::pending().await,
+    pub fn of(extensions: &Extensions) -> impl Future<Output = ()> + use<> {
+        let signal = extensions.get().map(|Self(token)| Box::pin(token.clone().cancelled_owned()));
+        async move {
+            match signal {
+                Some(signal) => signal.await,
+                None => std::future::pending().await,
+            }
         }
     }
 }

@@ -47,14 +47,16 @@ struct ReplayState {
     /// Some of what was read is gone, so no further attempt is possible.
     lost: bool,
     ended: bool,
+    /// The source has failed.
+    broken: bool,
     /// Bytes taken from the source.
     bytes: u64,
     /// The attempt that may read; older ones are void.
     attempt: u64,
     /// Receivers of a copy of the whole body.
     copies: Vec<oneshot::Sender<Option<Bytes>>>,
-    /// Cancelled when the whole body was read, or can no longer be.
-    fully_read: CancellationToken,
+    /// Cancelled when the whole body was read, or can no longer be; made when somebody asks.
+    fully_read: Option<CancellationToken>,
 }
 
 /// The body of one request across its attempts. Bodies longer than [`REPLAY_MAX`] pass, but only once.
@@ -64,8 +66,7 @@ impl Replay {
     /// Takes over the body of a request.
     pub fn new(source: Body) -> Self {
         let ended = source.is_end_stream();
-        let fully_read = CancellationToken::new();
-        let replay = Self(Arc::new(Mutex::new(ReplayState {
+        Self(Arc::new(Mutex::new(ReplayState {
             source,
             kept: VecDeque::new(),
             kept_bytes: 0,
@@ -73,15 +74,12 @@ impl Replay {
             keep: true,
             lost: false,
             ended,
+            broken: false,
             bytes: 0,
             attempt: 0,
             copies: Vec::new(),
-            fully_read: fully_read.clone(),
-        })));
-        if ended {
-            fully_read.cancel();
-        }
-        replay
+            fully_read: None,
+        })))
     }
 
     /// A copy of the whole body once it was read; `None` when it is longer than [`REPLAY_MAX`] or broke off.
@@ -97,7 +95,12 @@ impl Replay {
 
     /// Cancelled when the whole body was read: a timeout of the request counts from then on.
     pub fn fully_read(&self) -> CancellationToken {
-        lock(&self.0).fully_read.clone()
+        let mut shared = lock(&self.0);
+        let token = shared.fully_read.get_or_insert_default().clone();
+        if shared.ended || shared.broken {
+            token.cancel();
+        }
+        token
     }
 
     /// The body from its first byte, for the next attempt; `None` when bytes were released already. Earlier bodies end with
@@ -166,7 +169,7 @@ impl ReplayState {
     /// The body was read, or can no longer be.
     fn finish(&mut self) {
         self.ended = true;
-        self.fully_read.cancel();
+        self.fully_read.iter().for_each(CancellationToken::cancel);
         self.send_copies();
     }
 
@@ -248,8 +251,8 @@ impl HttpBody for AttemptBody {
                 }
             }
             Some(Err(_)) => {
-                shared.lost = true;
-                shared.fully_read.cancel();
+                (shared.lost, shared.broken) = (true, true);
+                shared.fully_read.iter().for_each(CancellationToken::cancel);
                 shared.send_copies();
             }
             None => shared.finish(),

@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::keep_alive::{StreamCounter, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, Settings};
 use crate::batch::Corked;
+use crate::when_woken::when_woken;
 
 /// Why a connection could not be established.
 #[derive(Debug, thiserror::Error)]
@@ -112,8 +113,8 @@ impl HboneConnection {
                         tracing::debug!(%error, "HTTP/2 connection failed");
                     }
                 }
-                () = wait_until_unresponsive(ping, &settings, &counted) => tracing::debug!("HTTP/2 peer no longer answers pings"),
-                () = state.abort.cancelled() => {}
+                () = when_woken(wait_until_unresponsive(ping, &settings, &counted)) => tracing::debug!("HTTP/2 peer no longer answers pings"),
+                () = when_woken(state.abort.cancelled()) => {}
             }
             state.ended.cancel();
         });

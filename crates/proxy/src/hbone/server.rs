@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::keep_alive::{StreamCounter, StreamGuard, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
 use crate::batch::Corked;
+use crate::when_woken::when_woken;
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
@@ -50,8 +51,9 @@ where
     let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;
     let mut connection = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
     let streams = StreamCounter::default();
-    let silent = wait_until_unresponsive(connection.ping_pong(), settings, &streams);
-    tokio::pin!(silent);
+    let silent = when_woken(wait_until_unresponsive(connection.ping_pong(), settings, &streams));
+    let drained = when_woken(drain.cancelled());
+    tokio::pin!(silent, drained);
     let mut draining = false;
     loop {
         tokio::select! {
@@ -76,7 +78,7 @@ where
                     tokio::spawn(handler(Incoming { request, body, respond, in_use: Arc::new(streams.enter()) }));
                 }
             },
-            () = drain.cancelled(), if !draining => {
+            () = &mut drained, if !draining => {
                 draining = true;
                 connection.graceful_shutdown();
             }

@@ -30,7 +30,7 @@ use crate::serve;
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {
-    pub(super) caller: Caller,
+    pub(super) caller: Arc<Caller>,
     pub(super) admitted: AdmittedPort,
     pub(super) record: Record,
     pub(super) view: Arc<View>,
@@ -38,7 +38,7 @@ pub(super) struct InboundConnection {
 
 impl Engine {
     /// A CONNECT of a peer.
-    pub(super) async fn serve_connect(self: Arc<Self>, incoming: Incoming, caller: Caller) {
+    pub(super) async fn serve_connect(self: Arc<Self>, incoming: Incoming, caller: Arc<Caller>) {
         let authority = incoming.request.uri().authority().cloned();
         let Some((authority, port)) = authority.and_then(|authority| Some((authority.clone(), authority.port_u16()?)))
         else {
@@ -94,7 +94,7 @@ impl Engine {
     ) {
         let AcceptedConnection { stream, permit, peer: source } = accepted;
         let view = self.config.directory.view();
-        let caller = Caller { peer: CallerIdentity::Plain, source, destination_ip: local.map(|address| address.ip()) };
+        let caller = Caller::new(CallerIdentity::Plain, source, local.map(|address| address.ip()));
         let (decision, admitted) = self.authorize_port(&view, &caller, number, false);
         let named = local.map(|address| address.to_string()).unwrap_or_default();
         let record = self.begin_flow(named, &view, &caller, decision);
@@ -113,9 +113,9 @@ impl Engine {
         drop(permit);
     }
 
-    fn begin_flow(&self, authority: String, view: &View, caller: &Caller, decision: InboundDecision) -> Record {
+    fn begin_flow(&self, authority: String, view: &Arc<View>, caller: &Caller, decision: InboundDecision) -> Record {
         let mut record = self.begin_record("tcp", authority, view, caller);
-        Self::apply_decision(&mut record, decision);
+        Self::apply_decision(&mut record, &decision);
         record
     }
 
@@ -211,8 +211,7 @@ impl Engine {
         let InboundConnection { caller, admitted, view, .. } = connection;
         let (engine, number, client) = (self.clone(), admitted.port.number, caller.clone());
         let served = serve::serve(io, &self.config.limits, &self.config.life, move |request| {
-            let (engine, caller) = (engine.clone(), client.clone());
-            Box::pin(async move { engine.serve_request(request.map(body::incoming), caller, Some(number)).await })
+            engine.serve_request(request.map(body::incoming), &client, Some(number))
         });
         if let Some(why) = served.await {
             self.config.recorder.http1_parse_error(self.begin_record("http", String::new(), &view, &caller), why);

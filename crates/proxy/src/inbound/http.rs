@@ -1,20 +1,23 @@
 //! One HTTP request for the application.
 
+use std::future::ready;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock};
 
+use http::uri::Authority;
 use http::{Request, Response, StatusCode, Version};
-use identity::PeerIdentity;
+use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
 use mesh::request::{Failure, HeadRules};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::access::{ClosedBy, OpenRecord};
-use crate::body::{self, Body, Oversize, TrackedBody};
+use crate::body::{self, Body, BodyEnd, Oversize, TrackedBody};
 use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
-use crate::policy_enforcer::{Admission, DownstreamInfo, Refusal, ResponseHeaders};
+use crate::policy_enforcer::{Admission, DownstreamInfo, Refusal};
 use crate::pool::plain::UpstreamProtocol;
 use crate::upgrade::{self, Switch, Upgrade};
 use crate::{headers, reply, target};
@@ -25,14 +28,17 @@ const FORWARD_PROXY_PORT: &str = "http-proxy";
 impl Engine {
     /// Forwards a request to the application. `listener_port` is the port that it arrived on; on the mTLS port, which
     /// serves all ports, the peer's sidecar names the port.
-    pub(super) async fn serve_request(
-        &self,
+    ///
+    /// The part before the first wait is not in the future: its locals would take room there, which is allocated and
+    /// copied for every request.
+    pub(super) fn serve_request(
+        self: &Arc<Self>,
         mut request: Request<Body>,
-        caller: Caller,
+        caller: &Arc<Caller>,
         listener_port: Option<u16>,
-    ) -> Response<Body> {
-        let peer = &caller.peer;
+    ) -> Pin<Box<dyn Future<Output = Response<Body>> + Send>> {
         let view = self.config.directory.view();
+        let ends = self.ends(&view, caller);
         headers::default_host(&mut request, || {
             Some(SocketAddr::new(caller.destination_ip?, listener_port?).to_string())
         });
@@ -40,79 +46,92 @@ impl Engine {
             if listener_port.is_some() { mesh::request::HEADERS_MAX } else { mesh::request::MESH_HEADERS_MAX };
         target::keep_absolute_form(&mut request);
         let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: true };
-        let authority = match headers::admit(&mut request, rules) {
+        let admitted = headers::admit(&mut request, rules);
+        let named = admitted.as_ref().map(|authority| authority.as_str().to_owned()).unwrap_or_default();
+        let mut record = self.begin_record_between(&ends, "http", named, &view, caller);
+        record.set_request(&request);
+        let authority = match admitted {
             Ok(authority) => authority,
-            Err(refusal) => {
-                let mut record = self.begin_record("http", String::new(), &view, &caller);
-                record.set_request(&request);
-                return self.config.recorder.refused_head(record, &request, refusal);
-            }
+            Err(refusal) => return Box::pin(ready(self.config.recorder.refused_head(record, &request, refusal))),
         };
         let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
-        let Some(port) = listener_port.or(named).or(authority.port_u16()) else {
-            return reply::text(StatusCode::BAD_REQUEST, "the request names no port");
+        let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
+            return Box::pin(ready(reply::text(StatusCode::BAD_REQUEST, "the request names no port")));
         };
-        let (decision, admitted) = self.authorize_port(&view, &caller, port, false);
-        let mut record = self.begin_record("http", authority.to_string(), &view, &caller);
-        record.set_request(&request);
-        Self::apply_decision(&mut record, decision);
+        let (decision, admitted) = caller.port.get(&view, &port, || {
+            let (decision, admitted) = self.authorize_port(&view, caller, port, false);
+            (Arc::new(decision), admitted.map(Arc::new))
+        });
+        Self::apply_decision(&mut record, &decision);
         let is_proxy = admitted.as_ref().is_ok_and(|admitted| admitted.port.name.starts_with(FORWARD_PROXY_PORT));
         let switch = Switch::of(&request, is_proxy);
         headers::strip_hop_by_hop(request.headers_mut());
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
         // workloads. The bytes of a flow may come from the workload itself.
-        match (peer, listener_port) {
-            (CallerIdentity::Mutual(peer), None) if self.is_same_trust_domain(peer) => {
-                headers::strip_internal(request.headers_mut())
-            }
-            _ => headers::strip_trusted_headers(request.headers_mut()),
+        if listener_port.is_none() && ends.is_same_trust_domain {
+            headers::strip_internal(request.headers_mut());
+        } else {
+            headers::strip_trusted_headers(request.headers_mut());
         }
         headers::set_forwarded_proto(request.headers_mut());
         record.request_id = headers::ensure_request_id(request.headers_mut());
-        if let CallerIdentity::Mutual(peer) = peer {
-            let svid = self.config.credentials.svid();
-            headers::append_xfcc(request.headers_mut(), svid.as_ref().map(|svid| svid.id()), peer);
+        if let Some(element) = &ends.xfcc {
+            headers::append_xfcc(request.headers_mut(), element);
         }
         let grpc = reply::is_grpc(request.headers());
-        let upstream_protocol = admitted
-            .as_ref()
-            .map_or(UpstreamProtocol::Http1, |admitted| select_upstream_protocol(admitted, &request, peer));
-        let received = Arc::new(AtomicU64::new(0));
-        let (counted, count) = (received.clone(), received);
-        let request =
-            request.map(|body| TrackedBody::wrap(body, move |ending| counted.store(ending.bytes, Ordering::Relaxed)));
         let mut record = self.config.recorder.open(record);
-        let request = request.map(|body| record.count_request_messages(body));
-        record.count_received(move || count.load(Ordering::Relaxed));
         let admitted = match admitted {
             Ok(admitted) => admitted,
-            Err(denial) => return denied_response(denial, record, grpc),
+            Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
+        let protocol = select_upstream_protocol(&admitted, &request, &caller.peer);
+        if !request.body().is_end_stream() {
+            let received = Arc::new(AtomicU64::new(0));
+            let counted = Arc::clone(&received);
+            let count = move |ending: BodyEnd| counted.store(ending.bytes, Ordering::Relaxed);
+            request = request.map(|body| record.count_request_messages(TrackedBody::wrap(body, count)));
+            record.count_received(move || received.load(Ordering::Relaxed));
+        }
         let downstream = caller.downstream_info(admitted.port.number);
-        let guarded = Box::pin(self.authorize_request(&view, &downstream, request, upstream_protocol)).await;
-        let AuthorizedRequest { request, response_headers, reasons, audit, permit } = match guarded {
-            Ok(guarded) => guarded,
+        let context = RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record };
+        Box::pin(Arc::clone(self).forward_request(request, context))
+    }
+
+    async fn forward_request(self: Arc<Self>, mut request: Request<Body>, context: RequestContext) -> Response<Body> {
+        let RequestContext {
+            ref view,
+            ref downstream,
+            ref admitted,
+            ref authority,
+            protocol,
+            switch,
+            grpc,
+            mut record,
+        } = context;
+        let (response_headers, permit) = match self.authorize_request(view, downstream, &mut request, protocol).await {
+            Ok((Admission { response_headers, reasons, audit, claims: _ }, permit)) => {
+                record.update(|record| {
+                    record.upstream.clone_from(&admitted.upstream);
+                    record.reasons.extend(reasons);
+                    record.audit = audit;
+                });
+                (response_headers, permit)
+            }
             Err(refusal) => return refusal_response(*refusal, record),
         };
-        record.update(|record| {
-            record.upstream = admitted.app.to_string();
-            record.reasons.extend(reasons);
-            record.audit = audit;
-        });
         if let Some(switch) = switch {
-            let upgrade = Upgrade { request, switch, authority, record, hold: Box::new(permit) };
-            return self.upgrade(&admitted, upgrade, grpc).await;
+            let upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(permit) };
+            return Box::pin(self.upgrade(admitted, upgrade, grpc)).await;
         }
-        let extensions = request.extensions().clone();
         let answered = tokio::select! {
             biased;
-            () = Oversize::of(&extensions) => Err(UpstreamError::too_large()),
-            answered = self.plain.send(request, admitted.app, &authority, upstream_protocol) => answered,
+            () = Oversize::of(request.extensions()) => Err(UpstreamError::too_large()),
+            answered = self.plain.send(request, admitted.app, authority, protocol) => answered,
         };
         match answered {
             Err(error) => upstream_error_response(&error, record, grpc),
-            Ok(answer) => {
-                let (mut head, incoming) = answer.response.into_parts();
+            Ok((response, lease)) => {
+                let (mut head, body) = response.into_parts();
                 headers::strip_hop_by_hop(&mut head.headers);
                 headers::strip_trusted_headers(&mut head.headers);
                 response_headers.apply(&mut head.headers);
@@ -120,8 +139,7 @@ impl Engine {
                     record.status = head.status.as_u16();
                     record.grpc_status = body::grpc_status(&head.headers);
                 });
-                let lease = answer.lease;
-                let body = TrackedBody::wrap(record.count_response_messages(body::incoming(incoming)), move |ending| {
+                let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {
                     record.finish(&ending);
                     drop((lease, permit));
                 });
@@ -131,47 +149,41 @@ impl Engine {
     }
 }
 
-/// A request that policies and circuit breaking allow.
-struct AuthorizedRequest {
-    request: Request<Body>,
-    response_headers: ResponseHeaders,
-    reasons: Vec<Reason>,
-    audit: bool,
-    permit: Option<Permit>,
+/// What is known about a request to a port that its peer may open.
+struct RequestContext {
+    view: Arc<View>,
+    downstream: DownstreamInfo,
+    admitted: Arc<AdmittedPort>,
+    authority: Authority,
+    protocol: UpstreamProtocol,
+    switch: Option<Switch>,
+    grpc: bool,
+    record: OpenRecord,
 }
 
 impl Engine {
+    /// Applies policies and circuit breaking.
     async fn authorize_request(
         &self,
         view: &View,
         downstream: &DownstreamInfo,
-        request: Request<Body>,
+        request: &mut Request<Body>,
         upstream_protocol: UpstreamProtocol,
-    ) -> Result<AuthorizedRequest, Box<Refusal>> {
-        let grpc = reply::is_grpc(request.headers());
-        let nothing = InboundPolicy::default();
-        let policy = view.workload.as_ref().map_or(&nothing, |workload| &workload.config.inbound);
+    ) -> Result<(Admission, Option<Permit>), Box<Refusal>> {
+        static NOTHING: LazyLock<InboundPolicy> = LazyLock::new(InboundPolicy::default);
+        let policy = view.workload.as_ref().map_or(&*NOTHING, |workload| &workload.config.inbound);
         let policy = &*mesh::request::policy_for_peer(view, policy, downstream.peer.as_ref().map(|peer| &peer.id));
         let admission = self.config.policy_enforcer.admit(policy, downstream, request).await?;
-        let Admission { request, response_headers, reasons, audit, claims: _ } = admission;
-        let permit = match policy.pool_of(downstream.port) {
-            None => None,
-            Some((pool, port)) => match self
-                .circuit_breaker(port)
-                .admit_request(&inbound_limits(pool), || upstream_protocol == UpstreamProtocol::Http1)
-                .await
-            {
-                Ok(permit) => Some(permit),
-                Err(_) => return Err(Box::new(overflow_refusal(reasons, audit, grpc))),
-            },
-        };
-        Ok(AuthorizedRequest { request, response_headers, reasons, audit, permit })
-    }
-
-    /// A remote cluster's CA vouches for its own workloads only, not for clients that they assert.
-    fn is_same_trust_domain(&self, peer: &PeerIdentity) -> bool {
-        let own = self.config.credentials.svid();
-        own.is_some_and(|own| own.id().trust_domain() == peer.id.trust_domain())
+        let Some((pool, port)) = policy.pool_of(downstream.port) else { return Ok((admission, None)) };
+        let is_exclusive = || upstream_protocol == UpstreamProtocol::Http1;
+        match Box::pin(async { self.circuit_breaker(port).admit_request(&inbound_limits(pool), is_exclusive).await })
+            .await
+        {
+            Ok(permit) => Ok((admission, Some(permit))),
+            Err(_) => {
+                Err(Box::new(overflow_refusal(admission.reasons, admission.audit, reply::is_grpc(request.headers()))))
+            }
+        }
     }
 
     /// Requests an upgrade from the application, on a connection of its own.

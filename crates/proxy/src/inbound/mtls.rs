@@ -1,6 +1,7 @@
 //! The mTLS port: one handshake, one authenticated peer, one HTTP/2 connection.
 
 use std::net::{IpAddr, SocketAddr};
+use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -16,12 +17,13 @@ use crate::body::chain;
 use crate::capsule::TLS_CAPSULE_FIRST_BYTE;
 use crate::datagram_protection::TlsRole;
 use crate::detect::Rewind;
-use crate::h2body::{self, H2Body};
+use crate::h2body;
 use crate::hbone::{self, Incoming, Settings};
 use crate::listen::AcceptedConnection;
 use crate::pool::http::END_GRACE;
 use crate::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
 use crate::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
+use crate::when_woken::when_woken;
 
 /// How long a connection to a terminating pod takes new requests. Meanwhile gateways learn to pick another pod for the next.
 const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
@@ -83,13 +85,11 @@ impl Engine {
         let is_local_cluster = own.is_none_or(|own| own.id().trust_domain() == peer.id.trust_domain());
         let settings = if is_local_cluster { settings } else { settings.across_clusters() };
         let drain = self.config.life.draining.child_token();
-        let caller = Caller { peer: CallerIdentity::Mutual(peer.clone()), source, destination_ip };
+        let caller = Caller::new(CallerIdentity::Mutual(peer.clone()), source, destination_ip);
         let engine = self.clone();
-        let datagrams = Arc::new(Mutex::new(datagrams));
-        let serve = hbone::serve(stream, &settings, drain.clone(), move |incoming| {
-            let (engine, caller, datagrams) = (engine.clone(), caller.clone(), datagrams.clone());
-            async move { engine.dispatch(incoming, caller, &datagrams).await }
-        });
+        let datagrams = Mutex::new(datagrams);
+        let dispatch = move |incoming| engine.dispatch(incoming, &caller, &datagrams);
+        let serve = hbone::serve(stream, &settings, drain.clone(), dispatch);
         tokio::pin!(serve);
         // Clients in other clusters know no pods, and would use this connection until the application is gone.
         let terminating = async {
@@ -99,9 +99,9 @@ impl Engine {
             std::future::pending().await
         };
         let result = tokio::select! {
-            never = terminating => never,
+            never = when_woken(terminating) => never,
             result = serve.as_mut() => result,
-            reason = self.config.credentials.wait_for_expiry(&peer) => {
+            reason = when_woken(self.config.credentials.wait_for_expiry(&peer)) => {
                 tracing::info!(peer = %peer.id, ?reason, "a connection must end");
                 // GOAWAY, a grace period for requests in flight, then close.
                 drain.cancel();
@@ -113,34 +113,29 @@ impl Engine {
         }
     }
 
-    async fn dispatch(
-        self: Arc<Self>,
-        incoming: Incoming,
-        caller: Caller,
+    /// The task of one stream. Flows have large futures, and requests must not carry room for them.
+    fn dispatch(
+        self: &Arc<Self>,
+        mut incoming: Incoming,
+        caller: &Arc<Caller>,
         side_channel: &Mutex<Option<DatagramChannel>>,
-    ) {
+    ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        let (engine, caller) = (Arc::clone(self), Arc::clone(caller));
         if incoming.is_connect_udp() {
             // They belong to the first flow, the only one.
             let datagrams = side_channel.lock().unwrap_or_else(PoisonError::into_inner).take();
-            return Box::pin(self.serve_connect_udp(incoming, caller, datagrams)).await;
+            return Box::pin(async move { engine.serve_connect_udp(incoming, caller, datagrams).await });
         }
         if let Some(protocol) = incoming.protocol() {
             tracing::debug!(protocol = protocol.as_str(), "a peer requested an unsupported protocol");
-            return incoming.refuse(http::StatusCode::NOT_IMPLEMENTED, Vec::new());
+            incoming.refuse(http::StatusCode::NOT_IMPLEMENTED, Vec::new());
+            return Box::pin(std::future::ready(()));
         }
         if incoming.request.method() == Method::CONNECT {
-            return Box::pin(self.serve_connect(incoming, caller)).await;
+            return Box::pin(engine.serve_connect(incoming, caller));
         }
-        let Incoming { mut request, body, mut respond, .. } = incoming;
-        crate::target::read_headers(&mut request);
-        let body = H2Body::wrap(body, request.headers());
-        let answer = Box::pin(self.serve_request(request.map(|()| body), caller, None));
-        let response = tokio::select! {
-            response = answer => response,
-            // The peer reset the stream: cancel the request to the application; its record says so.
-            _ = std::future::poll_fn(|cx| respond.poll_reset(cx)) => return,
-        };
-        h2body::respond(respond, response).await;
+        crate::target::read_headers(&mut incoming.request);
+        Box::pin(h2body::serve(incoming, move |request| engine.serve_request(request, &caller, None)))
     }
 }
 

@@ -1,5 +1,7 @@
 //! CONNECT-UDP flows of peers (RFC 9298): datagrams for a UDP port of the application.
 
+use std::sync::Arc;
+
 use http::{HeaderValue, StatusCode};
 use tokio::net::UdpSocket;
 
@@ -17,7 +19,7 @@ impl Engine {
     pub(super) async fn serve_connect_udp(
         &self,
         incoming: Incoming,
-        caller: Caller,
+        caller: Arc<Caller>,
         datagrams: Option<DatagramChannel>,
     ) {
         let authority = incoming.request.uri().authority().cloned();
@@ -28,7 +30,7 @@ impl Engine {
         let view = self.config.directory.view();
         let (decision, admitted) = self.authorize_port(&view, &caller, port, true);
         let mut record = self.begin_record("udp", authority.to_string(), &view, &caller);
-        Self::apply_decision(&mut record, decision);
+        Self::apply_decision(&mut record, &decision);
         let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(denial) => {

@@ -75,7 +75,7 @@ pub(super) struct DeferredOutcome {
     destination: Arc<Destination>,
     observed: OutlierContext,
     key: TargetKey,
-    metrics: Metrics,
+    metrics: Arc<Metrics>,
 }
 
 impl DeferredOutcome {

@@ -12,9 +12,9 @@ use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
-use super::exchange::{Origin, Server, unmeshed_server_label};
+use super::exchange::{Origin, server_party, unmeshed_server_label};
 use super::{Engine, remote_key};
-use crate::access::{OpenRecord, Record, WorkloadMetadata};
+use crate::access::{OpenRecord, Party, Server};
 use crate::body::{Body, chain};
 use crate::circuit_breaker::Permit;
 use crate::error::UpstreamError;
@@ -130,7 +130,7 @@ impl Engine {
                     .admit_connection(&decision.policy.pool)
                     .map_err(UpstreamError::overflow)?;
                 let addresses = self.dns_cache.addresses(&*self.config.resolver, host, decision.port, false).await?;
-                let origin = Origin { host, addresses, party: WorkloadMetadata::default() };
+                let origin = Origin { host, addresses, party: Party::default() };
                 let connected = self.connect_origin(decision, origin, ingress).await?;
                 Ok(Established { connected, chosen: None, permit: Some(permit), attempts: 1 })
             }
@@ -149,7 +149,7 @@ impl Engine {
             return self.connect_udp_origin(decision, origin).await;
         }
         let Origin { host, addresses, party } = origin;
-        let view = self.config.directory.view();
+        let view = self.view();
         let mut failed = None;
         for address in addresses {
             let target = DialTarget {
@@ -167,7 +167,7 @@ impl Engine {
                         Some(settings) => origin::tunnel(io, settings, decision.connect_timeout).await?,
                         None => io,
                     };
-                    let server = Server { party, upstream: address.to_string(), ..Server::default() };
+                    let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
                     return Ok(Connected { upstream: Upstream::Origin(io), server, hold: Box::new(()) });
                 }
                 Err(error) => failed.get_or_insert(error),
@@ -222,19 +222,20 @@ impl Engine {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
                 let io = open_flow(&lease, &address.ip().to_string(), address.port(), decision).await?;
-                let party = self.server(decision, target, endpoint, Some(expected));
-                let upstream = key.address.to_string();
+                let party = server_party(&self.view(), decision, target, endpoint, Some(expected));
+                let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
                 Ok(Connected { upstream: Upstream::Tunnel(io), server, hold: Box::new(lease) })
             }
             Target::Local { endpoint, address, expected: None, .. } => {
-                let party = self.server(decision, target, endpoint, None);
+                let party = server_party(&self.view(), decision, target, endpoint, None);
                 let origin = Origin { host: named, addresses: vec![*address], party };
                 self.connect_origin(decision, origin, ingress).await
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
-                let origin = Origin { host, addresses, party: self.server(decision, target, host, None) };
+                let origin =
+                    Origin { host, addresses, party: server_party(&self.view(), decision, target, host, None) };
                 self.connect_origin(decision, origin, ingress).await
             }
             Target::Remote { expected, .. } => {
@@ -255,9 +256,15 @@ impl Engine {
                     () = remote.lost.cancelled() => return Err(dial::path_lost(&authority)),
                 };
                 let expiry = abort_on_identity_expiry(self, &hbone, remote.peer.clone());
-                let party = self.server(decision, target, &remote.endpoint, Some(&remote.peer.id));
+                let party = server_party(&self.view(), decision, target, &remote.endpoint, Some(&remote.peer.id));
                 let unmeshed = unmeshed_server_label(target, Some(&remote.via));
-                let server = Server { party, upstream: authority, via: Some(remote.via), mutual_tls: true, unmeshed };
+                let server = Server {
+                    party,
+                    upstream: authority.into(),
+                    via: Some(remote.via.into()),
+                    mutual_tls: true,
+                    unmeshed,
+                };
                 let upstream = match remote.datagrams {
                     Some(datagrams) => Upstream::WithSideChannel(io, Box::new(datagrams)),
                     None => Upstream::Tunnel(io),
@@ -278,15 +285,6 @@ impl Engine {
         end_with_identity(&hbone, credentials, peer);
         Ok(hbone)
     }
-}
-
-/// Adds the server to a record.
-pub(super) fn note_server(record: &mut Record, server: Server) {
-    record.destination = server.party;
-    record.upstream = server.upstream;
-    record.gateways = server.via;
-    record.unmeshed_server = server.unmeshed;
-    record.mutual_tls = server.mutual_tls;
 }
 
 /// Opens a flow and waits until the server side is connected: before that, a retry loses no bytes of the client.

@@ -242,6 +242,14 @@ impl IngressKind {
         }
     }
 
+    /// The client behind trusted hops, at a gateway.
+    pub(super) fn remote_ip(&self) -> Option<IpAddr> {
+        match self {
+            Self::Gateway(context) => context.remote_ip,
+            _ => None,
+        }
+    }
+
     /// The address that the client connected to; `None` if it gave this proxy a name.
     pub(super) fn dialled(&self, view: &View) -> Option<SocketAddr> {
         let port = match self {

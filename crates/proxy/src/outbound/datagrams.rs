@@ -8,12 +8,12 @@ use bytes::Bytes;
 use mesh::request::RouteDecision;
 use tokio::sync::mpsc;
 
-use super::connect::{Connected, Established, Upstream, note_server};
+use super::connect::{Connected, Established, Upstream};
 use super::context::{IngressKind, OriginalDestination};
-use super::exchange::{Origin, Server};
+use super::exchange::Origin;
 use super::stream::authority_of;
 use super::{Engine, Outbound};
-use crate::access::{ClosedBy, Record, Reporter};
+use crate::access::{ClosedBy, Record, Reporter, Server};
 use crate::copy::CopyProgress;
 use crate::error::{UpstreamError, flag};
 use crate::udp::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
@@ -31,7 +31,7 @@ impl Outbound {
         let decision = self.0.decide_connection(&host, ingress.port(), &ingress).await;
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
-        record.source = self.0.source(&ingress);
+        record.source = self.0.source(&self.0.view(), &ingress);
         record.set_downstream_address(ingress.source(), None);
         let mut local = LocalEndpoint::Queue(from, to);
         match Box::pin(self.0.establish(&decision, &host, &ingress)).await {
@@ -56,7 +56,7 @@ impl Outbound {
 impl Engine {
     async fn exchange_datagrams(&self, local: &mut LocalEndpoint, connected: Connected, mut record: Record) {
         let Connected { upstream, server, hold } = connected;
-        note_server(&mut record, server);
+        record.set_server(&server);
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
         let report = |counts: &DatagramCounters| {
@@ -104,7 +104,7 @@ impl Engine {
         });
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);
         tracing::debug!(revision = decision.revision, %address, "datagrams go to a server without a sidecar");
-        let server = Server { party, upstream: address.to_string(), ..Server::default() };
+        let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
         Ok(Connected { upstream: Upstream::UdpOrigin(local), server, hold: Box::new(hold) })
     }
 }

@@ -1,10 +1,12 @@
-//! Route decisions on the newest view, which wait for the services that they need.
+//! Route decisions, which wait for the services that they need.
+//!
+//! A request takes the view once, and everything about it is of that revision. Only a decision that had to wait replaces it.
 
 use std::sync::Arc;
 
 use http::request::Parts;
 use http::uri::Authority;
-use mesh::model::{Destination, Host, Reason, View};
+use mesh::model::{Destination, Host, Reason, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
@@ -35,23 +37,30 @@ impl Outbound {
     pub async fn explain(&self, question: &ExplainRequest) -> RouteDecision {
         let http = question.http("http");
         let (connection, entry) = (ConnectionFacts::default(), EntryPoint::Workload);
-        let host = self.0.host(&question.named_host());
+        let view = &mut self.0.view();
+        let host = self.0.host(view, &question.named_host());
         let query = RouteQuery { host, port: question.port, http: Some(http), connection, claims: None, entry };
-        self.0.decide_by_host(query, &question.host).await
+        self.0.decide_by_host(view, query, &question.host).await
     }
 
     /// The decision for an opaque connection, of which only the SNI is read.
     pub async fn explain_connection(&self, question: &ExplainRequest) -> RouteDecision {
         let connection = ConnectionFacts { sni: question.sni.as_deref(), ..ConnectionFacts::default() };
-        let (host, entry) = (self.0.host(&question.host), EntryPoint::Workload);
-        self.0.decide(&RouteQuery { host, port: question.port, http: None, connection, claims: None, entry }).await
+        let view = &mut self.0.view();
+        let (host, entry) = (self.0.host(view, &question.host), EntryPoint::Workload);
+        self.0
+            .decide(view, &RouteQuery { host, port: question.port, http: None, connection, claims: None, entry })
+            .await
     }
 
     /// The decision for a UDP flow.
     pub async fn explain_datagrams(&self, question: &ExplainRequest) -> RouteDecision {
         let connection = ConnectionFacts { udp: true, ..ConnectionFacts::default() };
-        let (host, entry) = (self.0.host(&question.host), EntryPoint::Workload);
-        self.0.decide(&RouteQuery { host, port: question.port, http: None, connection, claims: None, entry }).await
+        let view = &mut self.0.view();
+        let (host, entry) = (self.0.host(view, &question.host), EntryPoint::Workload);
+        self.0
+            .decide(view, &RouteQuery { host, port: question.port, http: None, connection, claims: None, entry })
+            .await
     }
 
     /// The same at a port of a gateway; `http` tells whether it reads requests there or relays bytes.
@@ -64,17 +73,17 @@ impl Outbound {
         let ingress = IngressKind::Gateway(Arc::new(context));
         let http = http.then(|| question.http(ingress.scheme()));
         let (connection, entry) = (ingress.facts(), ingress.entry());
-        let host = self.0.host(&if http.is_some() { question.named_host() } else { question.host.clone() });
+        let view = &mut self.0.view();
+        let host = self.0.host(view, &if http.is_some() { question.named_host() } else { question.host.clone() });
         self.0
-            .decide(&RouteQuery { host, port: ingress.port(), http, connection, claims: ingress.claims(), entry })
+            .decide(view, &RouteQuery { host, port: ingress.port(), http, connection, claims: ingress.claims(), entry })
             .await
     }
 }
 
 impl Engine {
     /// A host as the workload names it: short names are in its namespace.
-    pub(super) fn host(&self, host: &str) -> Host {
-        let view = self.config.directory.view();
+    pub(super) fn host(&self, view: &View, host: &str) -> Host {
         let namespace = view.workload.as_deref().map_or(&self.config.namespace, |workload| &workload.namespace);
         Host::parse(host, namespace)
     }
@@ -82,12 +91,15 @@ impl Engine {
     /// The decision for a connection of which only host and port are known.
     pub(super) async fn decide_connection(&self, host: &str, port: u16, ingress: &IngressKind) -> RouteDecision {
         let (connection, entry) = (ingress.facts(), ingress.entry());
-        self.decide(&RouteQuery { host: self.host(host), port, http: None, connection, claims: None, entry }).await
+        let view = &mut self.view();
+        let host = self.host(view, host);
+        self.decide(view, &RouteQuery { host, port, http: None, connection, claims: None, entry }).await
     }
 
     /// The decision for a request.
     pub(super) async fn decide_http(
         &self,
+        view: &mut Arc<View>,
         head: &Parts,
         authority: &Authority,
         ingress: &IngressKind,
@@ -99,7 +111,7 @@ impl Engine {
             None => ingress.host_and_port(authority),
         };
         let query = RouteQuery {
-            host: self.host(host),
+            host: self.host(view, host),
             port,
             http: Some(facts(head, authority, ingress)),
             connection: ingress.facts(),
@@ -109,51 +121,65 @@ impl Engine {
         // A whole URL may also be sent to its own server (RFC 9112 §3.2.2), which the mesh may know only by name.
         let maybe_own_server =
             for_proxy && head.method != http::Method::CONNECT && authority.port_u16().unwrap_or(80) == port;
-        match ingress {
-            IngressKind::CapturedByHost(original_dst) if maybe_own_server => {
-                let decision = self.decide(&query).await;
-                if is_known(&decision) {
-                    return decision;
-                }
-                self.decide_by_host(RouteQuery { host: self.host(authority.host()), ..query }, &original_dst.host).await
-            }
-            IngressKind::CapturedByHost(original_dst) => self.decide_by_host(query, &original_dst.host).await,
-            _ => self.decide(&query).await,
-        }
-    }
-
-    /// For the host of the query if the mesh knows it, else for the one that was dialled.
-    async fn decide_by_host(&self, query: RouteQuery<'_>, dialled: &str) -> RouteDecision {
-        let decision = self.decide(&query).await;
+        let decision = self.decide(view, &query).await;
+        let IngressKind::CapturedByHost(original_dst) = ingress else { return decision };
         if is_known(&decision) {
             return decision;
         }
-        self.decide(&RouteQuery { host: self.host(dialled), ..query }).await
+        drop(decision);
+        let others = async {
+            if maybe_own_server {
+                let host = self.host(view, authority.host());
+                return self.decide_by_host(view, RouteQuery { host, ..query }, &original_dst.host).await;
+            }
+            let host = self.host(view, &original_dst.host);
+            self.decide(view, &RouteQuery { host, ..query }).await
+        };
+        Box::pin(others).await
     }
 
-    pub(super) async fn decide(&self, query: &RouteQuery<'_>) -> RouteDecision {
-        self.decide_with(query, mesh::request::route).await
+    /// For the host of the query if the mesh knows it, else for the one that was dialled.
+    async fn decide_by_host(&self, view: &mut Arc<View>, query: RouteQuery<'_>, dialled: &str) -> RouteDecision {
+        let decision = self.decide(view, &query).await;
+        if is_known(&decision) {
+            return decision;
+        }
+        let host = self.host(view, dialled);
+        self.decide(view, &RouteQuery { host, ..query }).await
+    }
+
+    pub(super) async fn decide(&self, view: &mut Arc<View>, query: &RouteQuery<'_>) -> RouteDecision {
+        self.decide_with(view, query, mesh::request::route).await
     }
 
     /// The decision for the proxy's own requests: route rules do not apply.
-    pub(super) async fn decide_to(&self, destination: &Destination, query: &RouteQuery<'_>) -> RouteDecision {
-        self.decide_with(query, |view, request| mesh::request::route_to(view, destination, request)).await
+    pub(super) async fn decide_to(
+        &self,
+        view: &mut Arc<View>,
+        to: &Destination,
+        query: &RouteQuery<'_>,
+    ) -> RouteDecision {
+        self.decide_with(view, query, |view, request| mesh::request::route_to(view, to, request)).await
     }
 
     async fn decide_with(
         &self,
+        view: &mut Arc<View>,
         query: &RouteQuery<'_>,
         route: impl Fn(&View, &RouteRequest<'_>) -> RouteDecision,
     ) -> RouteDecision {
         let RouteQuery { host, port, http, connection, claims, entry } = query;
-        if let (Some(service), EntryPoint::Workload) = (host.service(), entry) {
-            // Also for services that the view contains: the directory drops those that nobody demands.
+        if let (Some(service), EntryPoint::Workload) = (host.service(), entry)
+            && !self.keep(view, service)
+        {
             self.config.directory.demand(service).await;
+            *view = self.view();
         }
         if let (Host::Address(address), EntryPoint::Workload) = (host, entry)
-            && !mesh::request::has_address(&self.config.directory.view(), *address)
+            && !mesh::request::has_address(view, *address)
         {
             self.config.directory.demand_address(*address).await;
+            *view = self.view();
         }
         // The same random choice in every round, so that all rounds need the same services.
         let entropy = rand::random();
@@ -161,27 +187,32 @@ impl Engine {
         let request = RouteRequest { host, port: *port, http, connection, claims, entry_point: *entry, entropy };
         let mut last_demanded = None;
         for _ in 0..ROUNDS_MAX {
-            let view: Arc<View> = self.config.directory.view();
-            let decision = route(&view, &request);
-            match &decision.missing_service {
-                Some(service) if last_demanded.as_ref() != Some(service) => {
-                    self.config.directory.demand(service).await;
-                    last_demanded = Some(service.clone());
+            let missing = match route(view, &request) {
+                RouteDecision { missing_service: Some(service), .. } if last_demanded.as_ref() != Some(&service) => {
+                    service
                 }
-                _ => return self.keep_in_view(host, decision).await,
-            }
+                decision => {
+                    // The service was used, even if the request named another host.
+                    if let Some(service) = decision.service.as_ref().filter(|service| host.service() != Some(*service))
+                    {
+                        self.keep(view, service);
+                    }
+                    return decision;
+                }
+            };
+            self.config.directory.demand(&missing).await;
+            (*view, last_demanded) = (self.view(), Some(missing));
         }
-        route(&self.config.directory.view(), &request)
+        route(view, &request)
     }
 
-    /// Keeps the service of a decision in the view: it was used, even if the request named another host.
-    async fn keep_in_view(&self, host: &Host, decision: RouteDecision) -> RouteDecision {
-        if let Some(service) = decision.service.as_ref().filter(|service| host.service() != Some(*service))
-            && !service.is_service_entry()
-        {
-            self.config.directory.demand(service).await;
+    /// Whether the view has a service; if so, later views keep it.
+    fn keep(&self, view: &View, service: &ServiceName) -> bool {
+        let is_there = view.services.contains_key(service);
+        if is_there {
+            self.config.directory.keep(service);
         }
-        decision
+        is_there
     }
 }
 

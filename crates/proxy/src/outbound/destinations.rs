@@ -7,7 +7,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use mesh::model::{OutlierDetection, TrafficPolicy};
+use foldhash::fast::RandomState;
+use mesh::model::{OutlierDetection, ServiceName, TrafficPolicy};
 use mesh::request::{HashRing, Outcome, Outliers, RouteDecision, RouteOutcome, Tier};
 use tokio::time::Instant;
 
@@ -28,7 +29,7 @@ const FIRST_SEEN_MAX: usize = 4096;
 /// A destination as policies define it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub(super) struct DestinationKey {
-    host: String,
+    service: Option<ServiceName>,
     subset: String,
     port: u16,
     /// A TCP port with the same number is another one.
@@ -37,9 +38,12 @@ pub(super) struct DestinationKey {
 
 impl DestinationKey {
     fn of(decision: &RouteDecision) -> Self {
-        let host = decision.service.as_ref().map(ToString::to_string).unwrap_or_default();
         let (subset, udp) = (decision.subset.clone().unwrap_or_default(), decision.protocol.is_udp());
-        Self { host, subset, port: decision.port, udp }
+        Self { service: decision.service.clone(), subset, port: decision.port, udp }
+    }
+
+    fn host(&self) -> String {
+        self.service.as_ref().map(ToString::to_string).unwrap_or_default()
     }
 }
 
@@ -48,7 +52,7 @@ impl std::fmt::Display for DestinationKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let subset = if self.subset.is_empty() { String::new() } else { format!(" {}", self.subset) };
         let udp = if self.udp { "/udp" } else { "" };
-        write!(f, "{}{subset} {}{udp}", self.host, self.port)
+        write!(f, "{}{subset} {}{udp}", self.host(), self.port)
     }
 }
 
@@ -75,7 +79,7 @@ struct Health {
 
 /// All destinations.
 #[derive(Debug, Default)]
-pub(super) struct Destinations(Mutex<HashMap<DestinationKey, Arc<Destination>>>);
+pub(super) struct Destinations(Mutex<HashMap<DestinationKey, Arc<Destination>, RandomState>>);
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -115,7 +119,7 @@ impl Destinations {
     }
 }
 
-fn forget_oldest(all: &mut HashMap<DestinationKey, Arc<Destination>>) {
+fn forget_oldest(all: &mut HashMap<DestinationKey, Arc<Destination>, RandomState>) {
     let idle = all.iter().filter(|(_, known)| Arc::strong_count(known) == 1 && known.circuit_breaker.is_idle());
     if let Some(oldest) = idle.max_by_key(|(_, known)| known.unused()).map(|(key, _)| key.clone()) {
         all.remove(&oldest);
@@ -171,10 +175,10 @@ impl Destination {
     /// Whether an endpoint is ejected: only while the policy still has outlier detection. Endpoints without requests have no
     /// outcomes by which [`Self::observe`] would notice that it was removed.
     pub(super) fn is_ejected(&self, decision: &RouteDecision, key: &TargetKey) -> bool {
-        let health = lock(&self.health);
-        decision.policy.outlier.is_some()
-            && health.rules.is_some()
-            && health.outliers.is_ejected(key, Instant::now().into_std())
+        decision.policy.outlier.is_some() && {
+            let health = lock(&self.health);
+            health.rules.is_some() && health.outliers.is_ejected(key, Instant::now().into_std())
+        }
     }
 
     /// Reports the outcome of an attempt at an endpoint to outlier detection.
@@ -192,7 +196,7 @@ impl Destination {
         if let Some(detector) = outliers.observe(rules, key, outcome, policy.targets, now) {
             drop(health);
             tracing::info!(destination = %self.key, endpoint = %key, detector = detector.as_str(), "an endpoint was ejected");
-            metrics.policy_event(MetricEvent::Ejected(detector.as_str()), &self.key.host);
+            metrics.policy_event(MetricEvent::Ejected(detector.as_str()), &self.key.host());
         }
     }
 

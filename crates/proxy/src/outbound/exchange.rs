@@ -1,6 +1,5 @@
 //! One exchange with one target: a request is sent, the head of a response comes back.
 
-use std::any::Any;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -9,21 +8,20 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::uri::Authority;
 use http::{HeaderName, HeaderValue, Request, Response, request};
-use hyper::body::Incoming;
-use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, TrafficPolicy};
+use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, TrafficPolicy, View};
 use mesh::request::{Failure, RouteDecision, Target};
 
 use super::attempt::Attempts;
 use super::context::IngressKind;
 use super::{Engine, remote_key};
-use crate::access::{self, GatewayPath, WorkloadMetadata};
+use crate::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
 use crate::body::{Body, Replay};
 use crate::error::UpstreamError;
 use crate::headers;
 use crate::pool::dial::{self, LocalKey, RemoteKey};
 use crate::pool::http::{ConnectionParts, HttpConnection, Pings};
 use crate::pool::origin::DialTarget;
-use crate::pool::plain::UpstreamProtocol;
+use crate::pool::plain::{ConnectionLease, UpstreamProtocol};
 use crate::pool::preconnect::PoolRequest;
 use crate::pool::{Lease, Policy};
 
@@ -32,21 +30,9 @@ const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count
 
 /// The head of a response, and everything that must outlive its body.
 pub(super) struct Exchange {
-    pub(super) response: Response<Incoming>,
-    pub(super) server: Server,
-    /// Leases and load guards.
-    pub(super) hold: Box<dyn Any + Send>,
-}
-
-/// The server that responded.
-#[derive(Debug, Clone, Default)]
-pub(super) struct Server {
-    pub(super) party: WorkloadMetadata,
-    pub(super) upstream: String,
-    pub(super) via: Option<GatewayPath>,
-    pub(super) mutual_tls: bool,
-    /// Set where a gateway serves on behalf of the server.
-    pub(super) unmeshed: Option<Arc<str>>,
+    pub(super) response: Response<Body>,
+    pub(super) server: Arc<Server>,
+    pub(super) lease: ConnectionLease,
 }
 
 /// The label of a server without a sidecar, for access records.
@@ -58,6 +44,8 @@ pub(super) fn unmeshed_server_label(target: &Target, via: Option<&GatewayPath>) 
 
 /// One request that may be sent more than once.
 pub(super) struct OutgoingRequest<'a> {
+    /// What it was decided on.
+    pub(super) view: &'a Arc<View>,
     pub(super) head: &'a request::Parts,
     pub(super) authority: &'a Authority,
     pub(super) body: &'a Replay,
@@ -73,8 +61,11 @@ impl OutgoingRequest<'_> {
         let body =
             self.body.attempt().ok_or_else(|| UpstreamError::connect("the request body cannot be sent again"))?;
         let mut request = Request::from_parts(self.head.clone(), body);
-        let attempt = self.attempt.load(Ordering::Relaxed).max(1);
-        request.headers_mut().insert(ATTEMPT_COUNT, HeaderValue::from(attempt));
+        let attempt = match self.attempt.load(Ordering::Relaxed) {
+            ..=1 => HeaderValue::from_static("1"),
+            later => later.into(),
+        };
+        request.headers_mut().insert(ATTEMPT_COUNT, attempt);
         match self.ingress {
             // Operators' header rules must not set the client's identity either.
             IngressKind::Gateway(_) => {}
@@ -101,41 +92,60 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let decision = attempts.decision;
-        match target {
-            Target::Local { endpoint, address, expected: Some(expected), .. } => {
-                let key = LocalKey::of(*address, expected);
-                let policy = Policy::SHARED.within(&decision.policy.pool);
-                let lease =
-                    self.local.get_with_policy(&key, policy, || self.dial_local(decision, &key, endpoint)).await?;
-                let server = Server { upstream: key.address.to_string(), ..self.server_over(decision, target, &lease) };
-                self.exchange_with_sidecar(lease, address.port(), outgoing, server).await
-            }
-            Target::Local { endpoint, address, expected: None, .. } => {
-                let party = self.server(decision, target, endpoint, None);
-                let host = outgoing.authority.host();
-                let origin = Origin { host, addresses: vec![*address], party };
-                self.exchange_with_origin(decision, origin, outgoing).await
+        // Everything else is boxed, so that the future of each request has no room for it.
+        let Target::Local { endpoint, address, expected: Some(expected), .. } = target else {
+            return match target {
+                Target::Remote { .. } => Box::pin(self.exchange_with_remote(attempts, target, outgoing)).await,
+                _ => Box::pin(self.exchange_with_unmeshed(decision, target, outgoing)).await,
+            };
+        };
+        let key = LocalKey::of(*address, expected);
+        let policy = Policy::SHARED.within(&decision.policy.pool);
+        let lease = self.local.get_with_policy(&key, policy, || self.dial_local(decision, &key, endpoint)).await?;
+        let server = server_over(outgoing.view, decision, target, &lease, || key.address.to_string());
+        self.exchange_with_sidecar(lease, address.port(), outgoing, server).await
+    }
+
+    async fn exchange_with_unmeshed(
+        &self,
+        decision: &RouteDecision,
+        target: &Target,
+        outgoing: &OutgoingRequest<'_>,
+    ) -> Result<Exchange, UpstreamError> {
+        let party = |pod| server_party(outgoing.view, decision, target, pod, None);
+        let origin = match target {
+            Target::Local { endpoint, address, .. } => {
+                Origin { host: outgoing.authority.host(), addresses: vec![*address], party: party(endpoint) }
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
-                let origin = Origin { host, addresses, party: self.server(decision, target, host, None) };
-                self.exchange_with_origin(decision, origin, outgoing).await
+                Origin { host, addresses, party: party(host) }
             }
-            Target::Remote { expected, cluster, .. } => {
-                let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let leasing = Box::pin(self.remote_lease(decision, &key, expected, outgoing));
-                let lease = attempts.within_upstream_wait(leasing).await?;
-                let upstream = format!("{} in {cluster}", key.service);
-                let server = Server { upstream, ..self.server_over(decision, target, &lease) };
-                let pod = lease.endpoint.clone();
-                let exchange = self.exchange_with_sidecar(lease, key.port, outgoing, server).await;
-                if exchange.as_ref().is_err_and(is_pod_ending) {
-                    // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
-                    self.remote.evict(&key, |connection| connection.endpoint == pod);
-                }
-                exchange
-            }
+            Target::Remote { .. } => return Err(UpstreamError::connect("the server is in another cluster")),
+        };
+        self.exchange_with_origin(decision, origin, outgoing).await
+    }
+
+    async fn exchange_with_remote(
+        &self,
+        attempts: &Attempts<'_>,
+        target: &Target,
+        outgoing: &OutgoingRequest<'_>,
+    ) -> Result<Exchange, UpstreamError> {
+        let decision = attempts.decision;
+        let (Target::Remote { expected, cluster, .. }, Some(key)) = (target, remote_key(decision, target)) else {
+            return Err(UpstreamError::connect("no service"));
+        };
+        let leasing = Box::pin(self.remote_lease(decision, &key, expected, outgoing));
+        let lease = attempts.within_upstream_wait(leasing).await?;
+        let server = server_over(outgoing.view, decision, target, &lease, || format!("{} in {cluster}", key.service));
+        let pod = lease.endpoint.clone();
+        let exchange = self.exchange_with_sidecar(lease, key.port, outgoing, server).await;
+        if exchange.as_ref().is_err_and(is_pod_ending) {
+            // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
+            self.remote.evict(&key, |connection| connection.endpoint == pod);
         }
+        exchange
     }
 
     /// A connection to a server in another cluster.
@@ -163,19 +173,26 @@ impl Engine {
         lease: Lease<HttpConnection>,
         port: u16,
         outgoing: &OutgoingRequest<'_>,
-        server: Server,
+        server: Arc<Server>,
     ) -> Result<Exchange, UpstreamError> {
-        let upstream = server.upstream.as_str();
-        let mut request = outgoing.request(Some(port))?;
-        headers::to_http2(&mut request, outgoing.authority);
-        crate::target::write_headers(&mut request);
-        let response = await_response(&lease, request, outgoing, upstream).await?;
+        let upstream = &server.upstream;
+        let sent = {
+            let mut request = outgoing.request(Some(port))?;
+            headers::to_http2(&mut request, outgoing.authority);
+            crate::target::write_headers(&mut request);
+            lease.send(request, upstream)
+        };
+        let response = tokio::select! {
+            biased;
+            response = sent => response?,
+            error = path_down(&lease, outgoing) => return Err(error),
+        };
         // A refusal that is not retriable is the response: its text is from the server's sidecar.
         let refusal = UpstreamError::from_response(response.status(), response.headers(), upstream);
         if let Some(error) = refusal.filter(|error| error.denial.is_some_and(mesh::model::Denial::is_retriable)) {
             return Err(error);
         }
-        Ok(Exchange { response, server, hold: Box::new(lease) })
+        Ok(Exchange { response, server, lease: ConnectionLease::Http2(lease) })
     }
 
     /// One exchange with a server that has no sidecar, at the first of its addresses that accepts a connection.
@@ -187,7 +204,7 @@ impl Engine {
     ) -> Result<Exchange, UpstreamError> {
         let Origin { host, addresses, party } = origin;
         let protocol = upstream_protocol(decision.protocol, &decision.policy, outgoing.head);
-        let view = self.config.directory.view();
+        let view = outgoing.view;
         let mut failed = None;
         for address in addresses {
             let target = DialTarget {
@@ -195,7 +212,7 @@ impl Engine {
                 host,
                 policy: &decision.policy,
                 source: outgoing.ingress.source(),
-                dialled: outgoing.ingress.dialled(&view),
+                dialled: outgoing.ingress.dialled(view),
                 timeout: decision.connect_timeout,
                 alpn: &[],
             };
@@ -203,10 +220,10 @@ impl Engine {
             if is_outside(decision) {
                 request.headers_mut().remove(headers::XFCC);
             }
-            match self.direct.send(request, outgoing.authority, protocol, &target, &view).await {
+            match self.direct.send(request, outgoing.authority, protocol, &target, view).await {
                 Ok((response, lease)) => {
-                    let server = Server { party, upstream: address.to_string(), ..Server::default() };
-                    return Ok(Exchange { response, server, hold: Box::new(lease) });
+                    let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
+                    return Ok(Exchange { response, server: Arc::new(server), lease });
                 }
                 // Nothing was sent, so the next address may be tried.
                 Err(error) if error.failure == Failure::Connect => failed.get_or_insert(error),
@@ -231,84 +248,64 @@ impl Engine {
             ConnectionParts { peer: Some(peer), endpoint: endpoint.to_owned(), pings, ..ConnectionParts::from(io) };
         HttpConnection::handshake(parts, &self.config.credentials).await
     }
-
-    /// What is known about the server at the other end of a connection to a sidecar.
-    fn server_over(&self, decision: &RouteDecision, target: &Target, lease: &HttpConnection) -> Server {
-        let identity = lease.peer.as_ref().map(|peer| &peer.id);
-        let party = self.server(decision, target, &lease.endpoint, identity);
-        let unmeshed = unmeshed_server_label(target, lease.via.as_ref());
-        Server { party, upstream: String::new(), via: lease.via.clone(), mutual_tls: identity.is_some(), unmeshed }
-    }
-
-    /// The server, by the labels of a target and an authenticated identity.
-    pub(super) fn server(
-        &self,
-        decision: &RouteDecision,
-        target: &Target,
-        pod: &str,
-        identity: Option<&SpiffeId>,
-    ) -> WorkloadMetadata {
-        let view = self.config.directory.view();
-        let service = decision.service.as_ref().and_then(|name| view.services.get(name));
-        let labels = match target {
-            Target::Local { endpoint, .. } => service
-                .and_then(|service| service.endpoints.iter().find(|known| known.name == *endpoint))
-                .map(|known| &known.labels),
-            Target::Hostname { .. } => None,
-            Target::Remote { group, .. } => Some(&group.labels),
-        };
-        let described = match labels {
-            Some(labels) => WorkloadMetadata::of_pod(pod, labels),
-            None => WorkloadMetadata::of_pod(pod, &Labels::new()),
-        };
-        let WorkloadMetadata { namespace, identity, cluster, .. } = self.party_of(identity);
-        let of_service = || decision.service.as_ref().map(|service| service.namespace().to_string());
-        let namespace = Some(namespace).filter(|known| !known.is_empty()).or_else(of_service).unwrap_or_default();
-        WorkloadMetadata { namespace, identity, cluster, ..described }
-    }
-
-    /// The workload of an authenticated identity.
-    pub(super) fn party_of(&self, identity: Option<&SpiffeId>) -> WorkloadMetadata {
-        let Some(identity) = identity else { return self.own_cluster() };
-        let view = self.config.directory.view();
-        let own = view.mesh.as_deref().filter(|mesh| mesh.trust_domain == *identity.trust_domain());
-        let cluster = own.map(|mesh| mesh.cluster.to_string());
-        let remote = || view.cluster_of(identity.trust_domain()).map(|cluster| cluster.name.to_string());
-        WorkloadMetadata {
-            cluster: cluster.or_else(remote).unwrap_or_default(),
-            ..WorkloadMetadata::of_identity(identity)
-        }
-    }
-
-    fn own_cluster(&self) -> WorkloadMetadata {
-        let view = self.config.directory.view();
-        WorkloadMetadata {
-            cluster: view.cluster().map(ToString::to_string).unwrap_or_default(),
-            ..WorkloadMetadata::default()
-        }
-    }
 }
 
-/// Waits for the head of a response; a repeatable request fails when the path below its connection goes down.
-async fn await_response(
-    lease: &HttpConnection,
-    request: Request<Body>,
-    outgoing: &OutgoingRequest<'_>,
-    upstream: &str,
-) -> Result<Response<Incoming>, UpstreamError> {
-    let send = lease.send(request, upstream);
-    tokio::pin!(send);
-    tokio::select! {
-        biased;
-        response = send.as_mut() => return response,
-        () = lease.lost(), if outgoing.idempotent => {
-            if outgoing.body.is_replayable() {
-                let path = lease.via.as_ref().map(|via| via.path.as_str()).unwrap_or_default();
-                return Err(UpstreamError::path_down(path));
-            }
+/// What is known about the server at the other end of a connection to a sidecar.
+fn server_over(
+    view: &Arc<View>,
+    decision: &RouteDecision,
+    target: &Target,
+    connection: &HttpConnection,
+    upstream: impl FnOnce() -> String,
+) -> Arc<Server> {
+    connection.server.get(view, &decision.service, || {
+        let identity = connection.peer.as_ref().map(|peer| &peer.id);
+        Arc::new(Server {
+            party: server_party(view, decision, target, &connection.endpoint, identity),
+            upstream: upstream().into(),
+            via: connection.via.clone().map(Arc::new),
+            mutual_tls: identity.is_some(),
+            unmeshed: unmeshed_server_label(target, connection.via.as_ref()),
+        })
+    })
+}
+
+/// The server, by the labels of a target and an authenticated identity.
+pub(super) fn server_party(
+    view: &View,
+    decision: &RouteDecision,
+    target: &Target,
+    pod: &str,
+    identity: Option<&SpiffeId>,
+) -> Party {
+    let service = decision.service.as_ref().and_then(|name| view.services.get(name));
+    let labels = match target {
+        Target::Local { endpoint, .. } => service
+            .and_then(|service| service.endpoints.iter().find(|known| known.name == *endpoint))
+            .map(|known| &known.labels),
+        Target::Hostname { .. } => None,
+        Target::Remote { group, .. } => Some(&group.labels),
+    };
+    let WorkloadMetadata { namespace, identity, cluster, .. } = match identity {
+        Some(identity) => WorkloadMetadata::of_peer(view, identity),
+        None => WorkloadMetadata {
+            namespace: decision.service.as_ref().map(|service| service.namespace().to_string()).unwrap_or_default(),
+            ..WorkloadMetadata::local(None, view.cluster(), None)
+        },
+    };
+    WorkloadMetadata { namespace, identity, cluster, ..WorkloadMetadata::of_pod(pod, labels.unwrap_or(&Labels::new())) }
+        .into()
+}
+
+/// Resolves when the path below a connection goes down while its request can be repeated elsewhere.
+async fn path_down(connection: &HttpConnection, outgoing: &OutgoingRequest<'_>) -> UpstreamError {
+    if let Some(via) = connection.via.as_ref().filter(|_| outgoing.idempotent) {
+        connection.lost().await;
+        if outgoing.body.is_replayable() {
+            return UpstreamError::path_down(&via.path);
         }
     }
-    send.await
+    std::future::pending().await
 }
 
 /// Whether a request is likely short, judging by its head.
@@ -332,7 +329,7 @@ pub(super) struct Origin<'a> {
     pub(super) host: &'a str,
     /// Tried in order.
     pub(super) addresses: Vec<SocketAddr>,
-    pub(super) party: WorkloadMetadata,
+    pub(super) party: Party,
 }
 
 /// The HTTP version for a server without a sidecar: from its policy, else from the declaration of its port, else the

@@ -1,25 +1,24 @@
 //! Forwards a request to the targets of its decision: attempts within limits and deadlines.
 
-use std::any::Any;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use http::Response;
-use hyper::body::Incoming;
+use http::{HeaderName, Response};
 use mesh::model::Protocol;
 use mesh::request::{Failure, Outcome, ResponseStatus, RouteDecision, RouteOutcome};
-use tokio_util::sync::CancellationToken;
 
 use super::Engine;
 use super::attempt::{Attempts, DeferredOutcome, RetrySafety, SelectedTarget, refusal_error};
 use super::exchange::{Exchange, Origin, OutgoingRequest, upstream_protocol};
-use crate::access::WorkloadMetadata;
-use crate::body::{self, BodyEnd, BodyOutcome, Oversize};
+use crate::access::Party;
+use crate::body::{self, Body, BodyEnd, BodyOutcome, Oversize, Replay};
 use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
 use crate::metrics::MetricEvent;
 use crate::pool::plain::UpstreamProtocol;
 use crate::reply;
+
+static RATE_LIMITED: HeaderName = HeaderName::from_static("x-envoy-ratelimited");
 
 /// A response and what is known about it.
 pub(super) struct ForwardedResponse {
@@ -43,9 +42,9 @@ impl From<Exchange> for ForwardedResponse {
 
 impl ForwardedResponse {
     /// The response, and what must outlive its body.
-    pub(super) fn into_parts(self) -> (Response<Incoming>, Box<dyn Any + Send>) {
-        let Exchange { response, hold, .. } = self.exchange;
-        (response, Box::new((hold, self.chosen.map(|chosen| chosen.load), self.permit)))
+    pub(super) fn into_parts(self) -> (Response<Body>, impl Send + 'static) {
+        let Exchange { response, lease, .. } = self.exchange;
+        (response, (lease, self.chosen.map(|chosen| chosen.load), self.permit))
     }
 }
 
@@ -64,10 +63,21 @@ impl From<UpstreamError> for ForwardError {
 
 /// Resolves when the route timeout expires, counted from when the whole request was read (as in Envoy); never without a
 /// timeout.
-pub(super) async fn route_timeout(timeout: Option<Duration>, fully_read: CancellationToken) {
-    let Some(timeout) = timeout.filter(|timeout| !timeout.is_zero()) else { return std::future::pending().await };
-    fully_read.cancelled().await;
-    tokio::time::sleep(timeout).await;
+pub(super) fn route_timeout(timeout: Option<Duration>, body: &Replay) -> impl Future<Output = ()> + Send + use<> {
+    // Boxed: most routes have none.
+    let expiry = timeout.filter(|timeout| !timeout.is_zero()).map(|timeout| {
+        let fully_read = body.fully_read();
+        Box::pin(async move {
+            fully_read.cancelled().await;
+            tokio::time::sleep(timeout).await;
+        })
+    });
+    async move {
+        match expiry {
+            Some(expiry) => expiry.await,
+            None => std::future::pending().await,
+        }
+    }
 }
 
 impl Engine {
@@ -94,9 +104,9 @@ impl Engine {
                 Err(ForwardError::from(refusal_error(decision)))
             }
             RouteOutcome::Passthrough => {
-                let expired = route_timeout(decision.timeout, outgoing.body.fully_read());
+                let expired = route_timeout(decision.timeout, outgoing.body);
                 tokio::select! {
-                    exchanged = self.pass_through(decision, outgoing) => Ok(ForwardedResponse::from(exchanged?)),
+                    exchanged = Box::pin(self.pass_through(decision, outgoing)) => Ok(ForwardedResponse::from(exchanged?)),
                     () = expired => Err(ForwardError::from(UpstreamError::timeout(decision.timeout.unwrap_or_default()))),
                 }
             }
@@ -112,7 +122,7 @@ impl Engine {
     ) -> Result<ForwardedResponse, ForwardError> {
         let mut attempts = Attempts::new(self, decision);
         attempts.destination.circuit_breaker.record_request(&decision.policy);
-        let expired = route_timeout(decision.timeout, outgoing.body.fully_read());
+        let expired = route_timeout(decision.timeout, outgoing.body);
         tokio::pin!(expired);
         loop {
             let Some(chosen) = attempts.next() else {
@@ -158,7 +168,7 @@ impl Engine {
             let repeatable = RetrySafety { idempotent: outgoing.idempotent, replayable: outgoing.body.is_replayable() };
             let again = tokio::select! {
                 biased;
-                again = attempts.retry(chosen, &error, repeatable) => again,
+                again = Box::pin(attempts.retry(chosen, &error, repeatable)) => again,
                 () = expired.as_mut() => {
                     attempts.count(MetricEvent::Timeout);
                     return Err(ForwardError { error: UpstreamError::timeout(decision.timeout.unwrap_or_default()), attempts: attempts.made, why: None });
@@ -196,18 +206,12 @@ impl Engine {
         let exclusive = || is_exclusive(decision, protocol, destination.negotiated_http2());
         let mut permit =
             destination.circuit_breaker.admit_request(pool, exclusive).await.map_err(UpstreamError::overflow)?;
-        let exchange = Box::pin(self.exchange(attempts, &chosen.target, outgoing));
-        let exchange = match decision.retry.per_try_timeout.filter(|timeout| !timeout.is_zero()) {
-            None => exchange.await?,
-            Some(timeout) => {
-                // The timeout of an attempt does not run while the client is still sending.
-                let late = route_timeout(Some(timeout), outgoing.body.fully_read());
-                tokio::select! {
-                    biased;
-                    exchange = exchange => exchange?,
-                    () = late => return Err(UpstreamError::per_try_timeout(timeout)),
-                }
-            }
+        let timeout = decision.retry.per_try_timeout;
+        let exchange = tokio::select! {
+            biased;
+            exchange = self.exchange(attempts, &chosen.target, outgoing) => exchange?,
+            // The timeout of an attempt does not run while the client is still sending.
+            () = route_timeout(timeout, outgoing.body) => return Err(UpstreamError::per_try_timeout(timeout.unwrap_or_default())),
         };
         if protocol == UpstreamProtocol::Negotiated {
             let http2 = exchange.response.version() == http::Version::HTTP_2;
@@ -230,8 +234,7 @@ impl Engine {
             .original_destination()
             .map_or(outgoing.authority.host(), |original_dst| &original_dst.host);
         let addresses = self.dns_cache.addresses(&*self.config.resolver, host, decision.port, false).await?;
-        self.exchange_with_origin(decision, Origin { host, addresses, party: WorkloadMetadata::default() }, outgoing)
-            .await
+        self.exchange_with_origin(decision, Origin { host, addresses, party: Party::default() }, outgoing).await
     }
 }
 
@@ -258,24 +261,23 @@ fn is_exclusive(decision: &RouteDecision, protocol: UpstreamProtocol, negotiated
 
 /// The error of a response that the retry policy names. Without a configured policy these are only 503, and gRPC
 /// `unavailable` and `cancelled`.
-fn retriable_response_error(decision: &RouteDecision, response: &Response<Incoming>) -> Option<UpstreamError> {
+fn retriable_response_error(decision: &RouteDecision, response: &Response<Body>) -> Option<UpstreamError> {
     let response_status = ResponseStatus {
         status: response.status().as_u16(),
         grpc: body::grpc_status(response.headers()).and_then(|status| status.parse().ok()),
-        rate_limited: response.headers().contains_key("x-envoy-ratelimited"),
+        rate_limited: response.headers().contains_key(&RATE_LIMITED),
     };
     let failure = Failure::ErrorResponse(response_status);
-    let message = format!("the server responded with {}", response_status.status);
-    decision.retry.retries_on(&failure).then_some(UpstreamError {
+    decision.retry.retries_on(&failure).then(|| UpstreamError {
         failure,
         flag: flag::UPSTREAM_RETRY_LIMIT_EXCEEDED,
-        message,
+        message: format!("the server responded with {}", response_status.status),
         denial: None,
     })
 }
 
 /// Whether a gRPC response is successful so far: its status follows in the trailers. (Envoy checks the head only.)
-fn awaits_grpc_trailers(response: &Response<Incoming>) -> bool {
+fn awaits_grpc_trailers(response: &Response<Body>) -> bool {
     response.status() == http::StatusCode::OK
         && reply::is_grpc(response.headers())
         && body::grpc_status(response.headers()).is_none()
@@ -283,7 +285,7 @@ fn awaits_grpc_trailers(response: &Response<Incoming>) -> bool {
 
 /// The outcome of a response for outlier detection. gRPC errors count as the HTTP statuses that they map to (Envoy,
 /// `Grpc::Utility::grpcToHttpStatus`).
-fn outcome_of(response: &Response<Incoming>) -> Outcome {
+fn outcome_of(response: &Response<Body>) -> Outcome {
     let code: Option<u32> = body::grpc_status(response.headers()).and_then(|status| status.parse().ok());
     Outcome::Answered(code.map_or(response.status().as_u16(), http_of_grpc))
 }

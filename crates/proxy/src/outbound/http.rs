@@ -1,6 +1,8 @@
 //! One HTTP request, from the workload or at a gateway: routed, edited, forwarded, answered.
 
+use std::future::ready;
 use std::net::SocketAddr;
+use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::time::Instant;
@@ -8,11 +10,11 @@ use std::time::Instant;
 use http::uri::Authority;
 use http::{Method, Request, Response, request};
 use hyper::body::Incoming;
-use mesh::model::Denial;
-use mesh::request::{Failure, HeadRules, RouteDecision};
+use mesh::model::{Denial, View};
+use mesh::request::{Failure, HeadRules, InjectedFault, RouteDecision};
 
 use super::Outbound;
-use super::connect::{Established, note_server};
+use super::connect::Established;
 use super::context::{IngressKind, RequestContext};
 use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
@@ -25,36 +27,53 @@ use crate::metrics::MetricEvent;
 use crate::upgrade::{Switch, Upgrade};
 use crate::{headers, reply, target};
 
+/// A request whose head may be forwarded, and its context.
+struct AdmittedRequest {
+    view: Arc<View>,
+    ingress: IngressKind,
+    head: request::Parts,
+    body: Body,
+    authority: Authority,
+    switch: Option<Switch>,
+    record: OpenRecord,
+}
+
 impl Outbound {
     /// Proxies one request with an explicit host, as clients of a forward proxy send them. Failures become responses.
     pub async fn request(&self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
-        Box::pin(self.proxy_request(request.map(body::incoming), &IngressKind::ExplicitHost(Some(source)))).await
+        self.proxy_request(request.map(body::incoming), IngressKind::ExplicitHost(Some(source))).await
     }
 
     /// Proxies one request that arrived at a gateway. Failures become responses.
     pub async fn gateway_request(&self, request: Request<Body>, context: RequestContext) -> Response<Body> {
-        Box::pin(self.proxy_request(request, &IngressKind::Gateway(Arc::new(context)))).await
+        self.proxy_request(request, IngressKind::Gateway(Arc::new(context))).await
     }
 
-    pub(super) async fn proxy_request(&self, mut request: Request<Body>, ingress: &IngressKind) -> Response<Body> {
+    /// The synchronous part, up to the first wait, is not in the future: its locals would take room there, which is
+    /// allocated and copied for every request.
+    pub(super) fn proxy_request(
+        &self,
+        mut request: Request<Body>,
+        ingress: IngressKind,
+    ) -> Pin<Box<dyn Future<Output = Response<Body>> + Send>> {
         let most_headers = if matches!(ingress, IngressKind::Gateway(_)) {
             mesh::request::MESH_HEADERS_MAX
         } else {
             mesh::request::HEADERS_MAX
         };
+        let view = self.0.view();
         let dialled = ingress.original_destination();
         headers::default_host(&mut request, || dialled.map(|dialled| authority_of(&dialled.host, dialled.port)));
-        let paths = self.0.config.directory.view().paths();
-        let admitted =
-            headers::admit(&mut request, HeadRules { max_headers: most_headers, paths, connect: dialled.is_some() });
-        let named = admitted.as_ref().map(ToString::to_string).unwrap_or_default();
+        let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: dialled.is_some() };
+        let admitted = headers::admit(&mut request, rules);
+        let named = admitted.as_ref().map(|authority| authority.as_str().to_owned()).unwrap_or_default();
         let mut record = Record::begin(Reporter::Source, "http", named);
         record.set_request(&request);
-        record.source = self.0.source(ingress);
-        record.set_downstream_address(ingress.source(), ingress.facts().remote_ip);
+        record.source = self.0.source(&view, &ingress);
+        record.set_downstream_address(ingress.source(), ingress.remote_ip());
         let authority = match admitted {
             Ok(authority) => authority,
-            Err(refusal) => return self.0.config.recorder.refused_head(record, &request, refusal),
+            Err(refusal) => return Box::pin(ready(self.0.config.recorder.refused_head(record, &request, refusal))),
         };
         // Whether a tunnel may be opened is for the server's side to check.
         let switch = Switch::of(&request, true);
@@ -72,16 +91,24 @@ impl Outbound {
         }
         headers::set_forwarded_scheme(request.headers_mut(), ingress.scheme());
         record.request_id = headers::ensure_request_id(request.headers_mut());
-        let (mut head, body) = request.into_parts();
-        let decision = self.0.decide_http(&head, &authority, ingress).await;
-        ingress.record_decision(&mut record, &decision);
+        let (head, body) = request.into_parts();
+        let record = self.0.config.recorder.open(record);
+        Box::pin(self.clone().route_request(AdmittedRequest { view, ingress, head, body, authority, switch, record }))
+    }
+
+    async fn route_request(self, request: AdmittedRequest) -> Response<Body> {
+        let AdmittedRequest { mut view, ref ingress, mut head, body, authority, switch, mut record } = request;
+        let decision = self.0.decide_http(&mut view, &head, &authority, ingress).await;
+        record.update(|record| ingress.record_decision(record, &decision));
         headers::strip_steering(&mut head.headers);
         let mut answers = ResponseEdits::of(&decision, &head, &authority, ingress);
-        let mut record = self.0.config.recorder.open(record);
         if let Some(response) = answers.preflight() {
             return local_reply(response, record, flag::NONE);
         }
-        if let Some(mut response) = self.inject_faults(&decision, &mut record, reply::is_grpc(&head.headers)).await {
+        if decision.fault != InjectedFault::default()
+            && let Some(mut response) =
+                Box::pin(self.inject_faults(&decision, &mut record, reply::is_grpc(&head.headers))).await
+        {
             answers.apply_cors(response.headers_mut());
             return local_reply(response, record, flag::FAULT_INJECTED);
         }
@@ -99,7 +126,7 @@ impl Outbound {
             answers.apply(&mut response);
             return response;
         }
-        let mut response = self.send(&decision, (head, body), &authority, ingress, record).await;
+        let mut response = self.send((&view, &decision), (&head, body), &authority, ingress, record).await;
         answers.apply(&mut response);
         response
     }
@@ -107,19 +134,19 @@ impl Outbound {
     /// Forwards a request and its mirrored copies, and returns the response.
     async fn send(
         &self,
-        decision: &RouteDecision,
-        (head, body): (request::Parts, Body),
+        (view, decision): (&Arc<View>, &RouteDecision),
+        (head, body): (&request::Parts, Body),
         authority: &Authority,
         ingress: &IngressKind,
         mut record: OpenRecord,
     ) -> Response<Body> {
         let body = Replay::new(record.count_request_messages(body));
         record.count_received(body.counter());
-        self.mirror(decision, &head, authority, &body);
+        self.mirror(decision, head, authority, &body);
         let idempotent = is_idempotent(&head.method);
         let outgoing =
-            OutgoingRequest { head: &head, authority, body: &body, idempotent, ingress, attempt: AtomicU32::new(1) };
-        let (sent, fully_read) = (Instant::now(), body.fully_read());
+            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt: AtomicU32::new(1) };
+        let sent = Instant::now();
         let outcome = self.0.dispatch(decision, &outgoing).await;
         body.mark_response_started();
         match outcome {
@@ -130,7 +157,7 @@ impl Outbound {
                     // The time since the request was sent counts.
                     Some(timeout) => {
                         let left = timeout.saturating_sub(sent.elapsed()).max(std::time::Duration::from_millis(1));
-                        response.map(|body| TimeoutBody::wrap(body, route_timeout(Some(left), fully_read)))
+                        response.map(|rest| TimeoutBody::wrap(rest, route_timeout(Some(left), &body)))
                     }
                     None => response,
                 }
@@ -174,7 +201,7 @@ impl Outbound {
         };
         upgrade.record.update(|record| {
             record.attempts = attempts;
-            note_server(record, connected.server);
+            record.set_server(&connected.server);
         });
         upgrade.hold = Box::new((connected.hold, chosen.map(|chosen| chosen.load), permit));
         let carried = connected.upstream.upgrade(upgrade).await;
@@ -189,12 +216,12 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord) -> 
     let error = why.map(|why| format!("the server is not available; not repeated: {why}"));
     let deferred_outcome = answered.deferred_outcome.take();
     let (response, hold) = answered.into_parts();
-    let (mut head, incoming) = response.into_parts();
+    let (mut head, body) = response.into_parts();
     headers::strip_hop_by_hop(&mut head.headers);
     record.update(|record| {
         record.status = head.status.as_u16();
         record.grpc_status = body::grpc_status(&head.headers);
-        note_server(record, server);
+        record.set_server(&server);
         record.attempts = attempts;
         record.error = error;
         if let Some(flag) = flag {
@@ -205,7 +232,7 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord) -> 
             record.error = Some(refusal.message);
         }
     });
-    let body = TrackedBody::wrap(record.count_response_messages(body::incoming(incoming)), move |ending| {
+    let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {
         if let (Some(late), Some(outcome)) = (deferred_outcome, outcome_at_end(&ending)) {
             late.observe(outcome);
         }

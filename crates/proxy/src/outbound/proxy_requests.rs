@@ -1,5 +1,6 @@
 //! The proxy's own requests: to authorization services, to mirrors, for keys.
 
+use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
@@ -7,7 +8,7 @@ use bytes::{Bytes, BytesMut};
 use http::uri::Authority;
 use http::{Request, Response, Uri, request};
 use http_body_util::BodyExt;
-use mesh::model::{ClientTls, Destination, Host, Reason, TrafficPolicy};
+use mesh::model::{ClientTls, Destination, Host, Reason, TrafficPolicy, View};
 use mesh::request::{ConnectionFacts, EntryPoint, Failure, RouteDecision, RouteOutcome};
 
 use super::Outbound;
@@ -67,20 +68,21 @@ impl Outbound {
             claims: None,
             entry: EntryPoint::Workload,
         };
-        let mut decision = self.0.decide_to(destination, &query).await;
+        let mut view = self.0.view();
+        let mut decision = self.0.decide_to(&mut view, destination, &query).await;
         // An address without a service is connected to directly: it was configured for the proxy on purpose.
         let unknown = decision.outcome == RouteOutcome::Refuse && decision.service.is_none();
         if unknown && matches!(destination.host, Host::Address(_)) {
             decision.outcome = RouteOutcome::Passthrough;
             decision.port = query.port;
         }
-        self.send_by_decision(&decision, &head, body, &authority).await
+        self.send_by_decision((&view, &decision), &head, body, &authority).await
     }
 
     /// Sends one of the proxy's own requests by a decision.
     async fn send_by_decision(
         &self,
-        decision: &RouteDecision,
+        (view, decision): (&Arc<View>, &RouteDecision),
         head: &request::Parts,
         body: Body,
         authority: &Authority,
@@ -88,11 +90,11 @@ impl Outbound {
         let body = Replay::new(body);
         let idempotent = super::http::is_idempotent(&head.method);
         let (ingress, attempt) = (&IngressKind::ExplicitHost(None), AtomicU32::new(1));
-        let outgoing = OutgoingRequest { head, authority, body: &body, idempotent, ingress, attempt };
+        let outgoing = OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt };
         let answered = self.0.dispatch(decision, &outgoing).await.map_err(|failed| failed.error)?;
         body.mark_response_started();
         let (response, hold) = answered.into_parts();
-        Ok(response.map(|incoming| TrackedBody::wrap(body::incoming(incoming), move |_| drop(hold))))
+        Ok(response.map(|body| TrackedBody::wrap(body, move |_| drop(hold))))
     }
 
     /// The document at a URL, `http` or `https`.
@@ -133,19 +135,20 @@ impl Outbound {
         port: u16,
     ) -> Result<Response<Body>, UpstreamError> {
         let (head, body) = request.into_parts();
+        let mut view = self.0.view();
         let query = RouteQuery {
-            host: self.0.host(authority.host()),
+            host: self.0.host(&view, authority.host()),
             port,
             http: Some(facts(&head, authority, &IngressKind::ExplicitHost(None))),
             connection: ConnectionFacts::default(),
             claims: None,
             entry: EntryPoint::Workload,
         };
-        let mut decision = self.0.decide(&query).await;
+        let mut decision = self.0.decide(&mut view, &query).await;
         if decision.reasons.contains(&Reason::NotInMesh) {
             decision.outcome = RouteOutcome::Passthrough;
         }
-        self.send_by_decision(&decision, &head, body, authority).await
+        self.send_by_decision((&view, &decision), &head, body, authority).await
     }
 
     /// One request to a server outside the mesh whose certificate the system's roots trust.
@@ -157,7 +160,7 @@ impl Outbound {
     ) -> Result<Response<Body>, UpstreamError> {
         let policy = TrafficPolicy { tls: ClientTls::Originate(Box::default()), ..TrafficPolicy::default() };
         let host = authority.host();
-        let view = self.0.config.directory.view();
+        let view = self.0.view();
         let addresses = self.0.dns_cache.addresses(&*self.0.config.resolver, host, port, false).await?;
         let (head, _) = request.into_parts();
         let mut failed = None;
@@ -167,9 +170,7 @@ impl Outbound {
             let request = Request::from_parts(head.clone(), body::empty());
             match self.0.direct.send(request, authority, UpstreamProtocol::Negotiated, &target, &view).await {
                 Ok((response, lease)) => {
-                    return Ok(
-                        response.map(|incoming| TrackedBody::wrap(body::incoming(incoming), move |_| drop(lease)))
-                    );
+                    return Ok(response.map(|body| TrackedBody::wrap(body, move |_| drop(lease))));
                 }
                 Err(error) => failed.get_or_insert(error),
             };

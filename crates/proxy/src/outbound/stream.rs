@@ -10,7 +10,7 @@ use mesh::request::{RouteDecision, RouteOutcome};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use tokio::net::TcpStream;
 
-use super::connect::{Connected, Established, note_server};
+use super::connect::{Connected, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
 use super::{Engine, Outbound};
 use crate::access::{self, ClosedBy, Record, Reporter};
@@ -195,7 +195,7 @@ impl Outbound {
     /// Records a malformed request of the workload, after the error response.
     pub fn record_malformed_request(&self, source: Option<SocketAddr>, why: Http1ParseError) {
         let mut record = Record::begin(Reporter::Source, "http", String::new());
-        record.source = self.0.workload_party();
+        record.source = self.0.source(&self.0.view(), &IngressKind::ExplicitHost(source));
         record.set_downstream_address(source, None);
         self.0.config.recorder.http1_parse_error(record, why);
     }
@@ -211,8 +211,7 @@ impl Outbound {
     async fn http<T: AbortableStream>(&self, io: T, ingress: IngressKind) {
         let (outbound, source) = (self.clone(), ingress.source());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, move |request| {
-            let (outbound, ingress) = (outbound.clone(), ingress.clone());
-            Box::pin(async move { outbound.proxy_request(request.map(body::incoming), &ingress).await })
+            outbound.proxy_request(request.map(body::incoming), ingress.clone())
         });
         if let Some(why) = served.await {
             self.record_malformed_request(source, why);
@@ -224,7 +223,7 @@ impl Engine {
     /// Whether a ClientHello may decide where a flow goes: the host has TLS rules, or the destination is an unknown address
     /// while there are hosts that only names tell apart.
     fn needs_sni(&self, decision: &RouteDecision, original_dst: &OriginalDestination) -> bool {
-        let view = self.config.directory.view();
+        let view = self.view();
         let service = decision.service.as_ref();
         let service = service.and_then(|name| view.services.get(name).or_else(|| view.service_entries.get(name)));
         let by_rule = service.is_some_and(|service| {
@@ -237,7 +236,7 @@ impl Engine {
     /// Whether a known service or ServiceEntry may use HTTP on this port. Elsewhere an unknown address may belong to a server
     /// that speaks first, and bytes are relayed unchanged.
     fn has_http(&self, port: u16) -> bool {
-        let view = self.config.directory.view();
+        let view = self.view();
         let may_speak = |protocol: Protocol| protocol.is_http() || protocol == Protocol::Auto;
         let mut known = view.services.values().chain(view.service_entries.values());
         known.any(|service| service.port(port).is_some_and(|port| may_speak(port.protocol)))
@@ -267,8 +266,8 @@ impl Engine {
     fn begin_flow(&self, decision: &RouteDecision, ingress: &IngressKind) -> Record {
         let mut record = Record::begin(Reporter::Source, "tcp", authority_of(&ingress.host(), ingress.port()));
         ingress.record_decision(&mut record, decision);
-        record.source = self.source(ingress);
-        record.set_downstream_address(ingress.source(), ingress.facts().remote_ip);
+        record.source = self.source(&self.view(), ingress);
+        record.set_downstream_address(ingress.source(), ingress.remote_ip());
         record
     }
 
@@ -308,7 +307,7 @@ impl Engine {
     ) {
         let Connected { upstream, server, hold } = connected;
         let mut upstream = Rewind::new(first, upstream);
-        note_server(&mut record, server);
+        record.set_server(&server);
         self.config.recorder.connection_opened(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;

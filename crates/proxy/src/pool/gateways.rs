@@ -79,7 +79,14 @@ impl Gateways {
     /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
     pub fn new(credentials: Credentials, dialer: Dialer, on_path_event: OnPathEvent) -> Self {
         let (load, backoff) = (LoadTable::default(), Backoff::default());
-        Self { pool: Pool::new(Policy::SHARED), load, backoff, credentials, dialer, on_path_event }
+        Self {
+            pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
+            load,
+            backoff,
+            credentials,
+            dialer,
+            on_path_event,
+        }
     }
 
     /// The gateways in the order in which they should be tried: those in backoff last, the least busy first.

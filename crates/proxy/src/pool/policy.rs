@@ -9,6 +9,8 @@ use crate::hbone::{WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
 /// How a pool grows and shrinks.
 #[derive(Debug, Clone, Copy)]
 pub struct Policy {
+    /// Each [worker](crate::workers) has connections of its own, and the limits are for each.
+    pub per_worker: bool,
     /// Connections per destination.
     pub max_connections: usize,
     /// Requests in flight on a connection before another one is dialled.
@@ -42,6 +44,7 @@ const IDLE_LONGEST: Duration = Duration::from_secs(3600);
 impl Policy {
     /// To a sidecar in the local cluster or a gateway: few connections, everything multiplexed.
     pub const SHARED: Self = Self {
+        per_worker: true,
         max_connections: 4,
         soft_max_streams: 100,
         max_dials: 1,
@@ -55,6 +58,7 @@ impl Policy {
     /// short-lived, so that load follows endpoints (design: remote balancing). A new one costs two round trips, so an unused
     /// one is kept ready, and short requests share one rather than wait for another.
     pub const REMOTE: Self = Self {
+        per_worker: false,
         max_connections: 64,
         soft_max_streams: 1,
         max_dials: 64,

@@ -52,7 +52,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     {
         let policy = request.policy;
         let Some(preconnect) = policy.preconnect else { return self.get_with_policy(key, policy, dial).await };
-        let slot = lock(&self.slots).entry(key.clone()).or_insert_with(Slot::empty).clone();
+        let slot = self.slot(key);
         let (began, mut caller) = (
             Instant::now(),
             RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false },

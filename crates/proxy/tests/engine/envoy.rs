@@ -82,5 +82,5 @@ async fn header_values_are_formatted_from_the_request_and_its_response() {
     assert_eq!(response.headers()["x-unknown"], "%UPSTREAM_HOST%");
     let record = client.records.lock().unwrap()[0].clone();
     assert_eq!((record.user_agent.as_str(), &*record.response_code_details), ("test/1", "via_upstream"));
-    assert!(record.downstream_remote_address.starts_with("127.0.0.1:"), "{}", record.downstream_remote_address);
+    assert_eq!(record.downstream_remote_address.map(|address| address.ip()), Some([127, 0, 0, 1].into()));
 }

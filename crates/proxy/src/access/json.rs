@@ -1,0 +1,159 @@
+//! A record as a line of the access log. `Serialize` defines the line; this writes the same bytes without scanning keys and
+//! both parties for characters to escape.
+
+use std::io::Write;
+
+use serde::Serialize;
+
+use super::record::Record;
+
+/// Appends a record as JSON.
+pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<()> {
+    let Record {
+        time,
+        reporter,
+        protocol,
+        method,
+        authority,
+        path,
+        status,
+        grpc_status,
+        flags,
+        response_code_details,
+        downstream_remote_address,
+        x_forwarded_for,
+        user_agent,
+        duration_ms,
+        bytes_sent,
+        bytes_received,
+        request_id,
+        source,
+        destination,
+        service,
+        route,
+        upstream_cluster,
+        upstream,
+        gateways,
+        unmeshed_client,
+        unmeshed_server,
+        attempts,
+        mutual_tls,
+        revision,
+        reasons,
+        audit,
+        closed_by,
+        retriable,
+        error,
+        http_version: _,
+        started: _,
+        counted: _,
+    } = record;
+    let mut line = Line(line);
+    line.raw(br#"{"time":""#).raw(&time.ascii()).raw(br#"","reporter":""#).raw(reporter.as_str().as_bytes());
+    line.text(br#"","protocol":"#, protocol)?;
+    line.text_if_any(br#","method":"#, method.as_ref().map_or("", http::Method::as_str))?;
+    line.text(br#","authority":"#, authority)?;
+    line.text_if_any(br#","path":"#, path)?;
+    line.value(br#","status":"#, status)?;
+    line.value_if_any(br#","grpc_status":"#, grpc_status.as_ref())?;
+    line.text(br#","flags":"#, flags)?;
+    line.text_if_any(br#","response_code_details":"#, response_code_details)?;
+    if let Some(address) = downstream_remote_address {
+        write!(line.0, r#","downstream_remote_address":"{address}""#).map_err(serde_json::Error::io)?;
+    }
+    line.text_if_any(br#","x_forwarded_for":"#, x_forwarded_for)?;
+    line.text_if_any(br#","user_agent":"#, user_agent)?;
+    line.value(br#","duration_ms":"#, duration_ms)?;
+    line.value(br#","bytes_sent":"#, bytes_sent)?;
+    line.value(br#","bytes_received":"#, bytes_received)?;
+    line.text_if_any(br#","request_id":"#, request_id)?;
+    line.raw(br#","source":"#).raw(source.json()).raw(br#","destination":"#).raw(destination.json());
+    line.value_if_any(br#","service":"#, service.as_ref())?;
+    line.text_if_any(br#","route":"#, route)?;
+    line.text_if_any(br#","upstream_cluster":"#, upstream_cluster)?;
+    line.text_if_any(br#","upstream":"#, upstream)?;
+    line.value_if_any(br#","gateways":"#, gateways.as_ref())?;
+    line.value_if_any(br#","client":"#, unmeshed_client.as_ref())?;
+    line.value_if_any(br#","server":"#, unmeshed_server.as_ref())?;
+    line.value(br#","attempts":"#, attempts)?;
+    line.value(br#","mutual_tls":"#, mutual_tls)?;
+    line.value(br#","revision":"#, revision)?;
+    line.value(br#","reasons":"#, reasons)?;
+    line.value_if_any(br#","audit":"#, audit.then_some(&true))?;
+    line.value(br#","closed_by":"#, closed_by)?;
+    line.value(br#","retriable":"#, retriable)?;
+    line.value_if_any(br#","error":"#, error.as_ref())?;
+    line.raw(b"}");
+    Ok(())
+}
+
+struct Line<'a>(&'a mut Vec<u8>);
+
+impl Line<'_> {
+    fn raw(&mut self, bytes: &[u8]) -> &mut Self {
+        self.0.extend_from_slice(bytes);
+        self
+    }
+
+    fn value(&mut self, key: &[u8], value: &(impl Serialize + ?Sized)) -> serde_json::Result<()> {
+        serde_json::to_writer(&mut *self.raw(key).0, value)
+    }
+
+    fn value_if_any(&mut self, key: &[u8], value: Option<&impl Serialize>) -> serde_json::Result<()> {
+        value.map_or(Ok(()), |value| self.value(key, value))
+    }
+
+    fn text(&mut self, key: &[u8], text: &str) -> serde_json::Result<()> {
+        // Without an early exit the compiler checks many bytes at once.
+        if text.bytes().fold(false, |found, byte| found | (byte < b' ') | (byte == b'"') | (byte == b'\\')) {
+            return self.value(key, text);
+        }
+        self.raw(key).raw(b"\"").raw(text.as_bytes()).raw(b"\"");
+        Ok(())
+    }
+
+    fn text_if_any(&mut self, key: &[u8], text: &str) -> serde_json::Result<()> {
+        if text.is_empty() { Ok(()) } else { self.text(key, text) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::{Labels, Reason};
+    use proptest::prelude::*;
+
+    use super::super::record::{GatewayPath, Reporter};
+    use super::super::workload_metadata::WorkloadMetadata;
+    use super::*;
+
+    proptest! {
+        #[test]
+        fn a_line_is_what_serde_writes(
+            texts in prop::array::uniform13(prop_oneof!["", "[a-z]{1,40}", any::<String>(), "[\\x00-\\x7f]{1,4}"]),
+            is_set in any::<[bool; 9]>(),
+            address in any::<Option<std::net::SocketAddr>>(),
+            numbers in any::<[u32; 5]>(),
+        ) {
+            let [authority, path, forwarded, agent, id, pod, route, cluster, upstream, error, grpc, gateway, details] = texts;
+            let reporter = if is_set[0] { Reporter::Source } else { Reporter::Destination };
+            let mut record = Record::begin(reporter, "http", authority);
+            (record.path, record.x_forwarded_for, record.user_agent, record.request_id) = (path, forwarded, agent, id);
+            (record.route, record.upstream_cluster, record.upstream) = (route, cluster, upstream.into());
+            (record.downstream_remote_address, record.response_code_details) = (address, details.into());
+            record.source = WorkloadMetadata::of_pod(&pod, &Labels::new()).into();
+            record.reasons = vec![Reason::AllowedByDefault, Reason::Note { text: pod }];
+            record.method = is_set[1].then_some(http::Method::PUT);
+            record.service = is_set[2].then(|| "a/b".parse().unwrap());
+            record.unmeshed_client = is_set[3].then(|| gateway.as_str().into());
+            record.unmeshed_server = is_set[4].then(|| gateway.as_str().into());
+            record.gateways = is_set[5].then(|| GatewayPath { gateway, ..GatewayPath::default() }.into());
+            (record.error, record.grpc_status) = (is_set[6].then_some(error), is_set[7].then_some(grpc));
+            (record.audit, record.mutual_tls, record.retriable) = (is_set[8], is_set[1], is_set[2]);
+            [record.duration_ms, record.bytes_sent, record.bytes_received, record.revision, _] = numbers.map(u64::from);
+            record.attempts = numbers[4];
+            let mut line = Vec::new();
+            write(&record, &mut line).unwrap();
+            prop_assert_eq!(String::from_utf8(line).unwrap(), serde_json::to_string(&record).unwrap());
+        }
+    }
+}
