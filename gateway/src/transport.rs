@@ -104,8 +104,7 @@ pub struct TunnelSettings {
     pub fallback: bool,
     /// Whether datagrams of UDP flows are accepted as QUIC datagrams; if not, peers send none.
     pub datagrams: bool,
-    /// Whether bulk from distant peers is received in batches; see [`mesh::transport::Batching`]. Less CPU, and a few
-    /// percent less bulk throughput.
+    /// Whether bulk from distant peers is received in batches; see [`mesh::transport::Batching`]. Less than half of the CPU.
     pub batches: bool,
     /// Whether the kernel may segment datagrams (GSO). Off helps behind rate limiters that drop bursts.
     pub segmentation_offload: bool,
@@ -119,7 +118,7 @@ impl Default for TunnelSettings {
             ack_every: 2,
             fallback: true,
             datagrams: true,
-            batches: false,
+            batches: true,
             segmentation_offload: true,
         }
     }

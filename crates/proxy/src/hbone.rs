@@ -34,6 +34,8 @@ pub struct Settings {
     pub stream_window: u32,
     /// Bytes that the peer may send on the connection beyond what was read; bounds its memory.
     pub connection_window: u32,
+    /// Bytes of one frame that the peer may send, 16 KiB or more. Other streams wait behind it.
+    pub max_frame: u32,
     /// Bytes of the headers of one request or response.
     pub max_header_list: u32,
     /// How long the HTTP/2 preface may take.
@@ -56,6 +58,7 @@ impl Default for Settings {
             stream_window: 1 << 20,
             // Many times the stream window, so that a few slow readers do not stall the others.
             connection_window: 32 << 20,
+            max_frame: 16 * 1024,
             // Room for the base64 of a tunnel header and everything else.
             max_header_list: 32 * 1024,
             handshake_timeout: Duration::from_secs(5),
@@ -83,13 +86,13 @@ impl Settings {
     }
 }
 
-/// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, twice, since a window is released when half of it has
-/// been read.
-pub const WAN_STREAM_WINDOW: u32 = 2 << 20;
+/// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, four times. A window is released when half of it has
+/// been read, and behind a lost packet nothing is read for another round trip.
+pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
 /// Bytes in flight on one connection between clusters.
-pub const WAN_CONNECTION_WINDOW: u32 = 8 << 20;
+pub const WAN_CONNECTION_WINDOW: u32 = 4 * WAN_STREAM_WINDOW;
 /// The same for the responses on a connection that short requests share (`pool::Policy::REMOTE`): more streams fit into it.
-pub const WAN_RESPONSES_WINDOW: u32 = 24 << 20;
+pub const WAN_RESPONSES_WINDOW: u32 = 12 * WAN_STREAM_WINDOW;
 const WAN_PING_INTERVAL: Duration = Duration::from_secs(30);
 /// Longer than the 90 s for which gateways keep an unresponsive tunnel.
 const WAN_PING_TIMEOUT: Duration = Duration::from_secs(100);

@@ -93,6 +93,7 @@ impl HboneConnection {
         builder
             .initial_window_size(settings.stream_window)
             .initial_connection_window_size(settings.connection_window)
+            .max_frame_size(settings.max_frame)
             .max_header_list_size(settings.max_header_list)
             .enable_push(false);
         let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(Corked::new(io))).await;

@@ -36,6 +36,7 @@ where
     builder
         .initial_window_size(settings.stream_window)
         .initial_connection_window_size(settings.connection_window)
+        .max_frame_size(settings.max_frame)
         .max_header_list_size(settings.max_header_list)
         .max_concurrent_streams(settings.max_concurrent_streams)
         .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)

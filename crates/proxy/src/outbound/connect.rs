@@ -325,5 +325,5 @@ fn abort_on_identity_expiry(
 
 /// Opaque flows share a connection, so one slow reader must not stall the others.
 fn flow_settings() -> Settings {
-    Settings { stream_window: 256 * 1024, connection_window: 4 << 20, ..Settings::default() }
+    Settings { stream_window: 1 << 20, connection_window: 16 << 20, max_frame: 64 * 1024, ..Settings::default() }
 }
