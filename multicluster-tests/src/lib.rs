@@ -192,12 +192,15 @@ fn texts(output: &Output) -> (String, String) {
     (text(&output.stdout), text(&output.stderr))
 }
 
+/// The environment variable that names a directory of programs to use instead of building them.
+pub const PROGRAMS_VARIABLE: &str = "ISTHMUS_TEST_PROGRAMS";
+
 /// The directory of the workspace's binaries, built once per test process so that they are never older than the test.
 pub fn binaries() -> PathBuf {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     let built = BUILT.get_or_init(|| {
         // Those that somebody else has built.
-        if let Some(directory) = std::env::var_os("ISTHMUS_TEST_PROGRAMS") {
+        if let Some(directory) = std::env::var_os(PROGRAMS_VARIABLE) {
             return directory.into();
         }
         // target/<profile>/{deps,examples}/<this> -> target/<profile>

@@ -5,8 +5,35 @@ use std::net::{Ipv4Addr, SocketAddr};
 use multicluster_tests::Certificates;
 use serde_json::{Value, json};
 
-/// Ports at which a server's Envoy terminates mTLS: HTTP, and TCP.
-pub(crate) const SERVER: [u16; 2] = [15101, 15102];
+/// One way through two Envoys to the local server.
+#[derive(Clone, Copy)]
+pub(crate) struct Hop {
+    pub(crate) name: &'static str,
+    /// Where the client's Envoy listens. The server's has this port plus [`SERVER_OFFSET`].
+    pub(crate) client_port: u16,
+    app_port: u16,
+    /// Between the two, and to the application; `None`: they relay bytes.
+    http2: Option<[bool; 2]>,
+    /// Both write an access log, and the server's checks a policy.
+    is_guarded: bool,
+}
+
+pub(crate) const HTTP1: Hop =
+    Hop { name: "Envoy", client_port: 8001, app_port: 9080, http2: Some([false; 2]), is_guarded: false };
+pub(crate) const HTTP1_OVER_HTTP2: Hop =
+    Hop { name: "Envoy over HTTP/2", client_port: 8002, http2: Some([true, false]), ..HTTP1 };
+pub(crate) const GUARDED: Hop = Hop { client_port: 8003, is_guarded: true, ..HTTP1 };
+pub(crate) const GUARDED_OVER_HTTP2: Hop = Hop { client_port: 8004, is_guarded: true, ..HTTP1_OVER_HTTP2 };
+pub(crate) const HTTP2: Hop = Hop { client_port: 8005, app_port: 9081, http2: Some([true; 2]), ..HTTP1 };
+pub(crate) const GRPC: Hop = Hop { client_port: 8006, app_port: 9082, ..HTTP2 };
+pub(crate) const TCP: Hop = Hop { client_port: 8007, app_port: 9000, http2: None, ..HTTP1 };
+const HOPS: [Hop; 7] = [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP];
+
+/// Where the client's Envoy takes requests for the server of the other cluster.
+pub(crate) const FAR_PORT: u16 = 8010;
+const SERVER_OFFSET: u16 = 7100;
+/// One of the ports at which a server's Envoy terminates mTLS.
+pub(crate) const SERVER: u16 = HTTP1.client_port + SERVER_OFFSET;
 /// The gateway.
 pub(crate) const GATEWAY: u16 = 15443;
 /// The SNI of the remote server, in Istio's form.
@@ -43,6 +70,19 @@ fn cluster(name: &str, at: SocketAddr, transport: Option<Value>) -> Value {
     cluster
 }
 
+/// The same over HTTP/2, if `http2`.
+fn speaking(http2: bool, mut cluster: Value) -> Value {
+    if http2 {
+        let options = typed(
+            "upstreams.http.v3.HttpProtocolOptions",
+            json!({"explicit_http_config": {"http2_protocol_options": {}}}),
+        );
+        cluster["typed_extension_protocol_options"] =
+            json!({"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": options});
+    }
+    cluster
+}
+
 fn upstream(certificates: &Certificates) -> Option<Value> {
     Some(typed(
         "transport_sockets.tls.v3.UpstreamTlsContext",
@@ -59,6 +99,27 @@ fn http(cluster: &str) -> Value {
     });
     let config = typed("filters.network.http_connection_manager.v3.HttpConnectionManager", manager);
     json!({"name": "http", "typed_config": config})
+}
+
+/// The filter of a hop at one of its ends.
+fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
+    let mut filter = if hop.http2.is_some() { http(cluster) } else { tcp(cluster) };
+    if hop.is_guarded {
+        let log = typed("access_loggers.stream.v3.StdoutAccessLog", json!({}));
+        filter["typed_config"]["access_log"] = json!([{"name": "log", "typed_config": log}]);
+    }
+    if hop.is_guarded && is_server {
+        let get = json!({"header": {"name": ":method", "string_match": {"exact": "GET"}}});
+        let policy = json!({
+            "principals": [{"authenticated": {"principal_name": {"exact": "envoy.example"}}}],
+            "permissions": [{"and_rules": {"rules": [get, {"url_path": {"path": {"prefix": "/"}}}]}}],
+        });
+        let rbac =
+            typed("filters.http.rbac.v3.RBAC", json!({"rules": {"action": "ALLOW", "policies": {"web": policy}}}));
+        let filters = filter["typed_config"]["http_filters"].as_array_mut().expect("the router");
+        filters.insert(0, json!({"name": "rbac", "typed_config": rbac}));
+    }
+    filter
 }
 
 fn tcp(cluster: &str) -> Value {
@@ -82,40 +143,32 @@ fn local(port: u16) -> SocketAddr {
     (Ipv4Addr::LOCALHOST, port).into()
 }
 
-/// The client's: 8001 is HTTP to the local server, 8002 TCP to it; 8003 and 8004 are HTTP to the remote one through the
-/// gateway, one for each congestion control, so that they share no connections.
+/// The client's.
 pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4Addr) -> Value {
-    let [to_http, to_tcp] = SERVER;
-    json!({
-        "listeners": [
-            listener("near-http", local(8001), http("near-http"), None),
-            listener("near-tcp", local(8002), tcp("near-tcp"), None),
-            listener("far-bbr", local(8003), http("far-bbr"), None),
-            listener("far-cubic", local(8004), http("far-cubic"), None),
-        ],
-        "clusters": [
-            cluster("near-http", (near, to_http).into(), upstream(certificates)),
-            cluster("near-tcp", (near, to_tcp).into(), upstream(certificates)),
-            cluster("far-bbr", (gateway, GATEWAY).into(), upstream(certificates)),
-            cluster("far-cubic", (gateway, GATEWAY).into(), upstream(certificates)),
-        ],
-    })
+    let mut listeners = vec![listener("far", local(FAR_PORT), http("far"), None)];
+    let mut clusters = vec![cluster("far", (gateway, GATEWAY).into(), upstream(certificates))];
+    for hop in &HOPS {
+        let (name, server) = (hop.client_port.to_string(), (near, hop.client_port + SERVER_OFFSET).into());
+        listeners.push(listener(&name, local(hop.client_port), filter(hop, &name, false), None));
+        clusters.push(speaking(
+            hop.http2.is_some_and(|[between, _]| between),
+            cluster(&name, server, upstream(certificates)),
+        ));
+    }
+    json!({"listeners": listeners, "clusters": clusters})
 }
 
 /// A server's.
 pub(crate) fn server(certificates: &Certificates) -> Value {
-    let downstream = || {
-        let context = json!({"common_tls_context": tls(certificates), "require_client_certificate": true});
-        Some(typed("transport_sockets.tls.v3.DownstreamTlsContext", context))
-    };
-    let [from_http, from_tcp] = SERVER;
-    json!({
-        "listeners": [
-            listener("http", everywhere(from_http), http("app-http"), downstream()),
-            listener("tcp", everywhere(from_tcp), tcp("app-tcp"), downstream()),
-        ],
-        "clusters": [cluster("app-http", local(9080), None), cluster("app-tcp", local(9000), None)],
-    })
+    let context = json!({"common_tls_context": tls(certificates), "require_client_certificate": true});
+    let downstream = typed("transport_sockets.tls.v3.DownstreamTlsContext", context);
+    let (mut listeners, mut clusters) = (Vec::new(), Vec::new());
+    for hop in &HOPS {
+        let (name, own) = (hop.client_port.to_string(), everywhere(hop.client_port + SERVER_OFFSET));
+        listeners.push(listener(&name, own, filter(hop, &name, true), Some(downstream.clone())));
+        clusters.push(speaking(hop.http2.is_some_and(|[_, to_app]| to_app), cluster(&name, local(hop.app_port), None)));
+    }
+    json!({"listeners": listeners, "clusters": clusters})
 }
 
 /// The gateway's: it reads only the SNI.
@@ -124,5 +177,5 @@ pub(crate) fn gateway(far: Ipv4Addr) -> Value {
     let mut passing = listener("sni", everywhere(GATEWAY), tcp("far"), None);
     passing["filter_chains"][0]["filter_chain_match"] = json!({"server_names": [SNI]});
     passing["listener_filters"] = json!([{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}]);
-    json!({"listeners": [passing], "clusters": [cluster("far", (far, SERVER[0]).into(), None)]})
+    json!({"listeners": [passing], "clusters": [cluster("far", (far, SERVER).into(), None)]})
 }

@@ -1,0 +1,86 @@
+//! The command line.
+
+use std::path::PathBuf;
+
+use clap::{Parser, ValueEnum};
+
+/// Measures Isthmus beside Envoy in network namespaces of this machine; needs root. Prints tables, and writes them as
+/// Markdown, JSON and SVG.
+///
+/// It builds the programs for release, unless ISTHMUS_TEST_PROGRAMS names a directory that has them.
+#[derive(Parser)]
+#[command(name = "cargo compare")]
+pub(crate) struct Arguments {
+    /// What to measure.
+    #[arg(default_values = ["pair", "wan"])]
+    pub(crate) parts: Vec<Part>,
+    /// How often each case runs.
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..))]
+    pub(crate) rounds: u32,
+    /// How long one run takes.
+    #[arg(long, default_value_t = 4, value_parser = clap::value_parser!(u64).range(1..))]
+    pub(crate) seconds: u64,
+    /// Worker threads of every proxy.
+    #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=64))]
+    pub(crate) workers: u8,
+    /// Only the cases whose name, as in the first column, contains one of these texts.
+    #[arg(long, value_name = "TEXT")]
+    only: Vec<String>,
+    /// Rates of the WAN.
+    #[arg(long, default_values = ["20mbit", "100mbit"])]
+    pub(crate) rate: Vec<String>,
+    /// Its loss in each direction.
+    #[arg(long, default_values = ["0%", "1%"])]
+    pub(crate) loss: Vec<String>,
+    /// Further conditions of the WAN, such as `reorder=1%` or `jitter=2ms`.
+    #[arg(long, value_name = "KEY=VALUE", conflicts_with = "write_docs")]
+    pub(crate) condition: Vec<String>,
+    /// A section `tunnel` with which the gateways are restarted, such as `{congestion: cubic}`; each is a case.
+    #[arg(long, value_name = "YAML")]
+    pub(crate) tunnel: Vec<String>,
+    /// Keep a profile of the proxies for each case of the first round, for `perf report`. It slows them down.
+    #[arg(long)]
+    pub(crate) profile: bool,
+    /// Where results and profiles go [default: target/compare].
+    #[arg(long, value_name = "DIR")]
+    output: Option<PathBuf>,
+    /// Also replace the tables in docs/benchmarks.md, and the files in docs/benchmarks.
+    #[arg(long, conflicts_with_all = ["only", "profile"])]
+    pub(crate) write_docs: bool,
+}
+
+/// One measurement, on a fleet of its own.
+#[derive(Clone, Copy, PartialEq, Eq, ValueEnum)]
+pub(crate) enum Part {
+    /// Two sidecars in one cluster.
+    Pair,
+    /// Two clusters with 80 ms between them: gateways, beside Envoy's SNI passthrough.
+    Wan,
+    /// The DNS shim, beside unbound.
+    Dns,
+    /// Instructions and allocations of a sidecar for one request, by callgrind; little depends on the machine's load.
+    Instructions,
+}
+
+impl Part {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Pair => "pair",
+            Self::Wan => "wan",
+            Self::Dns => "dns",
+            Self::Instructions => "instructions",
+        }
+    }
+}
+
+impl Arguments {
+    pub(crate) fn wants(&self, case: &str) -> bool {
+        self.only.is_empty() || self.only.iter().any(|text| case.contains(text))
+    }
+
+    pub(crate) fn output(&self) -> PathBuf {
+        // target/<profile>/examples/<this>
+        let this = std::env::current_exe().expect("the path of this");
+        self.output.clone().unwrap_or_else(|| this.ancestors().nth(3).expect("a target directory").join("compare"))
+    }
+}

@@ -1,0 +1,101 @@
+//! What one request costs a sidecar in instructions and allocations, by callgrind. The kernel's part is not in it.
+
+use std::os::unix::fs::{PermissionsExt, symlink};
+use std::path::Path;
+use std::process::Command;
+
+use multicluster_tests::{Scenario, binaries, step};
+use tempfile::TempDir;
+
+use super::arguments::Arguments;
+use super::load::{self, Client};
+use super::report::{Report, Table};
+use super::setup::OUR_CLIENT;
+
+const SIDECAR: &str = "isthmus-sidecar";
+
+/// A directory of the same programs, whose sidecar runs under callgrind and writes its counts there.
+pub(crate) fn under_callgrind(programs: &Path) -> TempDir {
+    let wrapped = tempfile::tempdir().expect("a directory");
+    for program in std::fs::read_dir(programs.canonicalize().expect("the programs")).expect("the programs").flatten() {
+        let name = if program.file_name() == SIDECAR { "real-sidecar".into() } else { program.file_name() };
+        // hubctl looks for the others beside its real path.
+        if name == "hubctl" {
+            std::fs::copy(program.path(), wrapped.path().join(name)).expect("copied");
+        } else {
+            symlink(program.path(), wrapped.path().join(name)).expect("linked");
+        }
+    }
+    let script = r#"#!/bin/sh
+here=$(dirname "$0")
+[ "$1" = --config ] || exec "$here/real-sidecar" "$@"
+exec valgrind --quiet --tool=callgrind --compress-strings=no --callgrind-out-file="$here/callgrind.%p" "$here/real-sidecar" "$@"
+"#;
+    let path = wrapped.path().join(SIDECAR);
+    std::fs::write(&path, script).expect("written");
+    std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o755)).expect("executable");
+    wrapped
+}
+
+pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Report {
+    let mut table = Table::new("for one request, 64 in flight");
+    let ends = [("client's", "east/web-1/sidecar"), ("server's", "east/near-1/sidecar")];
+    let ends = ends.map(|(end, name)| (end, scenario.fleet.record(name).expect("it runs").pid));
+    let traffic = [("HTTP/1.1", Client::Http1, 9080), ("gRPC", Client::Grpc, 9082), ("TCP", Client::Http1, 9000)];
+    let mut dumps = 0;
+    for (name, client, port) in traffic.into_iter().filter(|(name, ..)| arguments.wants(name)) {
+        step(&format!("instructions: {name}"));
+        let url = format!("http://near:{port}/");
+        // Connections are opened, and valgrind translates the code.
+        load::saturate(scenario, (OUR_CLIENT, &url), client, 3).await;
+        for _ in 0..arguments.rounds {
+            ends.iter().for_each(|(_, pid)| control(*pid, "zero"));
+            let run = load::saturate(scenario, (OUR_CLIENT, &url), client, arguments.seconds).await;
+            dumps += 1;
+            for (end, pid) in ends {
+                control(pid, "dump");
+                let dump =
+                    std::fs::read_to_string(binaries().join(format!("callgrind.{pid}.{dumps}"))).expect("a dump");
+                let case = format!("{name}: {end} sidecar");
+                table.add(&case, "instructions", instructions(&dump).expect("a total") / run.requests);
+                table.add(&case, "allocations", calls(&dump, &["malloc", "calloc", "posix_memalign"]) / run.requests);
+                table.add(&case, "reallocations", calls(&dump, &["realloc"]) / run.requests);
+                if arguments.profile {
+                    let file =
+                        format!("{}-{}.callgrind", name.replace('/', "").to_lowercase(), end.trim_end_matches("'s"));
+                    std::fs::write(arguments.output().join(file), dump).expect("written");
+                }
+            }
+        }
+    }
+    Report { tables: vec![table], svg: None }
+}
+
+fn control(pid: i32, command: &str) {
+    let output = Command::new("vgdb").args([&format!("--pid={pid}"), command]).output().expect("vgdb runs");
+    assert!(output.status.success(), "vgdb {command}: {}", String::from_utf8_lossy(&output.stderr));
+}
+
+fn instructions(dump: &str) -> Option<f64> {
+    dump.lines().rev().find_map(|line| line.strip_prefix("totals:")?.trim().parse().ok())
+}
+
+/// How often these functions were called (Valgrind's manual, "Callgrind Format Specification").
+fn calls(dump: &str, functions: &[&str]) -> f64 {
+    let count = |(called, next): (&str, &str)| {
+        functions.contains(&called.strip_prefix("cfn=")?).then_some(())?;
+        next.strip_prefix("calls=")?.split(' ').next()?.parse::<f64>().ok()
+    };
+    dump.lines().zip(dump.lines().skip(1)).filter_map(count).sum()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn calls_are_added_over_all_callers() {
+        let dump = "fn=a\ncfn=malloc\ncalls=3 10\n1 90\ncfn=free\ncalls=5 20\n1 9\nfn=b\ncfn=malloc\ncalls=4 10\n1 70\n\ntotals: 169\n";
+        assert_eq!((calls(dump, &["malloc"]), instructions(dump)), (7.0, Some(169.0)));
+    }
+}

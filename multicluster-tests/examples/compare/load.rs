@@ -1,0 +1,99 @@
+//! Load in a closed loop, by the usual tools: as much as the path takes.
+
+use multicluster_tests::Scenario;
+
+/// Runs a command in a workload; its output, whether or not it succeeded.
+pub(crate) async fn exec(scenario: &Scenario, workload: &str, command: &[&str]) -> String {
+    let output = scenario.hubctl(&[&["fleet", "exec", workload, "--"], command].concat()).await;
+    format!("{}{}", String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr))
+}
+
+/// What a client speaks.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Client {
+    /// wrk with 64 connections.
+    Http1,
+    /// h2load with 4 connections of 16 streams.
+    Http2,
+    /// The same with unary calls.
+    Grpc,
+}
+
+/// The requests of one run.
+pub(crate) struct Saturation {
+    pub(crate) requests: f64,
+    pub(crate) per_second: f64,
+    pub(crate) failed: f64,
+}
+
+/// Keeps 64 requests in flight, from one thread.
+pub(crate) async fn saturate(
+    scenario: &Scenario,
+    (from, url): (&str, &str),
+    client: Client,
+    seconds: u64,
+) -> Saturation {
+    let seconds = seconds.to_string();
+    let message = scenario.write_test_file("message", "\0\0\0\0\x02\x08\x01");
+    let h2load = ["h2load", "-t1", "-c4", "-m16", "-D", &seconds, url];
+    let grpc = ["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"];
+    let command = match client {
+        Client::Http1 => vec!["wrk", "-t1", "-c64", "-d", &seconds, url],
+        Client::Http2 => h2load.to_vec(),
+        Client::Grpc => [&h2load[..], &grpc].concat(),
+    };
+    let output = exec(scenario, from, &command).await;
+    let run = if client == Client::Http1 { of_wrk(&output) } else { of_h2load(&output) };
+    run.filter(|run| run.requests > 0.0).unwrap_or_else(|| panic!("{command:?}: {output}"))
+}
+
+/// The numbers in the first line that has a text.
+pub(crate) fn numbers(output: &str, text: &str) -> Vec<f64> {
+    let line = output.lines().find(|line| line.contains(text)).unwrap_or_default();
+    line.split([' ', ',']).filter_map(|word| word.parse().ok()).collect()
+}
+
+fn of_wrk(output: &str) -> Option<Saturation> {
+    Some(Saturation {
+        requests: *numbers(output, " requests in ").first()?,
+        per_second: *numbers(output, "Requests/sec:").first()?,
+        failed: ["Non-2xx or 3xx", "Socket errors:"].iter().flat_map(|text| numbers(output, text)).sum(),
+    })
+}
+
+fn of_h2load(output: &str) -> Option<Saturation> {
+    let [_total, _started, _done, requests, failed, ..] = numbers(output, " succeeded, ")[..] else { return None };
+    Some(Saturation { requests, per_second: *numbers(output, " req/s, ").first()?, failed })
+}
+
+/// A download.
+pub(crate) struct Bulk {
+    pub(crate) mbit: f64,
+    pub(crate) bytes: f64,
+}
+
+/// Runs curl for some seconds.
+pub(crate) async fn bulk(scenario: &Scenario, client: &str, url: &str, seconds: u64) -> Bulk {
+    let seconds = seconds.to_string();
+    let write = "%{size_download} %{time_total} %{http_code}\\n";
+    let command = ["curl", "-s", "-o", "/dev/null", "--max-time", &seconds, "-w", write, url];
+    let output = exec(scenario, client, &command).await;
+    let mut words = output.split_whitespace().map(|word| word.parse::<f64>().unwrap_or(0.0));
+    let (bytes, took) = (words.next().unwrap_or(0.0), words.next().unwrap_or(1.0));
+    Bulk { mbit: bytes * 8.0 / 1e6 / took.max(0.001), bytes }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failures_of_both_tools_are_counted() {
+        let wrk = "  900 requests in 3.01s, 1.2MB read\n  Socket errors: connect 0, read 2, write 0, timeout 1\n  Non-2xx or 3xx responses: 4\nRequests/sec:    299.00\n";
+        let h2load = "finished in 3.00s, 299.00 req/s, 1.2MB/s\nrequests: 907 total, 971 started, 907 done, 900 succeeded, 7 failed, 0 errored, 0 timeout\n";
+        for run in [of_wrk(wrk), of_h2load(h2load)] {
+            assert_eq!(run.map(|run| [run.requests, run.per_second, run.failed]), Some([900.0, 299.0, 7.0]));
+        }
+        assert!(of_wrk("unable to connect").is_none() && of_h2load("").is_none());
+    }
+}

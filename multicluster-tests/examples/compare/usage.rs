@@ -1,0 +1,71 @@
+//! What proxies use: CPU, context switches, memory; and their profiles.
+
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+
+/// A process on the path: its name and its id.
+pub(crate) type Proxy = (String, i32);
+
+/// What one process has used.
+#[derive(Clone, Copy)]
+pub(crate) struct Usage {
+    pub(crate) cpu_seconds: f64,
+    /// Voluntary ones, of all threads.
+    pub(crate) switches: f64,
+    pub(crate) resident_mib: f64,
+}
+
+/// Runs `work`, and returns what each proxy used meanwhile; of memory what it has afterwards.
+pub(crate) async fn during<T>(proxies: &[Proxy], work: impl Future<Output = T>) -> (T, Vec<Usage>) {
+    let before: Vec<Usage> = proxies.iter().map(of).collect();
+    let result = work.await;
+    let since = |(before, now): (Usage, Usage)| Usage {
+        cpu_seconds: now.cpu_seconds - before.cpu_seconds,
+        switches: now.switches - before.switches,
+        ..now
+    };
+    (result, before.into_iter().zip(proxies.iter().map(of)).map(since).collect())
+}
+
+/// Since its start, in the threads that it still has.
+pub(crate) fn of((name, pid): &Proxy) -> Usage {
+    let process = Path::new("/proc").join(pid.to_string());
+    let threads = std::fs::read_dir(process.join("task")).unwrap_or_else(|error| panic!("{name}: {error}"));
+    let threads: Vec<_> = threads.flatten().map(|thread| thread.path()).collect();
+    let sum = |file: &str, key: &str| threads.iter().filter_map(|thread| number(&thread.join(file), key)).sum::<f64>();
+    Usage {
+        cpu_seconds: sum("schedstat", "") / 1e9,
+        switches: sum("status", "voluntary_ctxt_switches:"),
+        resident_mib: number(&process.join("status"), "VmRSS:").unwrap_or_default() / 1024.0,
+    }
+}
+
+/// The first number of the first line that begins with `key`.
+fn number(file: &Path, key: &str) -> Option<f64> {
+    let text = std::fs::read_to_string(file).ok()?;
+    text.lines().find_map(|line| line.strip_prefix(key)?.split_whitespace().next()?.parse().ok())
+}
+
+/// Samples processes until it is dropped.
+pub(crate) struct Profile(Child);
+
+impl Profile {
+    /// Writes `<case>.perf` in a directory.
+    pub(crate) fn start(proxies: &[Proxy], directory: &Path, case: &str) -> Option<Self> {
+        let words: Vec<_> =
+            case.split(|letter: char| !letter.is_ascii_alphanumeric()).filter(|word| !word.is_empty()).collect();
+        let pids = proxies.iter().map(|(_, pid)| pid.to_string()).reduce(|all, pid| format!("{all},{pid}"))?;
+        let mut perf = Command::new("perf");
+        perf.args(["record", "--quiet", "--no-buildid-cache", "--event", "cpu-clock", "--pid", &pids, "--output"]);
+        perf.arg(directory.join(format!("{}.perf", words.join("-").to_lowercase())));
+        Some(Self(perf.stdin(Stdio::null()).spawn().expect("perf runs")))
+    }
+}
+
+impl Drop for Profile {
+    fn drop(&mut self) {
+        let _gone =
+            rustix::process::kill_process(rustix::process::Pid::from_child(&self.0), rustix::process::Signal::INT);
+        let _reaped = self.0.wait();
+    }
+}
