@@ -39,7 +39,8 @@ impl Controller for LossProbingController {
     fn on_ack(&mut self, now: Instant, sent: Instant, bytes: u64, app_limited: bool, rtt: &RttEstimator) {
         self.loss_probe.on_ack(now, rtt.get());
         if let Some(min_rtt) = &self.min_rtt {
-            min_rtt.record(now, rtt.min());
+            // Not `rtt.min()`: that is of the whole connection, and never notices that the path became longer.
+            min_rtt.record(now, now.saturating_duration_since(sent));
         }
         self.inner.on_ack(now, sent, bytes, app_limited, rtt);
     }
