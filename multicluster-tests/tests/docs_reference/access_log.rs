@@ -14,7 +14,7 @@ Sidecars and gateways write one JSON object a line to standard output when a req
 Other messages go to standard error. In a fleet both are in `logs/` of the fleet's directory, and `hubctl fleet logs east/web` prints
 them.
 
-Lines are written together, at most 10 ms late. If 2 MiB of them wait for the reader of standard output, further ones are dropped rather than
+Lines are written together, about every 10 ms. If 2 MiB of them wait for the reader of standard output, further ones are dropped rather than
 requests delayed; `isthmus_access_log_dropped_total` counts them, and lines of more than 16 KiB.
 
 ## Istio's keys
