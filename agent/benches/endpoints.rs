@@ -62,7 +62,7 @@ fn back_and_forth(bencher: Bencher<'_, '_>, change: fn(&mut Inventory)) {
 
 fn first_slice(inventory: &mut Inventory) -> &mut Vec<Endpoint> {
     let endpoints = inventory.manifests.iter_mut().find_map(|manifest| match manifest {
-        Manifest::EndpointSlice(slice) => slice.endpoints.as_mut(),
+        Manifest::EndpointSlice(slice) => Arc::make_mut(slice).endpoints.as_mut(),
         _ => None,
     });
     endpoints.expect("a slice")

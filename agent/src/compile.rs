@@ -14,11 +14,11 @@ mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::incremental::{changed_keys, compile_workloads};
+use config::incremental::compile_workloads;
 use config::{Compiled, Finding, ImportedService, LocalCluster};
 use discovery::Kind;
 use discovery::server::Snapshot;
-use mesh::model::{ServiceName, Visibility};
+use mesh::model::{ServiceName, Visibility, changed_keys};
 
 use crate::listeners::ServicePortKey;
 use addresses::AddressIndex;

@@ -1,7 +1,7 @@
 //! A parsed object of any implemented kind.
 
 use std::fmt;
-use std::sync::LazyLock;
+use std::sync::{Arc, LazyLock};
 
 use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -47,10 +47,20 @@ macro_rules! kinds {
             }
         }
 
-        /// A validated object. Its namespace is set (`default` if the text named none).
-        #[derive(Debug, Clone, PartialEq)]
+        /// A validated object. Its namespace is set (`default` if the text named none). Clones share it.
+        #[derive(Debug, Clone)]
         pub enum Manifest {
-            $(#[doc = $doc] $kind(Box<$kind>),)+
+            $(#[doc = $doc] $kind(Arc<$kind>),)+
+        }
+
+        impl PartialEq for Manifest {
+            fn eq(&self, other: &Self) -> bool {
+                match (self, other) {
+                    // Most objects of a cluster are clones of those before a change.
+                    $((Self::$kind(one), Self::$kind(other)) => Arc::ptr_eq(one, other) || one == other,)+
+                    _ => false,
+                }
+            }
         }
 
         impl Manifest {
@@ -70,14 +80,14 @@ macro_rules! kinds {
 
             pub(crate) fn metadata_mut(&mut self) -> &mut ObjectMeta {
                 match self {
-                    $(Self::$kind(object) => &mut object.metadata,)+
+                    $(Self::$kind(object) => &mut Arc::make_mut(object).metadata,)+
                 }
             }
 
             /// The object as one YAML document, which [`parse_manifests`](crate::parse_manifests) reads back.
             pub fn to_yaml(&self) -> Result<String, serde_saphyr::ser::Error> {
                 match self {
-                    $(Self::$kind(object) => serde_saphyr::to_string(object),)+
+                    $(Self::$kind(object) => serde_saphyr::to_string(object.as_ref()),)+
                 }
             }
 
@@ -87,7 +97,7 @@ macro_rules! kinds {
                     $(Kind::$kind => {
                         // Made once: an API server's first lists have thousands of objects.
                         static SCHEMA: LazyLock<Value> = LazyLock::new(crate::schema::of::<$kind>);
-                        crate::parse::typed::<$kind>(&SCHEMA, value, errors).map(Self::$kind)
+                        crate::parse::typed::<$kind>(&SCHEMA, value, errors).map(|object| Self::$kind(object.into()))
                     })+
                 }
             }

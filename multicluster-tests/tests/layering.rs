@@ -50,8 +50,9 @@ fn binaries_never_depend_on_each_other() {
 
 #[test]
 fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
-    const OF_MODEL: [&str; 10] = [
+    const OF_MODEL: [&str; 11] = [
         "http",
+        "imbl",
         "ipnet",
         "isthmus-mesh",
         "postcard",

@@ -70,7 +70,7 @@ fn view(app: SocketAddr, protocol: Protocol) -> View {
         export: Some(ExportPolicy::Everyone),
         imports: BTreeMap::new(),
     };
-    View { services: BTreeMap::from([(name, Arc::new(service))]), ..View::default() }
+    View { services: vec![(name, Arc::new(service))].into(), ..View::default() }
 }
 
 /// A listener in front of an application whose port has `protocol`, and the sender that keeps its view.

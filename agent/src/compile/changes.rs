@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use config::incremental::{affects_configuration, changed_keys};
-use mesh::model::{Endpoint, ServiceName};
+use config::incremental::affects_configuration;
+use mesh::model::{Endpoint, ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::Sources;
 
@@ -38,7 +38,7 @@ impl Changes {
 
     fn add_local(&mut self, before: &Sources, after: &Sources) -> Option<()> {
         let (old, new) = (&before.content.local, &after.content.local);
-        for name in changed_keys(&old.services, &new.services) {
+        for name in changed_shared_keys(&old.services, &new.services) {
             let (old, new) = (&old.services.get(name)?.endpoints, &new.services.get(name)?.endpoints);
             if affects_configuration(&after.content.inventory.manifests, name, old, new) {
                 return None;
@@ -48,8 +48,8 @@ impl Changes {
             self.workloads.extend(changed_keys(&old, &new).iter().map(|pod| format!("{}/{pod}", name.namespace())));
         }
         let workloads = [
-            changed_keys(&old.workloads, &new.workloads),
-            changed_keys(&old.unmeshed_workloads, &new.unmeshed_workloads),
+            changed_shared_keys(&old.workloads, &new.workloads),
+            changed_shared_keys(&old.unmeshed_workloads, &new.unmeshed_workloads),
             changed_keys(&before.registrations, &after.registrations),
         ];
         self.workloads.extend(workloads.into_iter().flatten().cloned());

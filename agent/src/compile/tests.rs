@@ -275,7 +275,7 @@ fn a_workload_knows_which_of_its_ports_are_exported() {
         workload.ports.into_iter().map(|port| (port.number, port.exports)).collect::<Vec<_>>()
     };
     assert_eq!(ports(&fixture), [(8080, BTreeMap::from([(80, ExportPolicy::Everyone)]))]);
-    fixture.local.services.get_mut(&"default/web".parse().unwrap()).unwrap().export = None;
+    fixture.local.services.get_mut(&"default/web".parse::<ServiceName>().unwrap()).unwrap().export = None;
     assert_eq!(ports(&fixture), [(8080, BTreeMap::new())]);
 }
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
 use discovery::server::Snapshot;
+use imbl::OrdMap;
 use mesh::model::{
     MtlsMode, SYSTEM_NAMESPACE, ServiceName, SpiffeId, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
 };
@@ -21,11 +22,12 @@ pub(super) fn all(sources: &Sources) -> BTreeSet<String> {
 
 /// Makes these the workloads of `local`, as far as they exist. Those that only registered are configured like all others.
 pub(super) fn select(local: &mut LocalCluster, sources: &Sources, keys: &BTreeSet<String>) {
-    local.workloads = only(&sources.content.local.workloads, keys);
-    local.unmeshed_workloads = only(&sources.content.local.unmeshed_workloads, keys);
-    add_registered(&mut local.workloads, &only(&sources.registrations, keys));
+    let all = &sources.content.local;
+    local.workloads = only(&all.workloads, keys.iter());
+    add_registered(&mut local.workloads, keys.iter().filter_map(|key| sources.registrations.get_key_value(key)));
     // Gateways serve them as their sidecars would, so they are configured like all others. A registered pod is meshed.
-    local.unmeshed_workloads.retain(|key, _| !local.workloads.contains_key(key));
+    local.unmeshed_workloads =
+        only(&all.unmeshed_workloads, keys.iter().filter(|key| !local.workloads.contains_key(*key)));
     for (key, stand_in) in &local.unmeshed_workloads {
         local.workloads.insert(key.clone(), stand_in.workload.clone());
     }
@@ -70,12 +72,15 @@ pub(super) fn services_of<'a>(local: &'a LocalCluster, key: &'a str) -> impl Ite
     near.filter(move |(_, service)| service.endpoints.iter().any(|endpoint| endpoint.name == pod)).map(|(name, _)| name)
 }
 
-fn only<T: Clone>(all: &BTreeMap<String, T>, keys: &BTreeSet<String>) -> BTreeMap<String, T> {
-    keys.iter().filter_map(|key| all.get(key).map(|value| (key.clone(), value.clone()))).collect()
+fn only<'a, T: Clone>(all: &OrdMap<String, T>, keys: impl Iterator<Item = &'a String>) -> OrdMap<String, T> {
+    keys.filter_map(|key| all.get(key).map(|value| (key.clone(), value.clone()))).collect()
 }
 
 /// Registered workloads without an EndpointSlice: they offer no port but have a sidecar.
-fn add_registered(workloads: &mut BTreeMap<String, Workload>, registrations: &BTreeMap<String, WorkloadRegistration>) {
+fn add_registered<'a>(
+    workloads: &mut OrdMap<String, Workload>,
+    registrations: impl Iterator<Item = (&'a String, &'a WorkloadRegistration)>,
+) {
     for (key, registration) in registrations {
         let Some((namespace, name)) = key.split_once('/') else { continue };
         if namespace != registration.namespace.as_str() || namespace == SYSTEM_NAMESPACE {
@@ -97,7 +102,7 @@ fn add_registered(workloads: &mut BTreeMap<String, Workload>, registrations: &BT
 }
 
 /// Adds to each workload the ports that exported services map to: its sidecar opens no other port to other clusters.
-fn add_exported_ports(workloads: &mut BTreeMap<String, Workload>, services: &BTreeMap<ServiceName, LocalService>) {
+fn add_exported_ports(workloads: &mut OrdMap<String, Workload>, services: &OrdMap<ServiceName, LocalService>) {
     for (name, service) in services {
         let Some(policy) = export_policy(service) else { continue };
         for endpoint in &service.endpoints {

@@ -28,6 +28,11 @@ fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
     }
 }
 
+fn only_service(local: &mut LocalCluster) -> &mut LocalService {
+    let name = local.services.keys().next().unwrap().clone();
+    &mut local.services[&name]
+}
+
 fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
     let service = LocalService {
         global: false,
@@ -48,7 +53,7 @@ fn local(endpoints: Vec<Endpoint>, exported: bool) -> LocalCluster {
         }),
         names: Default::default(),
     };
-    LocalCluster { services: BTreeMap::from([("default/web".parse().unwrap(), service)]), ..LocalCluster::default() }
+    LocalCluster { services: imbl::OrdMap::unit("default/web".parse().unwrap(), service), ..LocalCluster::default() }
 }
 
 fn by_default() -> BTreeSet<String> {
@@ -147,7 +152,7 @@ fn a_headless_export_names_its_ready_pods_and_others_name_none() {
         let pods = [("v1", true), ("v2", false), ("v2", true)];
         let endpoints = (1..).zip(pods).map(|(pod, (version, ready))| endpoint(pod, "web", version, ready)).collect();
         let mut local = local(endpoints, true);
-        local.services.values_mut().for_each(|service| service.headless = headless);
+        only_service(&mut local).headless = headless;
         plan(&local, &BTreeMap::new())
     };
     let (plain, headless) = (with(false), with(true));
@@ -183,7 +188,7 @@ fn addresses_of_unmeshed_pods_leave_the_cluster_only_on_a_network_and_with_permi
         let plain = |pod, ready| Endpoint { identity: None, ..endpoint(pod, "web", "v1", ready) };
         let mut local = local(vec![plain(1, true), plain(2, false), endpoint(3, "web", "v1", true)], true);
         local.network = network.map(str::to_owned);
-        let service = local.services.values_mut().next().unwrap();
+        let service = only_service(&mut local);
         (service.headless, service.export.as_mut().unwrap().unmeshed) = (true, unmeshed);
         let steps = plan_exports(&"east".parse().unwrap(), &BTreeSet::new(), &local, &BTreeMap::new(), 0);
         let [ExportChange::Publish { export, .. }] = &steps[..] else { panic!("{steps:?}") };

@@ -94,7 +94,7 @@ pub(crate) async fn run(
             }
             () = pace.due() => {
                 pace.handle_update(Instant::now());
-                source.update(&observed);
+                source.update(&mut observed);
                 let wanted = source.wanted(&observed);
                 for watch in tasks.reconcile(&wanted) {
                     observed.remove(&watch);
@@ -136,14 +136,14 @@ struct Source {
 }
 
 impl Source {
-    fn update(&mut self, observed: &Observed) {
+    fn update(&mut self, observed: &mut Observed) {
         if self.revision == observed.revision() {
             return;
         }
         self.revision = observed.revision();
-        let inventory = objects::inventory(observed);
-        let pods = objects::pods(observed).map(|(key, pod)| (key.split('/').next().unwrap_or_default(), &pod.labels));
-        self.secrets = secrets::named(&inventory.manifests, &pods.collect::<Vec<_>>());
+        let inventory = objects::inventory(observed, &self.inventory);
+        let pods = inventory.pods.iter().map(|(key, pod)| (key.split('/').next().unwrap_or_default(), &pod.labels));
+        self.secrets = secrets::named(&inventory.manifests, pods);
         // Readers compile only if it is another one.
         if inventory != *self.inventory {
             self.inventory = Arc::new(inventory);
@@ -154,7 +154,7 @@ impl Source {
     fn wanted(&self, observed: &Observed) -> BTreeMap<Watch, &'static str> {
         let built_in = [Kind::Service, Kind::EndpointSlice, Kind::ConfigMap].map(Watch::Manifests);
         let built_in = [Watch::Definitions, Watch::Nodes, Watch::Pods].into_iter().chain(built_in);
-        let custom = observed.contents().filter_map(|(_, content)| match content {
+        let custom = observed.contents(&Watch::Definitions).filter_map(|(_, content)| match content {
             Content::Definition(kind, version) => Some((Watch::Manifests(*kind), *version)),
             _ => None,
         });

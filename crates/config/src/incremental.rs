@@ -13,8 +13,6 @@ use crate::input::Input;
 use crate::object;
 use crate::security::scope::has_labels;
 
-pub use crate::difference::changed_keys;
-
 /// The kinds that are no part of a sidecar's own configuration. They are most of a cluster's objects.
 const ABOUT_SERVICES: [Kind; 7] = [
     Kind::Service,

@@ -3,10 +3,10 @@
 mod annotations;
 mod lost;
 
-use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use federation_crds::Manifest;
+use imbl::OrdMap;
 use mesh::model::{Labels, MtlsMode};
 
 use crate::mesh_config::MeshConfig;
@@ -18,7 +18,7 @@ pub struct Inventory {
     /// Every object in force, in the order in which it counts if two are alike.
     pub manifests: Vec<Manifest>,
     /// The pods, by `<namespace>/<name>`. EndpointSlices name them in `endpoints[].targetRef`.
-    pub pods: BTreeMap<String, Pod>,
+    pub pods: OrdMap<String, Pod>,
     /// What the source could not use, with the reason.
     pub problems: Vec<String>,
     /// What was in force and cannot be read any more.

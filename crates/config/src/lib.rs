@@ -19,7 +19,6 @@ pub mod analyze;
 mod auto_addresses;
 pub mod compile;
 mod compiled;
-mod difference;
 pub mod finding;
 pub mod gateways;
 pub mod incremental;

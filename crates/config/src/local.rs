@@ -14,10 +14,11 @@ mod touched;
 mod unmeshed_workloads;
 pub(crate) mod workload_entries;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use federation_crds::{GLOBAL_LABEL, Manifest, Service, ServiceExport};
+use imbl::OrdMap;
 use k8s_openapi::api::core::v1::ServiceSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::{ClusterName, ServiceName, ServicePort, TrustDomain};
@@ -62,10 +63,12 @@ pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster 
     }
     slices::add(&mut local, &slices, &pods);
     unmeshed_workloads::retain_allowed(&mut local, trust_domain);
-    for service in local.services.values_mut() {
+    let sorted = |(name, mut service): (ServiceName, LocalService)| {
         service.endpoints.sort_by(|a, b| a.name.cmp(&b.name));
         service.endpoints.iter_mut().for_each(|endpoint| endpoint.other_addresses.sort());
-    }
+        (name, service)
+    };
+    local.services = local.services.into_iter().map(sorted).collect();
     allocate_addresses(&mut local.services);
     local
 }
@@ -94,7 +97,7 @@ fn is_derived(metadata: &ObjectMeta) -> bool {
 
 /// On Kubernetes every Service has a cluster IP. Elsewhere nothing allocates them, but applications with traffic capture
 /// need an address for each name.
-fn allocate_addresses(services: &mut BTreeMap<ServiceName, LocalService>) {
+fn allocate_addresses(services: &mut OrdMap<ServiceName, LocalService>) {
     let taken: BTreeSet<IpAddr> = services.values().flat_map(|service| &service.addresses).copied().collect();
     let lacks = |service: &LocalService| {
         service.addresses.is_empty() && !service.headless && service.names.external_name.is_none()

@@ -1,11 +1,11 @@
 //! The kinds of resources. A new kind is a message with its conversion in `api`, a field of the [`View`], and one entry
 //! of the table here.
 
-use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use api::discovery as wire;
+use imbl::OrdMap;
 use mesh::model::{Service, ServiceName, View};
 
 use crate::resource::{self, Edit, NotUnderstood, ResourceError, ViewField};
@@ -33,7 +33,7 @@ pub(crate) struct Declaration {
 /// Where the service of a kind is.
 pub(crate) struct ServicePart {
     pub(crate) in_message: Edit<wire::Service>,
-    pub(crate) in_view: fn(&mut View) -> &mut BTreeMap<ServiceName, Arc<Service>>,
+    pub(crate) in_view: fn(&mut View) -> &mut OrdMap<ServiceName, Arc<Service>>,
 }
 
 macro_rules! optional {

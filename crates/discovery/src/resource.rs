@@ -5,6 +5,7 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use api::wire::WireError;
+use imbl::OrdMap;
 use prost::Message;
 
 /// Why a resource is refused. The text goes into a nack.
@@ -40,16 +41,23 @@ impl<T> ViewField<T> for Option<Arc<T>> {
     }
 }
 
-impl<K: FromStr<Err: ToString> + Ord, T> ViewField<T> for BTreeMap<K, Arc<T>> {
-    fn set(&mut self, name: &str, value: Option<T>) -> Result<(), ResourceError> {
-        let key = name.parse().map_err(|error: K::Err| ResourceError::Name(error.to_string()))?;
-        match value {
-            Some(value) => self.insert(key, Arc::new(value)),
-            None => self.remove(&key),
-        };
-        Ok(())
-    }
+macro_rules! map_field {
+    ($map:ident) => {
+        impl<K: FromStr<Err: ToString> + Ord + Clone, T> ViewField<T> for $map<K, Arc<T>> {
+            fn set(&mut self, name: &str, value: Option<T>) -> Result<(), ResourceError> {
+                let key = name.parse().map_err(|error: K::Err| ResourceError::Name(error.to_string()))?;
+                match value {
+                    Some(value) => self.insert(key, Arc::new(value)),
+                    None => self.remove(&key),
+                };
+                Ok(())
+            }
+        }
+    };
 }
+
+map_field!(BTreeMap);
+map_field!(OrdMap);
 
 /// Converts a resource and puts it into its field. An error changes nothing.
 pub(crate) fn put<M: Message + Default, T: for<'a> TryFrom<&'a M, Error: Into<WireError>>>(

@@ -1,5 +1,6 @@
 //! The server of discovery: sends each client what it subscribed to and may see.
 
+mod changes;
 mod encoded;
 mod incoming;
 mod service;
@@ -7,6 +8,7 @@ mod session;
 mod snapshot;
 mod subscription;
 
+pub use changes::Changes;
 pub use encoded::EncodedResource;
 pub use incoming::{accept_anonymous, accept_mtls};
 pub use service::{ClientState, ConnectedClients, Server};

@@ -59,7 +59,7 @@ fn view(endpoints: u16, rules: usize, condition: impl Fn(usize) -> serde_json::V
         imports: BTreeMap::new(),
         config: Arc::new(serde_json::from_value(config).unwrap()),
     };
-    View { services: BTreeMap::from([(service.name.clone(), Arc::new(service))]), ..View::default() }
+    View { services: imbl::OrdMap::unit(service.name.clone(), Arc::new(service)), ..View::default() }
 }
 
 fn decide(bencher: Bencher<'_, '_>, view: &View) {

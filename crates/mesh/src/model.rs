@@ -5,6 +5,7 @@
 
 mod cluster;
 mod derived;
+mod difference;
 mod document;
 mod export;
 mod host;
@@ -22,6 +23,7 @@ mod virtual_port;
 
 pub use cluster::{ClusterState, cluster_state, drain_share};
 pub use derived::Derived;
+pub use difference::{changed_keys, changed_shared_keys};
 pub use document::{DocumentError, read_document};
 pub use export::{ClusterExport, Conflict, MergedExport, merge_exports};
 pub use host::{CLUSTER_ZONE, CLUSTERSET_ZONE, Host};

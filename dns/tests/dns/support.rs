@@ -1,6 +1,5 @@
 //! A running shim, clients and upstreams.
 
-use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -38,7 +37,7 @@ pub(crate) fn view(revision: u64, hosts: impl IntoIterator<Item = (ServiceName, 
         roots: Vec::new(),
         bundle_serial: 1,
     };
-    let hosts: BTreeMap<_, _> = hosts.into_iter().collect();
+    let hosts = hosts.into_iter().collect();
     Arc::new(View { revision, mesh: Some(Arc::new(mesh)), hosts, ..View::default() })
 }
 

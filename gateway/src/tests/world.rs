@@ -151,7 +151,7 @@ pub(crate) fn east_view(gateways: &[SocketAddr]) -> View {
             .insert(cluster("west"), Import { serial: 1, ports: service.ports.clone(), groups, pods: Vec::new() });
         (service.name.clone(), Arc::new(service))
     };
-    let services = BTreeMap::from([import("reviews"), import("secret")]);
+    let services = vec![import("reviews"), import("secret")].into();
     View { revision: 7, mesh: own("east"), clusters: remote("west", gateways), services, ..View::default() }
 }
 
@@ -175,7 +175,7 @@ pub(crate) fn west_view() -> View {
         });
         (service.name.clone(), Arc::new(service))
     };
-    let services = BTreeMap::from([local("reviews", Some(ExportPolicy::Everyone)), local("secret", None)]);
+    let services = vec![local("reviews", Some(ExportPolicy::Everyone)), local("secret", None)].into();
     View { revision: 9, mesh: own("west"), clusters: remote("east", &[]), services, ..View::default() }
 }
 

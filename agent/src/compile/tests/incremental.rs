@@ -150,7 +150,7 @@ impl Cluster {
             manifests.reverse();
         }
         manifests.extend(OBJECTS.iter().zip(&self.objects).filter(|(_, has)| **has).map(|(object, _)| object.clone()));
-        Inventory { manifests, pods: self.pods.clone(), ..Inventory::default() }
+        Inventory { manifests, pods: self.pods.clone().into(), ..Inventory::default() }
     }
 }
 

@@ -69,7 +69,7 @@ pub(crate) fn plan(
 ) -> Vec<StatusChange> {
     let exports = inputs.signed_exports.exports();
     let findings = findings(&inputs.in_force.findings);
-    let in_force = inputs.in_force.inventory.manifests.iter();
+    let in_force = inputs.in_force.inventory.manifests.iter().filter(|manifest| has_status(manifest.kind()));
     let in_force = in_force.map(|manifest| (manifest.key(), manifest.metadata().generation));
     // Which generation is refused is not known, and perhaps an earlier one is in force.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));

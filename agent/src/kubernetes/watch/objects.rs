@@ -1,6 +1,5 @@
 //! What the Kubernetes source hands over.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -28,21 +27,30 @@ pub(crate) struct Objects {
     pub(crate) lost_since: Option<SystemTime>,
 }
 
-/// What the compiler reads. Objects of one kind are in the order of their names.
-pub(super) fn inventory(observed: &Observed) -> Inventory {
-    let contents = || observed.contents();
-    let localities = contents().filter_map(|(name, content)| match content {
-        Content::Node(locality) => Some((name, locality)),
+/// What the compiler reads; `previous` is the last result. Objects of one kind are in the order of their names.
+pub(super) fn inventory(observed: &mut Observed, previous: &Inventory) -> Inventory {
+    let mut changed = observed.take_changed();
+    let mut keys = changed.remove(&Watch::Pods).unwrap_or_default();
+    if changed.contains_key(&Watch::Nodes) {
+        keys.extend(pods(observed, "").map(|(key, _)| key.to_owned()));
+    }
+    let locality = |node: &str| match observed.content(&Watch::Nodes, node)? {
+        Content::Node(locality) => Some(locality.clone()),
         _ => None,
-    });
-    let localities: BTreeMap<&str, &String> = localities.collect();
-    let manifests = contents().filter_map(|(_, content)| match content {
+    };
+    let mut pods = previous.pods.clone();
+    for key in keys {
+        match observed.content(&Watch::Pods, &key) {
+            Some(Content::Pod(pod)) => pods.insert(key, pod.describe(locality)),
+            _ => pods.remove(&key),
+        };
+    }
+    let watches = observed.watches().filter(|(watch, _)| **watch != Watch::Pods);
+    let manifests = watches.flat_map(|(_, watched)| watched.contents()).filter_map(|(_, content)| match content {
         Content::Manifest(manifest) => Some(manifest.clone()),
         _ => None,
     });
-    let described = |pod: &PodRecord| pod.describe(|node| localities.get(node).map(|locality| (*locality).clone()));
-    let pods = pods(observed).map(|(key, pod)| (key.to_owned(), described(pod)));
-    Inventory { manifests: manifests.collect(), pods: pods.collect(), lost: lost(observed), ..Inventory::default() }
+    Inventory { manifests: manifests.collect(), pods, lost: lost(observed), ..Inventory::default() }
 }
 
 fn lost(observed: &Observed) -> Vec<LostObject> {
@@ -58,21 +66,28 @@ fn lost(observed: &Observed) -> Vec<LostObject> {
     lost
 }
 
-/// The pods, by `<namespace>/<name>`.
-pub(super) fn pods(observed: &Observed) -> impl Iterator<Item = (&str, &PodRecord)> {
-    observed.contents().filter_map(|(key, content)| match content {
-        Content::Pod(pod) => Some((key, pod)),
-        _ => None,
+/// The pods whose `<namespace>/<name>` begins with `prefix`.
+pub(super) fn pods<'a>(observed: &'a Observed, prefix: &'a str) -> impl Iterator<Item = (&'a str, &'a PodRecord)> {
+    let all = observed.watches().filter(|(watch, _)| **watch == Watch::Pods).map(|(_, watched)| &watched.objects);
+    let from = all.flat_map(move |objects| objects.range(prefix.to_owned()..));
+    from.take_while(move |(key, _)| key.starts_with(prefix)).filter_map(|(key, object)| {
+        match object.in_force.as_ref()? {
+            Content::Pod(pod) => Some((key.as_str(), pod)),
+            _ => None,
+        }
     })
 }
 
 /// Everything but the inventory. `previous` are the gateways until now.
 pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Objects {
-    let gateway_pods = pods(observed).filter_map(|(key, pod)| Some((key.rsplit('/').next()?, pod.gateway.as_ref()?)));
-    let services = observed.contents().filter_map(|(_, content)| match content {
-        Content::Manifest(federation_crds::Manifest::Service(service)) => Some(service.as_ref()),
-        _ => None,
-    });
+    let system = format!("{}/", mesh::model::SYSTEM_NAMESPACE);
+    let gateway_pods =
+        pods(observed, &system).filter_map(|(key, pod)| Some((key.rsplit('/').next()?, pod.gateway.as_ref()?)));
+    let services =
+        observed.contents(&Watch::Manifests(federation_crds::Kind::Service)).filter_map(|(_, content)| match content {
+            Content::Manifest(federation_crds::Manifest::Service(service)) => Some(service.as_ref()),
+            _ => None,
+        });
     let (gateways, unreachable) = gateways(gateway_pods, services, previous);
     let unreachable = unreachable.into_iter().map(|(pod, why)| FileStatus {
         file: format!("pods/{}/{pod}", mesh::model::SYSTEM_NAMESPACE),
@@ -166,7 +181,7 @@ mod tests {
 
     #[test]
     fn the_inventory_has_what_users_wrote_and_the_pods_that_run() {
-        let inventory = inventory(&cluster());
+        let inventory = inventory(&mut cluster(), &Inventory::default());
         let keys: Vec<String> = inventory.manifests.iter().map(|manifest| manifest.key().to_string()).collect();
         let expected = [
             "Service default/kubernetes",
@@ -190,6 +205,21 @@ mod tests {
         let pod = &inventory.pods[pods[2]];
         assert_eq!((pod.service_account.as_str(), pod.meshed, pod.locality.as_str()), ("reviews", true, "eu/eu-1"));
         assert!(!inventory.pods[pods[1]].meshed);
+    }
+
+    #[test]
+    fn pods_follow_their_own_changes_and_those_of_their_nodes() {
+        const POD: &str = "shop/reviews-6b7bc48559-gqdqc";
+        let (mut observed, now) = (cluster(), SystemTime::UNIX_EPOCH);
+        let first = inventory(&mut observed, &Inventory::default());
+        assert!(inventory(&mut observed, &first).pods.ptr_eq(&first.pods));
+        for node in observed.contents(&Watch::Nodes).map(|(name, _)| name.to_owned()).collect::<Vec<_>>() {
+            observed.handle(&Watch::Nodes, Change::Set(node, Ok(Some(Content::Node("us/us-1".to_owned())))), now);
+        }
+        let moved = inventory(&mut observed, &first);
+        assert_eq!(moved.pods[POD].locality, "us/us-1");
+        observed.handle(&Watch::Pods, Change::Remove(POD.to_owned()), now);
+        assert_eq!(inventory(&mut observed, &moved).pods, moved.pods.without(POD));
     }
 
     #[test]

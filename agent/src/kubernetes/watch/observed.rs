@@ -58,6 +58,8 @@ pub(super) struct Watched {
     pub(super) objects: BTreeMap<String, Object>,
     /// Objects that the list in progress has not named yet.
     unconfirmed: BTreeSet<String>,
+    /// Objects whose content has changed since [`Observed::take_changed`].
+    changed: BTreeSet<String>,
     /// Whether a list was ever complete.
     pub(super) listed: bool,
     /// Set while the watch fails: since when, and the last reason.
@@ -108,10 +110,20 @@ impl Observed {
         self.watches.iter()
     }
 
-    /// What is in force, by the keys of the objects.
-    pub(super) fn contents(&self) -> impl Iterator<Item = (&str, &Content)> {
-        let objects = self.watches.values().flat_map(|watched| &watched.objects);
-        objects.filter_map(|(key, object)| Some((key.as_str(), object.in_force.as_ref()?)))
+    /// What one watch has in force, by the keys of the objects.
+    pub(super) fn contents(&self, watch: &Watch) -> impl Iterator<Item = (&str, &Content)> + use<'_> {
+        self.watches.get(watch).into_iter().flat_map(Watched::contents)
+    }
+
+    /// What is in force of one object.
+    pub(super) fn content(&self, watch: &Watch, key: &str) -> Option<&Content> {
+        self.watches.get(watch)?.objects.get(key)?.in_force.as_ref()
+    }
+
+    /// The keys of the objects that came, went or changed since the last call.
+    pub(super) fn take_changed(&mut self) -> BTreeMap<Watch, BTreeSet<String>> {
+        let all = self.watches.iter_mut().filter(|(_, watched)| !watched.changed.is_empty());
+        all.map(|(watch, watched)| (watch.clone(), std::mem::take(&mut watched.changed))).collect()
     }
 
     /// Whether everything that these watches read is known. Secrets that nobody lets the agent read count as absent.
@@ -127,6 +139,11 @@ impl Observed {
 }
 
 impl Watched {
+    /// What is in force, by the keys of the objects.
+    pub(super) fn contents(&self) -> impl Iterator<Item = (&str, &Content)> {
+        self.objects.iter().filter_map(|(key, object)| Some((key.as_str(), object.in_force.as_ref()?)))
+    }
+
     /// Whether the content in force changed, and whether the status did.
     fn handle(&mut self, change: Change, now: SystemTime) -> (bool, bool) {
         match change {
@@ -165,22 +182,22 @@ impl Watched {
             Ok(content) => (content, None),
             Err(error) => (None, Some(error)),
         };
-        let object = self.objects.entry(key).or_default();
+        let object = self.objects.entry(key.clone()).or_default();
         let refused = if object.was_in_force() { refused.map(lost::marked) } else { refused };
         let status = object.refused != refused;
         object.refused = refused;
         let changed = content.is_some() && object.in_force != content;
         if changed {
             object.in_force = content;
+            self.changed.insert(key);
         }
         (changed || (status && object.lost().is_some()), status)
     }
 
     fn forget(&mut self, key: &str) -> (bool, bool) {
-        match self.objects.remove(key) {
-            Some(object) => (object.was_in_force(), true),
-            None => (false, false),
-        }
+        let Some((key, object)) = self.objects.remove_entry(key) else { return (false, false) };
+        self.changed.insert(key);
+        (object.was_in_force(), true)
     }
 
     fn is_known(&self, watch: &Watch) -> bool {
@@ -210,7 +227,7 @@ mod tests {
 
     fn nodes(observed: &Observed) -> Vec<(&str, &str)> {
         let mut nodes = Vec::new();
-        for (key, content) in observed.contents() {
+        for (key, content) in observed.watches().flat_map(|(_, watched)| watched.contents()) {
             let Content::Node(locality) = content else { panic!("{content:?}") };
             nodes.push((key, locality.as_str()));
         }

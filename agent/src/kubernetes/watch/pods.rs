@@ -20,7 +20,7 @@ const TOPOLOGY: [&str; 3] =
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct PodRecord {
     service_account: String,
-    pub(super) labels: Labels,
+    labels: Labels,
     /// With `hostNetwork`, those of its node, which other pods may have too.
     addresses: Vec<IpAddr>,
     node: Option<String>,

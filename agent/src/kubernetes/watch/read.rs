@@ -27,24 +27,24 @@ pub(super) fn service(mut service: Service) -> Read {
         service.status = None;
     }
     service.metadata = metadata(service.metadata);
-    checked(Manifest::Service(Box::new(service)))
+    checked(Manifest::Service(service.into()))
 }
 
 pub(super) fn endpoint_slice(mut slice: EndpointSlice) -> Read {
     slice.metadata = metadata(slice.metadata);
     // Kubernetes copies the labels of the Service, ours too, and on a slice they mean nothing.
     slice.metadata.labels.iter_mut().for_each(|labels| labels.retain(|key, _| !key.starts_with(OWN_PREFIX)));
-    checked(Manifest::EndpointSlice(Box::new(slice)))
+    checked(Manifest::EndpointSlice(slice.into()))
 }
 
 pub(super) fn config_map(mut map: ConfigMap) -> Read {
     map.metadata = metadata(map.metadata);
-    checked(Manifest::ConfigMap(Box::new(map)))
+    checked(Manifest::ConfigMap(map.into()))
 }
 
 pub(super) fn secret(mut secret: Secret) -> Read {
     secret.metadata = metadata(secret.metadata);
-    checked(Manifest::Secret(Box::new(secret)))
+    checked(Manifest::Secret(secret.into()))
 }
 
 pub(super) fn node(node: &impl Resource) -> Content {

@@ -18,7 +18,10 @@ pub(super) type SecretName = (String, String);
 
 /// The Secrets that Gateways name, in the namespaces of the pods that run them, and those that DestinationRules name, in the
 /// rule's own namespace and in the root namespace. `pods` are the namespaces and labels of all pods.
-pub(super) fn named(manifests: &[Manifest], pods: &[(&str, &Labels)]) -> BTreeSet<SecretName> {
+pub(super) fn named<'a>(
+    manifests: &[Manifest],
+    pods: impl Iterator<Item = (&'a str, &'a Labels)> + Clone,
+) -> BTreeSet<SecretName> {
     let MeshConfig { root_namespace: root, federation, .. } = MeshConfig::read(manifests, &mut Vec::new());
     let of_bundle_endpoint = federation.endpoint.and_then(|endpoint| endpoint.credential_name);
     let mut secrets: BTreeSet<_> = of_bundle_endpoint.map(|name| (root.clone(), name)).into_iter().collect();
@@ -27,8 +30,8 @@ pub(super) fn named(manifests: &[Manifest], pods: &[(&str, &Labels)]) -> BTreeSe
             Manifest::Gateway(gateway) => {
                 let names = of_gateway(gateway);
                 // Most Gateways name none, and then nobody looks through all pods.
-                let pods = pods.iter().filter(|(_, labels)| !names.is_empty() && runs(labels, gateway));
-                let namespaces = pods.map(|(namespace, _)| *namespace).collect();
+                let pods = pods.clone().take_while(|_| !names.is_empty()).filter(|(_, labels)| runs(labels, gateway));
+                let namespaces = pods.map(|(namespace, _)| namespace).collect();
                 (names, namespaces)
             }
             Manifest::DestinationRule(rule) => {
@@ -108,11 +111,11 @@ spec:
         let manifests = parse_manifests(text, "test").expect("valid");
         let label = |value: &str| Labels::from([("app".to_owned(), value.to_owned())]);
         let (edge, web) = (label("edge"), label("web"));
-        let found = named(&manifests, &[("ingress", &edge), ("shop", &web)]);
+        let found = named(&manifests, [("ingress", &edge), ("shop", &web)].into_iter());
         let expected = [("ingress", "web"), ("ingress", "web-cacert"), ("istio-system", "client"), ("shop", "client")];
         assert_eq!(found, expected.map(|(namespace, name)| (namespace.to_owned(), name.to_owned())).into());
 
         let manifests = parse_manifests(&text.replace("kubernetes://web", "ca"), "test").expect("valid");
-        assert!(named(&manifests, &[(SYSTEM_NAMESPACE, &edge)]).iter().all(|(_, name)| name != "ca"));
+        assert!(named(&manifests, [(SYSTEM_NAMESPACE, &edge)].into_iter()).iter().all(|(_, name)| name != "ca"));
     }
 }

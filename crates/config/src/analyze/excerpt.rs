@@ -130,7 +130,7 @@ fn slice_of(service: &Service, name: &str, pod: &DescribedPod) -> Manifest {
     };
     let service_name = service.metadata.name.clone().unwrap_or_default();
     let target = ObjectReference { kind: Some("Pod".to_owned()), name: Some(name.to_owned()), ..Default::default() };
-    Manifest::EndpointSlice(Box::new(EndpointSlice {
+    Manifest::EndpointSlice(std::sync::Arc::new(EndpointSlice {
         metadata: ObjectMeta {
             name: Some(format!("{service_name}.{name}")),
             namespace: service.metadata.namespace.clone(),

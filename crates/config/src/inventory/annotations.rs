@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use federation_crds::{
     EndpointSlice, LOCALITY_ANNOTATION, MESHED_ANNOTATION, MTLS_ANNOTATION, Manifest, POD_LABELS_ANNOTATION,
@@ -37,7 +38,7 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
     let mut slices: Vec<&mut EndpointSlice> = manifests
         .iter_mut()
         .filter_map(|manifest| match manifest {
-            Manifest::EndpointSlice(slice) => Some(slice.as_mut()),
+            Manifest::EndpointSlice(slice) => Some(Arc::make_mut(slice)),
             _ => None,
         })
         .collect();
@@ -63,7 +64,7 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
             }
         }
     }
-    let pods = pods.into_iter().map(|(key, description)| (key, description.into())).collect();
+    let pods = pods.into_iter().map(|(key, description)| (key, Pod::from(description))).collect();
     Inventory { manifests, pods, problems, lost: Vec::new() }
 }
 

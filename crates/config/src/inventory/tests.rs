@@ -37,7 +37,7 @@ fn slices_complete_each_others_description_of_a_pod() {
         mtls: MtlsMode::Strict,
         locality: "eu/a".into(),
     };
-    assert_eq!(found.pods, BTreeMap::from([("default/web-0".to_owned(), expected)]));
+    assert_eq!(found.pods, OrdMap::unit("default/web-0".to_owned(), expected));
 }
 
 #[test]

@@ -3,21 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use imbl::OrdMap;
 use mesh::model::{ClusterName, Endpoint, ServiceName, ServicePort, UnmeshedWorkload, Visibility, Workload};
 
 use super::names::DnsNames;
 
-/// The services, workloads and exports of the local cluster.
+/// The services, workloads and exports of the local cluster. Clones share the large maps.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct LocalCluster {
     /// Services by name.
-    pub services: BTreeMap<ServiceName, LocalService>,
+    pub services: OrdMap<ServiceName, LocalService>,
     /// Workloads that have a sidecar, by `<namespace>/<pod>`.
-    pub workloads: BTreeMap<String, Workload>,
+    pub workloads: OrdMap<String, Workload>,
     /// ServiceExports that export nothing, with the reason of the condition `Valid` (MCS API).
     pub invalid_exports: BTreeMap<ServiceName, InvalidExport>,
     /// Unmeshed pods of exported services that gateways serve to remote clusters, by `<namespace>/<pod>`.
-    pub unmeshed_workloads: BTreeMap<String, UnmeshedWorkload>,
+    pub unmeshed_workloads: OrdMap<String, UnmeshedWorkload>,
     /// MeshConfig's `isthmus.network`.
     pub network: Option<String>,
     /// Objects that were left out, with the reason; part of `/debug/source`.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use imbl::OrdMap;
 use mesh::model::{Namespace, SpiffeId, TrustDomain, Workload};
 
 use super::cluster::LocalCluster;
@@ -24,11 +25,7 @@ pub(super) struct PodIdentity<'a> {
 
 impl<'a> Pods<'a> {
     /// Reads the pods. Those with a sidecar become workloads, whether they serve a service or not.
-    pub(super) fn read(
-        local: &mut LocalCluster,
-        pods: &'a BTreeMap<String, Pod>,
-        trust_domain: &'a TrustDomain,
-    ) -> Self {
+    pub(super) fn read(local: &mut LocalCluster, pods: &'a OrdMap<String, Pod>, trust_domain: &'a TrustDomain) -> Self {
         let mut known = BTreeMap::new();
         for (key, pod) in pods {
             let (namespace, name) = key.split_once('/').unwrap_or(("", key));

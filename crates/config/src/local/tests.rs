@@ -1,5 +1,7 @@
 mod kubernetes;
 
+use std::collections::BTreeMap;
+
 use mesh::model::{MtlsMode, Protocol, Workload};
 
 use super::*;
@@ -109,7 +111,7 @@ fn gateways_serve_unmeshed_pods_if_the_export_allows_it() {
         let endpoints = local.services.values().flat_map(|service| &service.endpoints);
         let named: BTreeSet<String> =
             endpoints.filter_map(|endpoint| endpoint.unmeshed_identity.as_ref()).map(ToString::to_string).collect();
-        (named.into_iter().collect::<Vec<_>>().join(" "), local.unmeshed_workloads.into_keys().collect::<Vec<_>>())
+        (named.into_iter().collect::<Vec<_>>().join(" "), local.unmeshed_workloads.keys().cloned().collect::<Vec<_>>())
     };
     let pods = || vec!["shop/reviews-v1-0".to_owned(), "shop/reviews-v1-1".to_owned()];
     let cases = [

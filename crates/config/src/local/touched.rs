@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use federation_crds::{EndpointSlice, Manifest, SERVICE_NAME_LABEL};
+use mesh::model::{changed_keys, changed_shared_keys};
 
 use super::cluster::{LocalCluster, LocalService};
 use super::slices::pod_name;
-use crate::difference::changed_keys;
 use crate::inventory::Inventory;
 use crate::object::namespace;
 
@@ -38,12 +38,12 @@ impl<'a> Touched<'a> {
         if !order(before).eq(order(after)) {
             return None;
         }
-        let pods = changed_keys(&before.pods, &after.pods).into_iter().map(|key| key.split_once('/'));
+        let pods = changed_shared_keys(&before.pods, &after.pods).into_iter().map(|key| key.split_once('/'));
         let mut workloads =
             pods.map(|key| key.map(|(namespace, name)| (namespace, name.into()))).collect::<Option<BTreeSet<_>>>()?;
         services.extend(served_by(&workloads, after));
         let own = services.iter().flat_map(|service| old.get(service).into_iter().chain(new.get(service))).flatten();
-        workloads.extend(own.copied().flat_map(workloads_of));
+        workloads.extend(own.copied().filter_map(as_slice).flat_map(workloads_of));
         let needed = &services | &served_by(&workloads, after);
         Some(Self { services, workloads, needed })
     }
@@ -85,24 +85,31 @@ impl<'a> Touched<'a> {
         }
         for key in self.workloads.iter().map(text) {
             whole.workloads.remove(&key);
-            whole.workloads.extend(part.workloads.remove_entry(&key));
+            whole.workloads.extend(part.workloads.remove_with_key(&key));
             whole.unmeshed_workloads.remove(&key);
-            whole.unmeshed_workloads.extend(part.unmeshed_workloads.remove_entry(&key));
+            whole.unmeshed_workloads.extend(part.unmeshed_workloads.remove_with_key(&key));
         }
         whole
     }
 }
 
 fn slices(inventory: &Inventory) -> impl Iterator<Item = &EndpointSlice> {
-    inventory.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::EndpointSlice(slice) => Some(slice.as_ref()),
-        _ => None,
-    })
+    inventory.manifests.iter().filter_map(as_slice)
 }
 
-fn slices_by_service(inventory: &Inventory) -> BTreeMap<ServiceKey<'_>, Vec<&EndpointSlice>> {
+fn as_slice(manifest: &Manifest) -> Option<&EndpointSlice> {
+    match manifest {
+        Manifest::EndpointSlice(slice) => Some(slice),
+        _ => None,
+    }
+}
+
+fn slices_by_service(inventory: &Inventory) -> BTreeMap<ServiceKey<'_>, Vec<&Manifest>> {
     let mut all: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    slices(inventory).for_each(|slice| all.entry(service_of(slice)).or_default().push(slice));
+    // As manifests they are compared by address first.
+    for manifest in &inventory.manifests {
+        as_slice(manifest).into_iter().for_each(|slice| all.entry(service_of(slice)).or_default().push(manifest));
+    }
     all
 }
 

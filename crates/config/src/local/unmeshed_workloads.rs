@@ -9,7 +9,8 @@ use super::cluster::{LocalCluster, Unmeshed};
 /// Removes unmeshed pods and identities that no export allows: slices add them for all unmeshed pods.
 pub(super) fn retain_allowed(local: &mut LocalCluster, trust_domain: &TrustDomain) {
     let mut allowed = BTreeSet::new();
-    for (name, service) in &mut local.services {
+    for name in &local.services.keys().cloned().collect::<Vec<_>>() {
+        let service = &mut local.services[name];
         let unmeshed = service.export.as_ref().map(|export| &export.unmeshed);
         let Some(Unmeshed::Allow(account)) = unmeshed else {
             service.endpoints.iter_mut().for_each(|endpoint| endpoint.unmeshed_identity = None);
@@ -34,5 +35,6 @@ pub(super) fn retain_allowed(local: &mut LocalCluster, trust_domain: &TrustDomai
             }
         }
     }
-    local.unmeshed_workloads.retain(|key, _| allowed.contains(key));
+    let all = std::mem::take(&mut local.unmeshed_workloads);
+    local.unmeshed_workloads = all.into_iter().filter(|(key, _)| allowed.contains(key)).collect();
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use envoy_types::pb::envoy::config::core::v3::Node;
 use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse, Resource};
 use envoy_types::pb::google::rpc::Status;
+use imbl::{OrdMap, OrdSet};
 use mesh::model::View;
 
 use super::resource_name::ResourceName;
@@ -21,11 +22,12 @@ const OK: i32 = 0;
 /// gRPC's INVALID_ARGUMENT, the code of a nack.
 const INVALID_ARGUMENT: i32 = 3;
 
-/// A resource as it was received: what goes back into the cache and, as its version, to a new stream.
-#[derive(Debug)]
-struct ReceivedResource {
-    resource: Arc<Resource>,
-    not_understood: NotUnderstood,
+/// The resources of one kind as they were received: what goes into the cache and, as versions, to a new stream.
+#[derive(Debug, Clone, Default)]
+struct ReceivedResources {
+    by_name: OrdMap<String, Arc<Resource>>,
+    /// Of those that are not wholly understood.
+    not_understood: OrdMap<String, NotUnderstood>,
 }
 
 /// A refused resource: the previous version stays.
@@ -43,23 +45,39 @@ pub(crate) struct DiscoveryState {
     /// The last good state.
     pub(crate) view: Arc<View>,
     /// What was requested and does not exist.
-    pub(crate) absent: Arc<BTreeSet<ResourceName>>,
+    pub(crate) absent: OrdSet<ResourceName>,
     /// Kinds of which a complete response (or cache) was received.
     pub(crate) complete: BTreeSet<Kind>,
 }
 
 /// What the cache keeps. It is taken at every change and written seldom, so it shares the resources with the session.
 #[derive(Debug, Default)]
-pub(crate) struct ExportedState(Vec<(DeltaDiscoveryResponse, Vec<Arc<Resource>>)>);
+pub(crate) struct ExportedState {
+    revision: u64,
+    kinds: Vec<(Kind, ReceivedResources)>,
+    absent: OrdSet<ResourceName>,
+}
 
 impl ExportedState {
     /// One response per kind that was answered, with whole resources.
     pub(crate) fn responses(&self) -> Vec<DeltaDiscoveryResponse> {
-        let responses = self.0.iter().map(|(response, resources)| DeltaDiscoveryResponse {
-            resources: resources.iter().map(|resource| Resource::clone(resource)).collect(),
-            ..response.clone()
+        self.kinds.iter().map(|(kind, received)| self.response(*kind, received)).collect()
+    }
+
+    fn response(&self, kind: Kind, received: &ReceivedResources) -> DeltaDiscoveryResponse {
+        let resources = received.by_name.iter().map(|(name, resource)| match received.not_understood.get(name) {
+            None => Resource::clone(resource),
+            // New endpoints may have cost the message its unknown fields: an upgraded proxy must get it again.
+            Some(_) => Resource { version: String::new(), ..Resource::clone(resource) },
         });
-        responses.collect()
+        let absent = self.absent.iter().filter(|absent| absent.kind() == kind);
+        DeltaDiscoveryResponse {
+            system_version_info: self.revision.to_string(),
+            type_url: kind.type_url().to_owned(),
+            resources: resources.collect(),
+            removed_resources: absent.map(ResourceName::name).collect(),
+            ..DeltaDiscoveryResponse::default()
+        }
     }
 }
 
@@ -79,7 +97,7 @@ pub(crate) struct HandledResponse {
 pub(crate) struct Session {
     node: NodeId,
     state: DiscoveryState,
-    received: BTreeMap<Kind, BTreeMap<String, ReceivedResource>>,
+    received: BTreeMap<Kind, ReceivedResources>,
     /// The agent's level on the current stream.
     agent_level: u32,
     /// Subscribed to by name; sidecars only.
@@ -169,17 +187,13 @@ impl Session {
     pub(crate) fn handle_response(&mut self, response: &DeltaDiscoveryResponse) -> Option<HandledResponse> {
         let kind = Kind::of_type_url(&response.type_url)?;
         let rejected = self.merge(kind, response);
-        let remark = |held: &ReceivedResource| {
-            let (name, parts) = (&held.resource.name, &held.not_understood);
-            (!parts.is_empty()).then(|| format!("{kind} {name:?}: {}", parts.join(", ")))
-        };
+        let remark = |(name, parts): (&String, &NotUnderstood)| format!("{kind} {name:?}: {}", parts.join(", "));
+        let held = &self.received.entry(kind).or_default().not_understood;
         let whole = response.resources.iter().filter(|resource| !is_only_endpoints(resource));
-        let new = whole.filter_map(|resource| self.held(kind, &resource.name));
-        let not_understood = new.filter_map(remark).collect();
-        let mut remarks = self.received.get(&kind).into_iter().flat_map(BTreeMap::values).filter_map(remark).peekable();
+        let not_understood = whole.filter_map(|resource| held.get_key_value(&resource.name)).map(remark).collect();
         let error_detail = if rejected.is_empty() {
             // Agents of level 1 take every detail for a refusal.
-            (self.agent_level > 1 && remarks.peek().is_some()).then(|| status(OK, remarks))
+            (self.agent_level > 1 && !held.is_empty()).then(|| status(OK, held.iter().map(remark)))
         } else {
             Some(status(INVALID_ARGUMENT, rejected.iter()))
         };
@@ -194,10 +208,10 @@ impl Session {
 
     /// What the cache keeps.
     pub(crate) fn export(&self) -> ExportedState {
-        let revision = self.state.view.revision.to_string();
         // Private keys stay in memory.
         let complete = self.state.complete.iter().filter(|kind| **kind != Kind::Secret);
-        ExportedState(complete.map(|kind| self.export_kind(*kind, revision.clone())).collect())
+        let kinds = complete.map(|kind| (*kind, self.received.get(kind).cloned().unwrap_or_default())).collect();
+        ExportedState { revision: self.state.view.revision, kinds, absent: self.state.absent.clone() }
     }
 
     /// Restores what [`Session::export`] gave; whatever does not decode is left out and returned.
@@ -226,12 +240,12 @@ impl Session {
         } else {
             self.subscribed.iter().filter(|wanted| wanted.kind() == kind).map(ResourceName::name).collect()
         };
-        let held = self.received.get(&kind).into_iter().flatten();
+        let held = self.received.get(&kind).into_iter().flat_map(|received| &received.by_name);
         DeltaDiscoveryRequest {
             node: Some(Node { id: self.node.to_string(), ..Node::default() }),
             type_url: kind.type_url().to_owned(),
             resource_names_subscribe: names,
-            initial_resource_versions: held.map(|(name, held)| (name.clone(), held.resource.version.clone())).collect(),
+            initial_resource_versions: held.map(|(name, held)| (name.clone(), held.version.clone())).collect(),
             ..DeltaDiscoveryRequest::default()
         }
     }
@@ -241,8 +255,8 @@ impl Session {
         kind.declaration().level <= self.agent_level
     }
 
-    fn held(&self, kind: Kind, name: &str) -> Option<&ReceivedResource> {
-        self.received.get(&kind)?.get(name)
+    fn held(&self, kind: Kind, name: &str) -> Option<&Resource> {
+        self.received.get(&kind)?.by_name.get(name).map(Arc::as_ref)
     }
 
     fn merge(&mut self, kind: Kind, response: &DeltaDiscoveryResponse) -> Vec<RejectedResource> {
@@ -279,26 +293,32 @@ impl Session {
     }
 
     fn put(&mut self, view: &mut View, kind: Kind, resource: &Resource) -> Result<(), ResourceError> {
-        let received = match &resource.resource {
+        let (name, received) = (&resource.name, self.received.entry(kind).or_default());
+        let (whole, not_understood) = match &resource.resource {
             Some(body) if body.type_url == kind.type_url() => {
-                let not_understood = (kind.declaration().put)(view, &resource.name, &body.value)?;
-                ReceivedResource { resource: Arc::new(resource.clone()), not_understood }
+                (resource.clone(), (kind.declaration().put)(view, name, &body.value)?)
             }
             _ if is_only_endpoints(resource) => {
-                let held = self.held(kind, &resource.name).ok_or(ResourceError::OtherConfiguration)?;
-                let (whole, mut not_understood) = endpoints::apply(view, kind, &held.resource, resource)?;
-                not_understood.extend_from_slice(&held.not_understood);
+                let held = received.by_name.get(name).ok_or(ResourceError::OtherConfiguration)?;
+                let (whole, mut not_understood) = endpoints::apply(view, kind, held, resource)?;
+                not_understood.extend(received.not_understood.get(name).into_iter().flatten().cloned());
                 not_understood.dedup();
-                ReceivedResource { resource: Arc::new(whole), not_understood }
+                (whole, not_understood)
             }
             other => return Err(ResourceError::WrongType(other.iter().map(|body| body.type_url.as_str()).collect())),
         };
-        self.received.entry(kind).or_default().insert(resource.name.clone(), received);
+        received.by_name.insert(name.clone(), Arc::new(whole));
+        match not_understood.is_empty() {
+            true => received.not_understood.remove(name),
+            false => received.not_understood.insert(name.clone(), not_understood),
+        };
         Ok(())
     }
 
     fn remove(&mut self, view: &mut View, kind: Kind, name: &str) -> Result<(), ResourceError> {
-        self.received.entry(kind).or_default().remove(name);
+        let received = self.received.entry(kind).or_default();
+        received.by_name.remove(name);
+        received.not_understood.remove(name);
         (kind.declaration().remove)(view, name)
     }
 
@@ -306,27 +326,10 @@ impl Session {
     fn note_absence(&mut self, kind: Kind, name: &str) {
         let Some(resource) = ResourceName::parse(kind, name) else { return };
         if self.subscribed.contains(&resource) && self.held(kind, name).is_none() {
-            Arc::make_mut(&mut self.state.absent).insert(resource);
-        } else if self.state.absent.contains(&resource) {
-            Arc::make_mut(&mut self.state.absent).remove(&resource);
+            self.state.absent.insert(resource);
+        } else {
+            self.state.absent.remove(&resource);
         }
-    }
-
-    fn export_kind(&self, kind: Kind, revision: String) -> (DeltaDiscoveryResponse, Vec<Arc<Resource>>) {
-        let held = self.received.get(&kind).into_iter().flat_map(BTreeMap::values);
-        let resources = held.map(|held| match held.not_understood.is_empty() {
-            true => Arc::clone(&held.resource),
-            // New endpoints may have cost the message its unknown fields: an upgraded proxy must get it again.
-            false => Arc::new(Resource { version: String::new(), ..Resource::clone(&held.resource) }),
-        });
-        let absent = self.state.absent.iter().filter(|absent| absent.kind() == kind);
-        let response = DeltaDiscoveryResponse {
-            system_version_info: revision,
-            type_url: kind.type_url().to_owned(),
-            removed_resources: absent.map(ResourceName::name).collect(),
-            ..DeltaDiscoveryResponse::default()
-        };
-        (response, resources.collect())
     }
 }
 

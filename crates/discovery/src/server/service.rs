@@ -15,6 +15,7 @@ use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
 
+use super::changes::LatestChanges;
 use super::session::{MAX_UNKNOWN_TYPES, Session, SyncProgress};
 use super::snapshot::{Peer, Snapshot};
 use crate::kind::Kind;
@@ -68,14 +69,15 @@ struct ClientRegistration {
 
 impl ClientRegistration {
     fn update(&self, session: &Session, level: u32) {
-        let state = ClientState {
+        let mut clients = self.clients.clients.lock().unwrap_or_else(PoisonError::into_inner);
+        let state = clients.entry(self.id).or_insert_with(|| ClientState {
             node: session.peer().node.to_string(),
             identity: session.peer().identity.to_string(),
             certificate: Arc::clone(&self.certificate),
             level,
-            progress: session.progress().clone(),
-        };
-        self.clients.clients.lock().unwrap_or_else(PoisonError::into_inner).insert(self.id, state);
+            progress: BTreeMap::new(),
+        });
+        state.progress.extend(session.progress().iter().map(|(kind, progress)| (*kind, progress.clone())));
     }
 }
 
@@ -89,13 +91,14 @@ impl Drop for ClientRegistration {
 #[derive(Debug, Clone)]
 pub struct Server {
     snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
+    changes: LatestChanges,
     clients: ConnectedClients,
 }
 
 impl Server {
     /// A server of these snapshots.
     pub fn new(snapshots: watch::Receiver<Option<Arc<Snapshot>>>) -> Self {
-        Self { snapshots, clients: ConnectedClients::default() }
+        Self { snapshots, changes: LatestChanges::default(), clients: ConnectedClients::default() }
     }
 
     /// The connected clients.
@@ -135,6 +138,7 @@ impl AggregatedDiscoveryService for Server {
             requests: request.into_inner(),
             responses: tx,
             snapshots: self.snapshots.clone(),
+            changes: self.changes.clone(),
             registration: self
                 .clients
                 .register(peer.chain().first().map(|der| der.as_ref().into()).unwrap_or_default()),
@@ -152,6 +156,7 @@ struct ClientStream {
     requests: Streaming<DeltaDiscoveryRequest>,
     responses: mpsc::Sender<Result<DeltaDiscoveryResponse, Status>>,
     snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
+    changes: LatestChanges,
     registration: ClientRegistration,
     /// The client's.
     level: u32,
@@ -173,9 +178,7 @@ impl ClientStream {
         let peer = Peer::admit(client, node).map_err(|error| Status::permission_denied(error.to_string()))?;
         let mut session = Session::new(peer, self.level);
         handle(&mut session, &first)?;
-        if let Some(snapshot) = self.snapshots.borrow_and_update().clone() {
-            session.handle_snapshot(snapshot);
-        }
+        self.take_snapshot(&mut session);
         loop {
             while let Some(response) = session.poll_response() {
                 // It is never full: there is room for every type. Closed means that the client is gone.
@@ -193,12 +196,18 @@ impl ClientStream {
                     if changed.is_err() {
                         return Err(Status::unavailable("the agent is shutting down"));
                     }
-                    if let Some(snapshot) = self.snapshots.borrow_and_update().clone() {
-                        session.handle_snapshot(snapshot);
-                    }
+                    self.take_snapshot(&mut session);
                 }
                 () = self.responses.closed() => return Ok(()),
             }
+        }
+    }
+
+    fn take_snapshot(&mut self, session: &mut Session) {
+        let Some(snapshot) = self.snapshots.borrow_and_update().clone() else { return };
+        match session.snapshot().and_then(|before| self.changes.between(before, &snapshot)) {
+            Some(changes) => session.handle_changes(snapshot, &changes),
+            None => session.handle_snapshot(snapshot),
         }
     }
 }

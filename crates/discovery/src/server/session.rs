@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 
+use super::changes::Changes;
 use super::snapshot::{Peer, Snapshot};
 use super::subscription::Subscription;
 use crate::kind::Kind;
@@ -86,7 +87,21 @@ impl Session {
 
     /// Takes a newer snapshot.
     pub fn handle_snapshot(&mut self, snapshot: Arc<Snapshot>) {
+        self.subscriptions.values_mut().for_each(|subscription| subscription.is_current = false);
         self.snapshot = Some(snapshot);
+    }
+
+    /// The same at less cost, with the changes since [`Session::snapshot`].
+    pub fn handle_changes(&mut self, snapshot: Arc<Snapshot>, changes: &Changes) {
+        for (kind, subscription) in &mut self.subscriptions {
+            subscription.is_current &= !subscription.is_concerned(*kind, changes, &self.peer);
+        }
+        self.snapshot = Some(snapshot);
+    }
+
+    /// The newest snapshot that it was given.
+    pub fn snapshot(&self) -> Option<&Arc<Snapshot>> {
+        self.snapshot.as_ref()
     }
 
     /// Takes a request: the first of a type, a change of subscription, an ack or a nack.
@@ -163,8 +178,12 @@ impl Session {
             if subscription.pending_nonce.is_some() || (is_partial && subscription.initial_response_due) {
                 continue;
             }
-            let response = subscription.next(kind, &snapshot, &self.peer, self.level);
             let progress = self.progress.entry(kind).or_default();
+            if subscription.is_current {
+                progress.acked_revision = snapshot.revision;
+                continue;
+            }
+            let response = subscription.next(kind, &snapshot, &self.peer, self.level);
             progress.resources = subscription.sent_versions.len();
             if self.level <= 1 {
                 // It cannot say so itself.

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryResponse, Resource};
 use envoy_types::pb::google::protobuf::Any;
 
+use super::changes::Changes;
 use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
@@ -32,6 +33,8 @@ pub(super) struct Subscription {
     pub(super) initial_response_due: bool,
     /// The last response was full, and more is to come.
     pub(super) truncated: bool,
+    /// Everything of the newest snapshot was sent.
+    pub(super) is_current: bool,
     /// Names of which the client may have another version than was sent: their next change is sent whole.
     in_doubt: BTreeSet<String>,
     /// The names in the last response.
@@ -42,6 +45,7 @@ pub(super) struct Subscription {
 
 impl Subscription {
     pub(super) fn subscribe(&mut self, name: &str, first: bool) {
+        self.is_current = false;
         if name == WILDCARD {
             self.wildcard = true;
             return;
@@ -55,6 +59,7 @@ impl Subscription {
     }
 
     pub(super) fn unsubscribe(&mut self, name: &str) {
+        self.is_current = false;
         if name == WILDCARD {
             self.wildcard = false;
             let names = &self.names;
@@ -72,6 +77,16 @@ impl Subscription {
     pub(super) fn handle_refusal(&mut self) {
         self.in_doubt.extend(self.last_sent.drain(..));
         self.in_doubt.retain(|name| self.sent_versions.contains_key(name));
+    }
+
+    /// Whether changes may make a response due.
+    pub(super) fn is_concerned(&self, kind: Kind, changes: &Changes, peer: &Peer) -> bool {
+        let own = &peer.node.workload;
+        let is_wanted = |name: &String| {
+            let by_wildcard = self.wildcard && (kind != Kind::Workload || name == own);
+            by_wildcard || self.names.contains(name) || self.sent_versions.contains_key(name)
+        };
+        changes.affects_visibility_for(own) || changes.may_have(kind, is_wanted)
     }
 
     /// What the client lacks, and what it must remove; `None` when it is up to date.
@@ -126,6 +141,7 @@ impl Subscription {
                 ..Resource::default()
             });
         }
+        self.is_current = !self.truncated;
         if resources.is_empty() && removed.is_empty() && !self.initial_response_due {
             return None;
         }

@@ -1,5 +1,6 @@
 //! Sessions of server and client against each other, without I/O.
 
+mod changes;
 mod endpoints;
 mod versions;
 
@@ -159,12 +160,12 @@ fn a_sidecar_gets_its_own_workload_and_the_services_that_it_asks_for() {
     }
     assert!(client.handle_subscribe(name("a")).is_none(), "subscribed already");
     assert_eq!(serials(&client.state().view), services(&[("a", 1)]));
-    assert_eq!(*client.state().absent, BTreeSet::from([name("missing")]));
+    assert_eq!(client.state().absent, imbl::ordset![name("missing")]);
 
     server.handle_snapshot(snapshot(2, &services(&[("missing", 7)])));
     settle(&mut server, &mut client, Vec::new());
     assert_eq!(serials(&client.state().view), services(&[("missing", 7)]));
-    assert_eq!(*client.state().absent, BTreeSet::from([name("a")]));
+    assert_eq!(client.state().absent, imbl::ordset![name("a")]);
 
     let request = client.handle_unsubscribe(vec![name("missing")]).pop().expect("a request");
     settle(&mut server, &mut client, vec![request]);
@@ -440,7 +441,7 @@ proptest! {
             expected.retain(|text, _| wanted.contains(text));
             let absent: BTreeSet<_> = wanted.iter().filter(|text| !published.contains_key(*text)).collect();
             let absent: BTreeSet<_> = absent.into_iter().map(|text| name(text)).collect();
-            prop_assert_eq!(&*client.state().absent, &absent);
+            prop_assert_eq!(&client.state().absent.iter().cloned().collect::<BTreeSet<_>>(), &absent);
         }
         prop_assert_eq!(serials(&client.state().view), expected);
         prop_assert_eq!(client.state().view.mesh.as_ref().map(|mesh| mesh.cluster.as_str()), Some("east"));

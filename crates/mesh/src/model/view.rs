@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use imbl::OrdMap;
 use serde::{Deserialize, Serialize};
 
 use super::trust::{FederatedBundle, Revocations};
@@ -21,6 +22,8 @@ pub const MTLS_PORT: u16 = 15008;
 pub type Labels = BTreeMap<String, String>;
 
 /// Everything that decisions are made on. Readers hold an `Arc` of one view and never see half an update.
+///
+/// The maps that grow with the mesh are persistent: the next view shares all that has not changed.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct View {
     /// The agent's revision that this view reflects; cited by every decision, log line and metric.
@@ -28,7 +31,7 @@ pub struct View {
     /// Which mesh and cluster this is; `None` before the first contact.
     pub mesh: Option<Arc<MeshInfo>>,
     /// Services by name: on a sidecar the requested ones, on a gateway those exported or imported.
-    pub services: BTreeMap<ServiceName, Arc<Service>>,
+    pub services: OrdMap<ServiceName, Arc<Service>>,
     /// The other members that services are exchanged with.
     pub clusters: BTreeMap<ClusterName, Arc<RemoteCluster>>,
     /// Who is cut off; `None` if nobody is.
@@ -42,16 +45,16 @@ pub struct View {
     /// The workload in the proxy's pod; only sidecars have one.
     pub workload: Option<Arc<Workload>>,
     /// The records that the DNS shim answers from.
-    pub hosts: BTreeMap<ServiceName, Arc<HostEntry>>,
+    pub hosts: OrdMap<ServiceName, Arc<HostEntry>>,
     /// Hosts that ServiceEntries and routes add to the registry; all that the proxy's namespace sees.
     #[serde(rename = "entries")]
-    pub service_entries: BTreeMap<ServiceName, Arc<Service>>,
+    pub service_entries: OrdMap<ServiceName, Arc<Service>>,
     /// The owners of addresses that the workload recently dialled; only sidecars that capture transparently request them.
-    pub addresses: BTreeMap<IpAddr, Arc<AddressEntry>>,
+    pub addresses: OrdMap<IpAddr, Arc<AddressEntry>>,
     /// Unmeshed pods that the local cluster's gateways serve to remote clusters, by `<namespace>/<pod>`; only gateways
     /// know them. Their endpoints contain the identity.
     #[serde(rename = "stand_ins")]
-    pub unmeshed_workloads: BTreeMap<String, Arc<UnmeshedWorkload>>,
+    pub unmeshed_workloads: OrdMap<String, Arc<UnmeshedWorkload>>,
     /// TLS material that the proxy's configuration names, by `<namespace>/<name>`.
     #[serde(skip)]
     pub secrets: BTreeMap<String, Arc<Secret>>,

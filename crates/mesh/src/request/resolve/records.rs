@@ -131,7 +131,7 @@ impl<'a> ZoneQuery<'a> {
         let first = Namespace::new(namespace).and_then(|namespace| ServiceName::new(namespace, "0"));
         let Ok(first) = first else { return false };
         let from = (Bound::Included(&first), Bound::Unbounded);
-        let mut hosts = self.view.hosts.range::<ServiceName, _>(from).map(|(_, host)| host);
+        let mut hosts = self.view.hosts.range::<_, ServiceName>(from).map(|(_, host)| host);
         hosts.by_ref().take_while(|host| host.name.namespace().as_str() == namespace).any(|host| fits(host))
     }
 }

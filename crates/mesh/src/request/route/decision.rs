@@ -163,7 +163,7 @@ impl RouteDecision {
 
     /// Records a service that is needed and is not in the view; the first one counts.
     pub(super) fn note_missing_service(&mut self, view: &View, service: Option<&ServiceName>) {
-        let missing = service.filter(|name| !name.is_service_entry() && !view.services.contains_key(name));
+        let missing = service.filter(|name| !name.is_service_entry() && !view.services.contains_key(*name));
         if self.missing_service.is_none() {
             self.missing_service = missing.cloned();
         }

@@ -133,7 +133,8 @@ fn the_clusterset_name_leaves_out_an_unexported_local_service_if_the_mesh_says_s
     {
         let mesh = if is_exported { Mesh::east().local("reviews", 2) } else { Mesh::east().private("reviews", 2) };
         let mut view = mesh.import("reviews", "west", 3).view();
-        let service = std::sync::Arc::make_mut(view.services.values_mut().next().unwrap());
+        let name = view.services.keys().next().unwrap().clone();
+        let service = std::sync::Arc::make_mut(&mut view.services[&name]);
         let rules = ClusterTraffic { exported_only, ..ClusterTraffic::default() };
         std::sync::Arc::make_mut(&mut service.config).clusters = Some(rules.into());
         assert_eq!(describe(&decide(&view, 0)), expected);

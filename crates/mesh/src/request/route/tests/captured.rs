@@ -78,7 +78,7 @@ fn a_pod_authenticates_also_at_ports_of_no_service() {
         (address, Arc::new(AddressEntry { address, services, pod: Some(pod) }))
     };
     let mut known = view(CONFIG);
-    known.addresses = [
+    known.addresses = vec![
         entry("10.1.0.2", &["reviews"], Some("reviews")),
         entry("10.1.0.7", &["missing", "reviews"], Some("missing")),
         entry("10.1.0.8", &[], None),
