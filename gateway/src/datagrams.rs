@@ -19,7 +19,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::metrics::{DatagramLabels, Metrics};
 use crate::stream::TunnelIo;
-use crate::transport::DATAGRAMS_UNSENT;
+use crate::transport::{DATAGRAMS_UNSENT, congestion_window};
 
 /// Datagrams of one flow that wait for its local side; the oldest is dropped.
 const QUEUE_CAPACITY: usize = 64;
@@ -94,10 +94,12 @@ impl FlowDatagrams {
         if datagram.len() > most {
             return SendOutcome::UseStream;
         }
-        let path = connection.stats().path;
         let waiting = DATAGRAMS_UNSENT.saturating_sub(connection.datagram_send_buffer_space()) as u64;
-        if waiting > mesh::transport::max_queued_datagram_bytes(path.cwnd, path.rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
-        {
+        let most_waiting = || {
+            let (window, rtt) = (congestion_window(connection), connection.rtt());
+            mesh::transport::max_queued_datagram_bytes(window, rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
+        };
+        if waiting > MIN_QUEUED_BYTES && waiting > most_waiting() {
             return SendOutcome::Dropped;
         }
         match connection.send_datagram(datagram.freeze()) {

@@ -2,6 +2,7 @@
 
 mod loss_probing;
 mod min_rtt;
+mod overtaking;
 mod socket;
 
 use std::io;
@@ -15,6 +16,7 @@ use identity::{Credentials, PeerPolicy, TlsConfigError};
 use loss_probing::LossProbing;
 use mesh::model::TrustDomain;
 pub(crate) use min_rtt::SharedMinRtt;
+use overtaking::Filtering;
 use proxy::hbone;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
 use quinn::{
@@ -159,7 +161,7 @@ pub(crate) fn endpoint(
 ) -> Result<(Endpoint, SocketBuffers), TransportError> {
     let peers = PeerPolicy::System { account: "gateway", trust_domain: None };
     let crypto = credentials.quic_server_config(peers, &[api::TUNNEL_ALPN])?;
-    let mut server = ServerConfig::with_crypto(crypto);
+    let mut server = ServerConfig::with_crypto(Arc::new(Filtering(crypto)));
     server
         .transport_config(transport(&options.tunnel, &options.min_rtt))
         .max_incoming(MAX_INCOMING)
@@ -215,7 +217,8 @@ pub(crate) fn client_config(
     min_rtt: &SharedMinRtt,
 ) -> Result<ClientConfig, TlsConfigError> {
     let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
-    let mut config = ClientConfig::new(credentials.quic_client_config(peers, &[api::TUNNEL_ALPN])?);
+    let crypto = credentials.quic_client_config(peers, &[api::TUNNEL_ALPN])?;
+    let mut config = ClientConfig::new(Arc::new(Filtering(crypto)));
     config.transport_config(transport(tunnel, min_rtt));
     Ok(config)
 }
@@ -225,6 +228,11 @@ pub(crate) fn set_flow_control_windows(connection: &quinn::Connection, connectio
     let window = mesh::transport::window_share(RECEIVE_BUDGET, connections, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
     connection.set_receive_window(VarInt::from_u64(window).unwrap_or(VarInt::MAX));
     connection.set_send_window(window.min(SEND_WINDOW_MAX));
+}
+
+/// Bytes that may be in flight. quinn's statistics have what the controller shows to the pacer, which may be a multiple.
+pub(crate) fn congestion_window(connection: &quinn::Connection) -> u64 {
+    connection.congestion_state().metrics().congestion_window
 }
 
 /// How the same tunnel is run over HTTP/2.
@@ -263,6 +271,7 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt) -> Arc<TransportCo
         .receive_window(var(CONNECTION_WINDOW_MAX))
         .send_window(SEND_WINDOW_MAX)
         .send_fairness(true)
+        .packet_threshold(wan_congestion::PACKET_THRESHOLD)
         .datagram_send_buffer_size(DATAGRAMS_UNSENT)
         .datagram_receive_buffer_size(tunnel.datagrams.then_some(DATAGRAMS_UNREAD))
         .keep_alive_interval(Some(KEEP_ALIVE))

@@ -64,6 +64,12 @@ const SLOWER_ROUNDS: u32 = 3;
 const OVERFLOW_ROUNDS: u32 = 3;
 /// Packets lost in a round, a quarter of all, that end startup before the end of the round.
 const STARTUP_LOSS_PACKETS: u64 = 16;
+/// So small a part of the window is sent without pacing when acknowledgements free it: 7 ms of a path of 80 ms.
+const BURST_DIVISOR: u64 = 12;
+/// With so many windows a pacer's bursts of 2 ms are longer than that.
+const BURST_WINDOWS: u64 = 8;
+/// Packets that quinn sends before it reports them.
+const UNREPORTED_PACKETS: u64 = 10;
 /// Minimum RTT samples for a mean.
 const MIN_RTT_SAMPLES: u32 = 8;
 
@@ -140,6 +146,15 @@ impl WanCongestion {
     /// Bytes that may be in flight.
     pub fn window(&self) -> u64 {
         self.window
+    }
+
+    /// The window to show to a transport that also paces by it. While there is room for just a short burst it is a multiple,
+    /// so that one batch of acknowledgements is answered at once. quinn's pacer would need a timer every 2 ms, and
+    /// what it may send is lost whenever that is late. The room is for all that quinn sends before [`Self::handle_sent`].
+    pub fn window_for_pacer(&self) -> u64 {
+        let room = self.window.saturating_sub(self.in_flight);
+        let is_short_burst = (UNREPORTED_PACKETS * self.packet + 1..=self.window / BURST_DIVISOR).contains(&room);
+        if is_short_burst { self.window * BURST_WINDOWS } else { self.window }
     }
 
     /// The first window of a connection, in bytes.

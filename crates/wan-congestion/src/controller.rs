@@ -65,7 +65,7 @@ impl Controller for WanController {
     }
 
     fn window(&self) -> u64 {
-        self.0.window()
+        self.0.window_for_pacer()
     }
 
     fn metrics(&self) -> ControllerMetrics {

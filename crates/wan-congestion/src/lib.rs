@@ -3,6 +3,7 @@
 //! What it is: [`WanCongestion`], a pure state machine in the manner of BBR that distinguishes random loss from loss by
 //! congestion, and [`WanCongestionConfig`], which makes it a congestion controller of quinn. [`LossProbe`] lets any controller
 //! send something regularly while nothing is acknowledged, so that a connection resumes soon after an outage.
+//! [`OvertakingFilter`] turns reordering that quinn cannot bear into the loss of single packets.
 //!
 //! What it is not: a general replacement for the controllers of quinn. On a link that never loses packets `cubic` is a little
 //! faster.
@@ -17,7 +18,9 @@
 mod congestion;
 mod controller;
 mod loss_probe;
+mod overtaking;
 
 pub use congestion::{CongestionSnapshot, WanCongestion};
 pub use controller::WanCongestionConfig;
 pub use loss_probe::{LOSS_PROBE_INTERVAL, LossProbe};
+pub use overtaking::{OvertakingFilter, PACKET_THRESHOLD};

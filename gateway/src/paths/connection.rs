@@ -211,7 +211,11 @@ impl Connection {
     /// The statistics of a QUIC connection, for debug pages.
     pub(super) fn quic_stats(&self) -> Option<quinn::ConnectionStats> {
         match &self.wire {
-            TransportConnection::Quic(connection) => Some(connection.stats()),
+            TransportConnection::Quic(connection) => {
+                let mut stats = connection.stats();
+                stats.path.cwnd = crate::transport::congestion_window(connection);
+                Some(stats)
+            }
             TransportConnection::Tcp(_) => None,
         }
     }

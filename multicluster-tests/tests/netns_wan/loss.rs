@@ -88,6 +88,15 @@ fn packets_are_lost() {
 }
 
 #[test]
+fn packets_are_reordered() {
+    on_wan(async |scenario| {
+        for (name, words) in [("1 % overtake", "reorder=1%"), ("jitter 2 ms", "reorder=off jitter=2ms")] {
+            lasting(scenario, Threshold { goodput: 20.0, ..threshold(name, words, 1_500) }).await;
+        }
+    });
+}
+
+#[test]
 fn round_trips_are_long() {
     on_wan(async |scenario| {
         for (name, words, p99) in [

@@ -13,14 +13,14 @@ const BULK_WINDOW_BYTES: u64 = 10 << 10;
 /// Minimum size of a packet that likely belongs to bulk. Many small ones are requests, which do not wait.
 const LARGE_PACKET_BYTES: u64 = 1000;
 /// Bytes of a batch: enough to make waking up cheap compared with the rest of the work.
-const BATCH_BYTES: u64 = 16 << 10;
+const BATCH_BYTES: u64 = 48 << 10;
 /// The shortest pause is a tick of timers, the longest is too short for a person or a retry to notice.
 const PAUSE_RANGE: (Duration, Duration) = (Duration::from_millis(1), Duration::from_millis(4));
 /// Bytes in a window from which on sockets never pause (320 Mbit/s): bulk arrives in batches by itself, and the
 /// kernel's socket buffers (some 250 KiB of packets by default) should never be nearly full.
 const BYPASS_WINDOW_BYTES: u64 = 400 << 10;
 /// A pause is at most this fraction of the minimum RTT.
-const RTT_DIVISOR: u32 = 32;
+const RTT_DIVISOR: u32 = 20;
 /// How long an RTT sample counts.
 const MIN_RTT_WINDOW: Duration = Duration::from_secs(2);
 
@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn bulk_on_a_wan_is_taken_in_batches() {
-        for (mbit, at_once) in [(10, 1.5), (20, 3.0), (50, 8.0), (100, 8.0), (200, 16.0), (300, 24.0)] {
+        for (mbit, at_once) in [(10, 1.5), (20, 6.0), (50, 16.0), (100, 24.0), (200, 16.0), (300, 24.0)] {
             let stats = bulk(mbit, FAR);
             #[expect(clippy::cast_precision_loss, reason = "few packets")]
             let batch = stats.packets as f64 / f64::from(stats.looks);
@@ -177,7 +177,7 @@ mod tests {
         for mbit in (10..1000).step_by(10) {
             let stats = bulk(mbit, FAR);
             let bytes = stats.longest.as_micros() * u128::from(mbit) / 8;
-            assert!(bytes <= 48 << 10, "{mbit} Mbit/s: {stats:?}");
+            assert!(bytes <= 64 << 10, "{mbit} Mbit/s: {stats:?}");
         }
     }
 
@@ -197,10 +197,10 @@ mod tests {
 
     #[test]
     fn peers_with_a_short_or_unknown_rtt_do_not_wait() {
-        for round_trip in [None, Some(MS / 2), Some(10 * MS), Some(20 * MS)] {
+        for round_trip in [None, Some(MS / 2), Some(10 * MS), Some(19 * MS)] {
             assert_eq!(bulk(100, round_trip).rests, 0, "{round_trip:?}");
         }
-        assert_eq!(bulk(100, Some(40 * MS)).longest, MS);
+        assert_eq!(bulk(100, Some(30 * MS)).longest, MS);
     }
 
     #[test]

@@ -47,7 +47,7 @@ impl Controller for WanCongestion {
     }
 
     fn window(&self) -> u64 {
-        self.window()
+        self.window_for_pacer()
     }
 
     fn describe(&self) -> String {
@@ -326,7 +326,7 @@ impl Simulation {
                 since = None;
                 continue;
             }
-            if packet.number + 3 <= largest || now - packet.at >= limit {
+            if packet.number + u64::from(crate::PACKET_THRESHOLD) <= largest || now - packet.at >= limit {
                 packet.done = true;
                 lost += PACKET;
                 newest = Some(packet.at);

@@ -111,6 +111,18 @@ fn aggregated_acks_are_part_of_the_path() {
 }
 
 #[test]
+fn only_room_for_a_short_burst_is_shown_as_a_larger_window() {
+    let (now, packet) = (std::time::Instant::now(), PACKET);
+    let mut controller = WanCongestion { window: 600 * packet, ..WanCongestion::new(now, packet as u16, SEED) };
+    let mut unpaced = Vec::new();
+    for room in (1..=600).rev() {
+        unpaced.extend((controller.window_for_pacer() > controller.window()).then_some(room));
+        controller.handle_sent(now, packet);
+    }
+    assert_eq!(unpaced, (11..=50).rev().collect::<Vec<_>>());
+}
+
+#[test]
 fn a_process_that_waits_for_a_cpu_is_no_queue() {
     for stall in [10, 20, 30] {
         let path = Path { stalls: Duration::from_millis(stall), ..Path::new(100.0, 80, 1.0, 0.0) };
