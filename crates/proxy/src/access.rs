@@ -53,8 +53,8 @@ impl Recorder {
     }
 
     /// Tracks a request until it ends; see [`OpenRecord`].
-    pub fn open(&self, record: Record) -> OpenRecord {
-        OpenRecord::new(record, self.clone())
+    pub fn open(&self, record: impl Into<Box<Record>>) -> OpenRecord {
+        OpenRecord::new(record.into(), self.clone())
     }
 
     /// Responds to a request whose head is rejected, and logs the reason.

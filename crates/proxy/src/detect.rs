@@ -2,7 +2,7 @@
 
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, Waker};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
@@ -129,13 +129,20 @@ pub async fn sniff<T: AsyncRead + Unpin>(io: &mut T, detection_timeout: Duration
 #[derive(Debug)]
 pub struct Rewind<T> {
     first: Bytes,
+    /// Follows those bytes. A socket reports a reset only once.
+    error: Option<io::Error>,
     inner: T,
 }
 
 impl<T> Rewind<T> {
     /// Replays `first` before the bytes of `inner`.
     pub fn new(first: Bytes, inner: T) -> Self {
-        Self { first, inner }
+        Self { first, error: None, inner }
+    }
+
+    /// Puts back bytes that were read from this stream.
+    pub fn unread(&mut self, bytes: Bytes) {
+        self.first = if self.first.is_empty() { bytes } else { [&bytes[..], &self.first].concat().into() };
     }
 
     /// The stream itself.
@@ -144,10 +151,32 @@ impl<T> Rewind<T> {
     }
 }
 
+/// The most that [`Rewind::peek_now`] reads, in bytes.
+const PEEK_MAX: usize = 16 * 1024;
+
+impl<T: AsyncRead + Unpin> Rewind<T> {
+    /// The next bytes if any have arrived, without waiting. They will be read as usual.
+    pub(crate) fn peek_now(&mut self) -> Bytes {
+        if self.first.is_empty() && self.error.is_none() {
+            let (mut buffer, mut cx) = (BytesMut::with_capacity(PEEK_MAX), Context::from_waker(Waker::noop()));
+            if let Poll::Ready(Err(error)) =
+                tokio_util::io::poll_read_buf(Pin::new(&mut self.inner), &mut cx, &mut buffer)
+            {
+                self.error = Some(error);
+            }
+            self.first = Bytes::copy_from_slice(&buffer);
+        }
+        self.first.slice(..self.first.len().min(PEEK_MAX))
+    }
+}
+
 impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.first.is_empty() {
-            return Pin::new(&mut self.inner).poll_read(cx, buf);
+            return match self.error.take() {
+                Some(error) => Poll::Ready(Err(error)),
+                None => Pin::new(&mut self.inner).poll_read(cx, buf),
+            };
         }
         let length = self.first.len().min(buf.remaining());
         buf.put_slice(&self.first[..length]);
@@ -163,6 +192,29 @@ mod tests {
     use tokio::io::AsyncWriteExt;
 
     use super::*;
+
+    #[tokio::test]
+    async fn peeking_and_putting_back_lose_nothing_and_keep_the_order() {
+        let (mut client, io) = tokio::io::duplex(64);
+        let mut io = Rewind::new(Bytes::new(), io);
+        assert_eq!(io.peek_now(), "");
+        client.write_all(b"abc").await.unwrap();
+        assert_eq!([io.peek_now(), io.peek_now()], ["abc"; 2]);
+        assert_eq!(io.read_u8().await.unwrap(), b'a');
+        io.unread("a".into());
+        drop(client);
+        let mut all = String::new();
+        io.read_to_string(&mut all).await.unwrap();
+        assert_eq!(all, "abc");
+    }
+
+    #[tokio::test]
+    async fn an_error_that_a_peek_met_is_that_of_the_next_read() {
+        let once = tokio_stream::once(Err::<Bytes, _>(io::Error::from(io::ErrorKind::ConnectionReset)));
+        let mut io = Rewind::new(Bytes::new(), tokio_util::io::StreamReader::new(once));
+        assert_eq!(io.peek_now(), "");
+        assert_eq!(io.read_u8().await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
+    }
 
     #[test]
     fn first_bytes_decide() {

@@ -155,24 +155,24 @@ fn strip_where(headers: &mut HeaderMap, selected: impl Fn(&str) -> bool) {
 }
 
 /// Sets a request id if there is none, and returns it.
-pub fn ensure_request_id(headers: &mut HeaderMap) -> String {
+pub fn ensure_request_id(headers: &mut HeaderMap) -> &str {
+    let random = || HeaderValue::from_bytes(&uuid(rand::random())).unwrap_or(HeaderValue::from_static(""));
+    let id = match headers.entry(REQUEST_ID) {
+        Entry::Occupied(mut known) => {
+            if known.get().len() > 128 || known.get().to_str().is_err() {
+                known.insert(random());
+            }
+            known.into_mut()
+        }
+        Entry::Vacant(place) => place.insert(random()),
+    };
     // Each is used once. As sensitive it stays out of HPACK's table, where it would displace the fields that repeat.
-    if let Some(value) = headers.get_mut(REQUEST_ID).filter(|id| id.len() <= 128)
-        && let Ok(id) = value.to_str().map(str::to_owned)
-    {
-        value.set_sensitive(true);
-        return id;
-    }
-    let id = uuid(rand::random());
-    if let Ok(mut value) = HeaderValue::from_str(&id) {
-        value.set_sensitive(true);
-        headers.insert(REQUEST_ID, value);
-    }
-    id
+    id.set_sensitive(true);
+    id.to_str().unwrap_or_default()
 }
 
 /// A random UUID (RFC 9562 §5.4).
-fn uuid(mut bits: u128) -> String {
+fn uuid(mut bits: u128) -> [u8; 36] {
     let mut text = *b"xxxxxxxx-xxxx-4xxx-yxxx-xxxxxxxxxxxx";
     for place in &mut text {
         let digit = match *place {
@@ -182,7 +182,7 @@ fn uuid(mut bits: u128) -> String {
         };
         (*place, bits) = (b"0123456789abcdef"[digit as usize], bits >> 4);
     }
-    str::from_utf8(&text).unwrap_or_default().to_owned()
+    text
 }
 
 /// Sets the client's scheme, unless a proxy before us did.
@@ -368,9 +368,9 @@ mod tests {
         let mut given = headers(&[("x-request-id", "mine")]);
         assert_eq!(ensure_request_id(&mut given), "mine");
         let mut given = HeaderMap::new();
-        let id = ensure_request_id(&mut given);
+        let id = ensure_request_id(&mut given).to_owned();
         assert_eq!(
-            [uuid(0), uuid(u128::MAX)],
+            [uuid(0), uuid(u128::MAX)].map(|id| String::from_utf8_lossy(&id).into_owned()),
             ["00000000-0000-4000-8000-000000000000", "ffffffff-ffff-4fff-bfff-ffffffffffff"]
         );
         assert_eq!((id.len(), given[REQUEST_ID].to_str().unwrap()), (36, id.as_str()));

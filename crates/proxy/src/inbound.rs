@@ -317,18 +317,12 @@ impl Engine {
     }
 
     fn begin_record(&self, protocol: &'static str, authority: String, view: &Arc<View>, caller: &Caller) -> Record {
-        self.begin_record_between(&self.ends(view, caller), protocol, authority, view, caller)
+        let mut record = Record::begin(Reporter::Destination, protocol, authority);
+        self.record_ends(&mut record, &self.ends(view, caller), view, caller);
+        record
     }
 
-    fn begin_record_between(
-        &self,
-        ends: &Ends,
-        protocol: &'static str,
-        authority: String,
-        view: &View,
-        caller: &Caller,
-    ) -> Record {
-        let mut record = Record::begin(Reporter::Destination, protocol, authority);
+    fn record_ends(&self, record: &mut Record, ends: &Ends, view: &View, caller: &Caller) {
         record.unmeshed_server.clone_from(&self.config.unmeshed_server);
         (record.source, record.destination) = (ends.source.clone(), ends.destination.clone());
         if let Some(workload) = &view.workload {
@@ -337,6 +331,5 @@ impl Engine {
         }
         record.set_downstream_address(Some(caller.source), None);
         record.mutual_tls = caller.peer.authenticated().is_some();
-        record
     }
 }

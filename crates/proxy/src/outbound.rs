@@ -15,6 +15,7 @@ mod edits;
 mod exchange;
 mod forward;
 mod http;
+mod inspect;
 mod mirror;
 mod paths;
 mod proxy_requests;

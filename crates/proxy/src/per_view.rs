@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 use mesh::model::View;
 
 /// The last value that was made from a view and a key. It does not keep the view alive.
+#[derive(Debug)]
 pub(crate) struct PerView<K, V>(Mutex<Option<(Weak<View>, K, V)>>);
 
 impl<K, V> Default for PerView<K, V> {

@@ -35,7 +35,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         action: action(route, &path, scope)?,
         rewrite: route.rewrite.as_ref().and_then(|found| rewrite(found, &path, scope)),
         timeout: duration(&route.timeout, &format!("{path}.timeout"), scope.notes).filter(|timeout| !timeout.is_zero()),
-        retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes)),
+        retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes).into()),
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
         mirrors: faults::mirrors(route, &path, scope),
         cors: route
@@ -100,6 +100,7 @@ fn edits(found: &Option<crd::HeaderOperations>) -> HeaderEdits {
         set: found.set.iter().map(lower).collect(),
         add: found.add.iter().map(lower).collect(),
         remove: found.remove.iter().map(|name| name.to_ascii_lowercase()).collect(),
+        ..HeaderEdits::default()
     }
 }
 

@@ -1,10 +1,10 @@
-//! A value derived from a view alone, computed once by the code that decides on it.
+//! A value derived from a view or a part of it alone, computed once by the code that decides on it.
 
 use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, OnceLock};
 
-/// Caches one value that decisions compute from a [`View`](super::View), so that the model does not depend on
+/// Caches one value that decisions compute from a [`View`](super::View) or a part of it, so that the model does not depend on
 /// decisions. A published view never changes; a clone, which may be changed, starts empty.
 #[derive(Default)]
 pub struct Derived(OnceLock<Arc<dyn Any + Send + Sync>>);
@@ -29,6 +29,8 @@ impl PartialEq for Derived {
         true
     }
 }
+
+impl Eq for Derived {}
 
 impl fmt::Debug for Derived {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -82,7 +82,12 @@ impl HeaderEdits {
                 .map(|(name, (_, value))| (name, value))
                 .collect()
         };
-        Cow::Owned(Self { set: render_all(&self.set), add: render_all(&self.add), remove: self.remove.clone() })
+        Cow::Owned(Self {
+            set: render_all(&self.set),
+            add: render_all(&self.add),
+            remove: self.remove.clone(),
+            ..Self::default()
+        })
     }
 }
 

@@ -18,9 +18,9 @@ pub struct OpenRecord {
 }
 
 impl OpenRecord {
-    pub(super) fn new(record: Record, recorder: Recorder) -> Self {
+    pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
-        Self { record: Some(Box::new(record)), recorder, messages, received: None }
+        Self { record: Some(record), recorder, messages, received: None }
     }
 
     /// Changes the record.
@@ -87,6 +87,7 @@ impl OpenRecord {
                 record.bytes_received = received();
             }
             self.recorder.request_finished(&mut record);
+            record.recycle();
         }
     }
 }

@@ -1,6 +1,8 @@
 //! What is recorded of a request or connection.
 
 use std::borrow::Cow;
+use std::cell::RefCell;
+use std::fmt::Write;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
@@ -206,7 +208,50 @@ fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::O
     method.as_ref().map(Method::as_str).serialize(serializer)
 }
 
+/// How many finished records a thread keeps.
+const SPARE_MAX: usize = 64;
+
+thread_local! {
+    #[expect(clippy::vec_box, reason = "the boxes are what is used again")]
+    static SPARE: RefCell<Vec<Box<Record>>> = const { RefCell::new(Vec::new()) };
+}
+
+fn emptied(text: &mut String) -> String {
+    text.clear();
+    std::mem::take(text)
+}
+
 impl Record {
+    /// Begins the record of a request, in the memory of a finished one if this thread has any.
+    pub(crate) fn begin_request(reporter: Reporter, authority: &str) -> Box<Self> {
+        let Some(mut spare) = SPARE.with_borrow_mut(Vec::pop) else {
+            return Box::new(Self::begin(reporter, "http", authority.to_owned()));
+        };
+        spare.reasons.clear();
+        *spare = Self {
+            path: emptied(&mut spare.path),
+            x_forwarded_for: emptied(&mut spare.x_forwarded_for),
+            user_agent: emptied(&mut spare.user_agent),
+            request_id: emptied(&mut spare.request_id),
+            route: emptied(&mut spare.route),
+            upstream_cluster: emptied(&mut spare.upstream_cluster),
+            reasons: std::mem::take(&mut spare.reasons),
+            ..Self::begin(reporter, "http", emptied(&mut spare.authority) + authority)
+        };
+        spare
+    }
+
+    /// Leaves the memory of a finished record to [`Record::begin_request`].
+    pub(super) fn recycle(self: Box<Self>) {
+        // A runtime drops its tasks while its thread ends.
+        let _ended = SPARE.try_with(|spare| {
+            let mut spare = spare.borrow_mut();
+            if spare.len() < SPARE_MAX {
+                spare.push(self);
+            }
+        });
+    }
+
     /// Begins a record.
     pub fn begin(reporter: Reporter, protocol: &'static str, authority: String) -> Self {
         Self {
@@ -253,10 +298,14 @@ impl Record {
     /// Copies the decision's fields.
     pub fn set_decision(&mut self, decision: &RouteDecision) {
         self.revision = decision.revision;
-        self.reasons = decision.reasons.clone();
+        self.reasons.clone_from(&decision.reasons);
         self.service = decision.service.clone();
-        self.route = decision.rule.as_ref().map(|rule| rule.origin.to_string()).unwrap_or_default();
-        self.upstream_cluster = upstream_cluster(decision);
+        self.route.clear();
+        if let Some(rule) = &decision.rule {
+            let _infallible = write!(self.route, "{}", rule.origin);
+        }
+        self.upstream_cluster.clear();
+        write_upstream_cluster(decision, &mut self.upstream_cluster);
     }
 
     /// Copies fields of the request's head.
@@ -264,13 +313,13 @@ impl Record {
         self.http_version = Some(request.version());
         self.method = Some(request.method().clone());
         // The client controls the path, so limit its length in the log.
-        self.path = cut(request.uri().path(), 1024).to_owned();
+        cut(request.uri().path(), 1024).clone_into(&mut self.path);
         let content_type = request.headers().get(http::header::CONTENT_TYPE);
         if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
             self.protocol = "grpc";
         }
-        self.x_forwarded_for = header_text(request, &FORWARDED_FOR);
-        self.user_agent = header_text(request, &USER_AGENT);
+        copy_header(request, &FORWARDED_FOR, &mut self.x_forwarded_for);
+        copy_header(request, &USER_AGENT, &mut self.user_agent);
     }
 
     /// Sets the client's address: `remote` if trusted hops report another one, else `source`.
@@ -330,9 +379,9 @@ pub(crate) fn unrouted_cluster(record: &Record) -> Option<&'static str> {
 static FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
 /// A request header, cut because the client controls it.
-fn header_text<B>(request: &http::Request<B>, name: &HeaderName) -> String {
+fn copy_header<B>(request: &http::Request<B>, name: &HeaderName, text: &mut String) {
     let value = request.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
-    value.map(|value| cut(&value, 512).to_owned()).unwrap_or_default()
+    cut(&value.unwrap_or_default(), 512).clone_into(text);
 }
 
 /// The first so many characters.
@@ -341,16 +390,16 @@ fn cut(text: &str, most: usize) -> &str {
 }
 
 /// Istio's name for the cluster that a decision selects.
-fn upstream_cluster(decision: &RouteDecision) -> String {
+fn write_upstream_cluster(decision: &RouteDecision, text: &mut String) {
     match (&decision.outcome, &decision.service) {
-        (RouteOutcome::Passthrough, _) | (RouteOutcome::Forward { .. }, None) => "PassthroughCluster".to_owned(),
-        (RouteOutcome::Refuse, _) if decision.reasons.contains(&Reason::NotInMesh) => "BlackHoleCluster".to_owned(),
+        (RouteOutcome::Passthrough, _) | (RouteOutcome::Forward { .. }, None) => text.push_str("PassthroughCluster"),
+        (RouteOutcome::Refuse, _) if decision.reasons.contains(&Reason::NotInMesh) => text.push_str("BlackHoleCluster"),
         (RouteOutcome::Forward { .. }, Some(service)) => {
-            let subset = decision.subset.as_deref().unwrap_or_default();
-            let [name, dot, namespace, zone] = host_parts(service);
-            ["outbound|", &decision.port.to_string(), "|", subset, "|", name, dot, namespace, zone].concat()
+            let _infallible =
+                write!(text, "outbound|{}|{}|", decision.port, decision.subset.as_deref().unwrap_or_default());
+            text.extend(host_parts(service));
         }
-        _ => String::new(),
+        _ => {}
     }
 }
 

@@ -56,6 +56,26 @@ pub enum ResponseError {
     Gone,
 }
 
+impl ResponseError {
+    /// Whether the peer is known to have done nothing with the stream (RFC 9113, section 8.7).
+    pub(crate) fn is_refusal(&self) -> bool {
+        match self {
+            Self::Refused(_) => true,
+            Self::Failed(error) => match error.get_io() {
+                // With TLS 1.3 a client learns only now that its certificate is refused. h2 keeps just the text of the error.
+                Some(error) => error.to_string().starts_with("received fatal alert"),
+                None => error.is_remote() && (error.is_go_away() || error.reason() == Some(h2::Reason::REFUSED_STREAM)),
+            },
+            Self::Gone => false,
+        }
+    }
+
+    /// Whether the peer reset the stream. h2 then does not send a response that was still queued.
+    pub(crate) fn is_cancellation(&self) -> bool {
+        matches!(self, Self::Failed(error) if error.is_remote() && error.is_reset() && error.reason() == Some(h2::Reason::CANCEL))
+    }
+}
+
 /// The client side of one HTTP/2 connection; clones share it. It ends when the last clone and the last flow are dropped.
 #[derive(Clone)]
 pub struct HboneConnection {

@@ -28,6 +28,13 @@ impl H2Io {
         Self { reader, writer }
     }
 
+    /// Sends the first bytes of a new flow ahead of time. Its user still writes them, and then they are skipped.
+    pub(crate) fn send_early(&mut self, bytes: Bytes) {
+        self.writer.sent_early = bytes.len();
+        // The response reports a stream that has failed.
+        let _ = self.writer.stream.send_data(bytes, false);
+    }
+
     /// Splits the two directions.
     pub fn split(self) -> (H2Reader, H2Writer) {
         (self.reader, self.writer)
@@ -156,11 +163,13 @@ pub struct H2Writer {
     stream: SendStream<Bytes>,
     /// `END_STREAM` or `RST_STREAM` was sent.
     ended: bool,
+    /// So many of the next bytes were sent already.
+    sent_early: usize,
 }
 
 impl H2Writer {
     pub(super) fn new(stream: SendStream<Bytes>) -> Self {
-        Self { stream, ended: false }
+        Self { stream, ended: false, sent_early: 0 }
     }
 
     /// Ends the stream at once, both directions.
@@ -186,6 +195,11 @@ impl AsyncWrite for H2Writer {
         }
         if self.ended {
             return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
+        }
+        if self.sent_early > 0 {
+            let count = self.sent_early.min(bytes.len());
+            self.sent_early -= count;
+            return Poll::Ready(Ok(count));
         }
         loop {
             let count = self.stream.capacity().min(bytes.len());

@@ -13,7 +13,7 @@ use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View}
 use mesh::request::{Failure, HeadRules};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
-use crate::access::{ClosedBy, OpenRecord};
+use crate::access::{ClosedBy, OpenRecord, Record, Reporter};
 use crate::body::{self, Body, BodyEnd, Oversize, TrackedBody};
 use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
@@ -47,12 +47,12 @@ impl Engine {
         target::keep_absolute_form(&mut request);
         let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: true };
         let admitted = headers::admit(&mut request, rules);
-        let named = admitted.as_ref().map(|authority| authority.as_str().to_owned()).unwrap_or_default();
-        let mut record = self.begin_record_between(&ends, "http", named, &view, caller);
+        let mut record = Record::begin_request(Reporter::Destination, admitted.as_ref().map_or("", Authority::as_str));
+        self.record_ends(&mut record, &ends, &view, caller);
         record.set_request(&request);
         let authority = match admitted {
             Ok(authority) => authority,
-            Err(refusal) => return Box::pin(ready(self.config.recorder.refused_head(record, &request, refusal))),
+            Err(refusal) => return Box::pin(ready(self.config.recorder.refused_head(*record, &request, refusal))),
         };
         let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
         let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
@@ -74,7 +74,7 @@ impl Engine {
             headers::strip_trusted_headers(request.headers_mut());
         }
         headers::set_forwarded_proto(request.headers_mut());
-        record.request_id = headers::ensure_request_id(request.headers_mut());
+        record.request_id.push_str(headers::ensure_request_id(request.headers_mut()));
         if let Some(element) = &ends.xfcc {
             headers::append_xfcc(request.headers_mut(), element);
         }

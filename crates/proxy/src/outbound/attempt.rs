@@ -45,7 +45,7 @@ pub(super) struct Attempts<'a> {
 pub(super) struct SelectedTarget {
     pub(super) target: Target,
     tier: usize,
-    key: TargetKey,
+    pub(super) key: TargetKey,
     pub(super) load: LoadGuards,
 }
 

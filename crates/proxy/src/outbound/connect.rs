@@ -5,8 +5,9 @@ use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll};
 
+use bytes::Bytes;
 use http::Response;
-use mesh::model::Protocol;
+use mesh::model::{Protocol, View};
 use mesh::request::{Outcome, RouteDecision, RouteOutcome, Target};
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
@@ -26,7 +27,7 @@ use crate::pool::origin::{self, DialTarget, OriginIo};
 use crate::side_channel::DatagramChannel;
 use crate::upgrade::{self, Upgrade};
 
-/// An open connection to a server, over which nothing was sent yet.
+/// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
 pub(super) enum Upstream {
     Tunnel(H2Io),
     Origin(OriginIo),
@@ -112,13 +113,36 @@ pub(super) struct Established {
     pub(super) attempts: u32,
 }
 
+/// The first bytes of a client. To another cluster they are sent with the CONNECT, which saves a round trip.
+#[derive(Default)]
+pub(super) struct EarlyData<'a> {
+    /// What has arrived so far; `None` where the flow may not be used.
+    peek: Option<&'a mut (dyn FnMut() -> Bytes + Send)>,
+    /// They may have reached an application, so no other target gets them.
+    pub(super) is_in_doubt: bool,
+}
+
+impl<'a> EarlyData<'a> {
+    pub(super) fn of(peek: &'a mut (dyn FnMut() -> Bytes + Send)) -> Self {
+        Self { peek: Some(peek), is_in_doubt: false }
+    }
+
+    fn send(&mut self, io: &mut H2Io) {
+        if let Some(bytes) = self.peek.as_mut().map(|peek| peek()).filter(|bytes| !bytes.is_empty()) {
+            io.send_early(bytes);
+            self.is_in_doubt = true;
+        }
+    }
+}
+
 impl Engine {
     /// Connects to a target of the decision, or to the host that the client named when it is outside the mesh.
     pub(super) async fn establish(
         &self,
-        decision: &RouteDecision,
+        (view, decision): (&View, &RouteDecision),
         host: &str,
         ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
     ) -> Result<Established, UpstreamError> {
         match &decision.outcome {
             RouteOutcome::Refuse | RouteOutcome::Redirect { .. } | RouteOutcome::Direct => Err(refusal_error(decision)),
@@ -131,17 +155,17 @@ impl Engine {
                     .map_err(UpstreamError::overflow)?;
                 let addresses = self.dns_cache.addresses(&*self.config.resolver, host, decision.port, false).await?;
                 let origin = Origin { host, addresses, party: Party::default() };
-                let connected = self.connect_origin(decision, origin, ingress).await?;
+                let connected = self.connect_origin((view, decision), origin, ingress).await?;
                 Ok(Established { connected, chosen: None, permit: Some(permit), attempts: 1 })
             }
-            RouteOutcome::Forward { .. } => self.connect(decision, host, ingress).await,
+            RouteOutcome::Forward { .. } => self.connect((view, decision), host, ingress, early).await,
         }
     }
 
     /// Connects to the first address of a server without a sidecar that accepts.
     async fn connect_origin(
         &self,
-        decision: &RouteDecision,
+        (view, decision): (&View, &RouteDecision),
         origin: Origin<'_>,
         ingress: &IngressKind,
     ) -> Result<Connected, UpstreamError> {
@@ -149,7 +173,6 @@ impl Engine {
             return self.connect_udp_origin(decision, origin).await;
         }
         let Origin { host, addresses, party } = origin;
-        let view = self.view();
         let mut failed = None;
         for address in addresses {
             let target = DialTarget {
@@ -157,11 +180,11 @@ impl Engine {
                 host,
                 policy: &decision.policy,
                 source: ingress.source(),
-                dialled: ingress.dialled(&view),
+                dialled: ingress.dialled(view),
                 timeout: decision.connect_timeout,
                 alpn: &[],
             };
-            match origin::connect(self.direct.connector(), &view, &target).await {
+            match origin::connect(self.direct.connector(), view, &target).await {
                 Ok(io) => {
                     let io = match &decision.policy.tunnel {
                         Some(settings) => origin::tunnel(io, settings, decision.connect_timeout).await?,
@@ -178,9 +201,10 @@ impl Engine {
 
     async fn connect(
         &self,
-        decision: &RouteDecision,
+        (view, decision): (&View, &RouteDecision),
         host: &str,
         ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
     ) -> Result<Established, UpstreamError> {
         let mut attempts = Attempts::new(self, decision);
         let permit =
@@ -190,7 +214,7 @@ impl Engine {
             })?;
         loop {
             let Some(chosen) = attempts.next() else { return Err(attempts.no_target_error()) };
-            let connecting = Box::pin(self.connect_to(decision, &chosen.target, host, ingress));
+            let connecting = Box::pin(self.connect_to((view, decision), &chosen.target, host, ingress, early));
             match attempts.within_upstream_wait(connecting).await {
                 Ok(connected) => {
                     attempts.record_success(&chosen, Outcome::Connected);
@@ -200,9 +224,8 @@ impl Engine {
                 Err(error) => {
                     tracing::debug!(%error, attempt = attempts.made, "an attempt to connect failed");
                     attempts.record_failure(&chosen, &error);
-                    // Nothing was sent, so any retry is safe.
-                    let repeatable = RetrySafety { idempotent: true, replayable: true };
-                    if attempts.retry(chosen, &error, repeatable).await.is_err() {
+                    let repeatable = RetrySafety { idempotent: true, replayable: !early.is_in_doubt };
+                    if attempts.retry(chosen, &error, repeatable).await.is_err() || early.is_in_doubt {
                         return Err(error);
                     }
                 }
@@ -212,31 +235,33 @@ impl Engine {
 
     async fn connect_to(
         &self,
-        decision: &RouteDecision,
+        (view, decision): (&View, &RouteDecision),
         target: &Target,
         named: &str,
         ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
     ) -> Result<Connected, UpstreamError> {
         match target {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
-                let io = open_flow(&lease, &address.ip().to_string(), address.port(), decision).await?;
-                let party = server_party(&self.view(), decision, target, endpoint, Some(expected));
+                let io =
+                    open_flow(&lease, &address.ip().to_string(), address.port(), decision, &mut EarlyData::default())
+                        .await?;
+                let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
                 Ok(Connected { upstream: Upstream::Tunnel(io), server, hold: Box::new(lease) })
             }
             Target::Local { endpoint, address, expected: None, .. } => {
-                let party = server_party(&self.view(), decision, target, endpoint, None);
+                let party = server_party(view, decision, target, endpoint, None);
                 let origin = Origin { host: named, addresses: vec![*address], party };
-                self.connect_origin(decision, origin, ingress).await
+                self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
-                let origin =
-                    Origin { host, addresses, party: server_party(&self.view(), decision, target, host, None) };
-                self.connect_origin(decision, origin, ingress).await
+                let origin = Origin { host, addresses, party: server_party(view, decision, target, host, None) };
+                self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Remote { expected, .. } => {
                 let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
@@ -247,16 +272,16 @@ impl Engine {
                     let hbone = HboneConnection::handshake(remote.io, &Settings::default().across_clusters())
                         .await
                         .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = open_flow(&hbone, &host, key.port, decision).await?;
+                    let io = open_flow(&hbone, &host, key.port, decision, early).await?;
                     Ok((hbone, io))
                 };
                 let (hbone, io) = tokio::select! {
-                    opened = opening => opened?,
-                    // Nothing from the client was sent yet.
+                    biased;
                     () = remote.lost.cancelled() => return Err(dial::path_lost(&authority)),
+                    opened = opening => opened?,
                 };
                 let expiry = abort_on_identity_expiry(self, &hbone, remote.peer.clone());
-                let party = server_party(&self.view(), decision, target, &remote.endpoint, Some(&remote.peer.id));
+                let party = server_party(view, decision, target, &remote.endpoint, Some(&remote.peer.id));
                 let unmeshed = unmeshed_server_label(target, Some(&remote.via));
                 let server = Server {
                     party,
@@ -287,12 +312,13 @@ impl Engine {
     }
 }
 
-/// Opens a flow and waits until the server side is connected: before that, a retry loses no bytes of the client.
+/// Opens a flow and waits until the server side is connected.
 async fn open_flow(
     hbone: &HboneConnection,
     host: &str,
     port: u16,
     decision: &RouteDecision,
+    early: &mut EarlyData<'_>,
 ) -> Result<H2Io, UpstreamError> {
     // An IPv6 address needs brackets.
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
@@ -301,10 +327,17 @@ async fn open_flow(
         Protocol::Udp => hbone.connect_udp(&host, port).await,
         _ => hbone.connect(&authority, Vec::new()).await,
     };
-    let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &authority))?;
+    let mut connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &authority))?;
+    early.send(&mut connecting.io);
     match tokio::time::timeout(decision.connect_timeout, connecting.answer).await {
         Ok(Ok(_)) => Ok(connecting.io),
-        Ok(Err(error)) => Err(UpstreamError::from_connect(&error, &authority)),
+        // It was accepted and reset at once, as by a policy on a port without a declared protocol. Its reads say so.
+        Ok(Err(error)) if early.is_in_doubt && error.is_cancellation() => Ok(connecting.io),
+        Ok(Err(error)) => {
+            // A sidecar reads nothing of a flow that it refuses.
+            early.is_in_doubt &= !error.is_refusal();
+            Err(UpstreamError::from_connect(&error, &authority))
+        }
         Err(_) => Err(UpstreamError::connect_timeout(&authority)),
     }
 }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use mesh::request::RouteDecision;
 use tokio::sync::mpsc;
 
-use super::connect::{Connected, Established, Upstream};
+use super::connect::{Connected, EarlyData, Established, Upstream};
 use super::context::{IngressKind, OriginalDestination};
 use super::exchange::Origin;
 use super::stream::authority_of;
@@ -28,13 +28,17 @@ impl Outbound {
     pub async fn datagrams(&self, from: mpsc::Receiver<Bytes>, to: Deliver, original_dst: OriginalDestination) {
         let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
         let host = ingress.host();
-        let decision = self.0.decide_connection(&host, ingress.port(), &ingress).await;
+        let mut view = self.0.view();
+        let decision = self.0.decide_connection(&mut view, &host, ingress.port(), &ingress).await;
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
-        record.source = self.0.source(&self.0.view(), &ingress);
+        record.source = self.0.source(&view, &ingress);
         record.set_downstream_address(ingress.source(), None);
         let mut local = LocalEndpoint::Queue(from, to);
-        match Box::pin(self.0.establish(&decision, &host, &ingress)).await {
+        let established =
+            Box::pin(self.0.establish((&view, &decision), &host, &ingress, &mut EarlyData::default())).await;
+        drop(view);
+        match established {
             Ok(Established { connected, chosen, permit, attempts }) => {
                 record.attempts = attempts;
                 self.0.exchange_datagrams(&mut local, connected, record).await;

@@ -1,6 +1,6 @@
 //! Route decisions, which wait for the services that they need.
 //!
-//! A request takes the view once, and everything about it is of that revision. Only a decision that had to wait replaces it.
+//! A request or a flow takes the view once, and everything about it is of that revision. Only a decision that had to wait replaces it.
 
 use std::sync::Arc;
 
@@ -29,7 +29,7 @@ pub(super) struct RouteQuery<'a> {
 impl Outbound {
     /// The decision for a host and a port on the newest view, after demanding the service; what `explain` prints.
     pub async fn decide(&self, host: &str, port: u16) -> RouteDecision {
-        self.0.decide_connection(host, port, &IngressKind::ExplicitHost(None)).await
+        self.0.decide_connection(&mut self.0.view(), host, port, &IngressKind::ExplicitHost(None)).await
     }
 
     /// The decision for a request, made as for a captured one: it goes to the host that its header names, if the mesh
@@ -89,9 +89,14 @@ impl Engine {
     }
 
     /// The decision for a connection of which only host and port are known.
-    pub(super) async fn decide_connection(&self, host: &str, port: u16, ingress: &IngressKind) -> RouteDecision {
+    pub(super) async fn decide_connection(
+        &self,
+        view: &mut Arc<View>,
+        host: &str,
+        port: u16,
+        ingress: &IngressKind,
+    ) -> RouteDecision {
         let (connection, entry) = (ingress.facts(), ingress.entry());
-        let view = &mut self.view();
         let host = self.host(view, host);
         self.decide(view, &RouteQuery { host, port, http: None, connection, claims: None, entry }).await
     }

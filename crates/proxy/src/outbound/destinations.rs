@@ -8,14 +8,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use foldhash::fast::RandomState;
-use mesh::model::{OutlierDetection, ServiceName, TrafficPolicy};
+use mesh::model::{OutlierDetection, ServiceName, TrafficPolicy, View};
 use mesh::request::{HashRing, Outcome, Outliers, RouteDecision, RouteOutcome, Tier};
 use tokio::time::Instant;
 
 use super::TargetKey;
 use super::spillover::Spillover;
+use crate::access::Party;
 use crate::circuit_breaker::CircuitBreaker;
 use crate::metrics::{MetricEvent, Metrics};
+use crate::per_view::PerView;
 
 /// Maximum number of destinations; beyond it, unused ones are dropped first.
 const DESTINATIONS_MAX: usize = 2048;
@@ -23,8 +25,8 @@ const DESTINATIONS_MAX: usize = 2048;
 const UNUSED: Duration = Duration::from_secs(600);
 /// Hash rings of one destination: one for each tier in use.
 const HASH_RINGS_MAX: usize = 4;
-/// Endpoints of one destination whose age is known.
-const FIRST_SEEN_MAX: usize = 4096;
+/// Endpoints of one destination whose age or party is kept.
+const ENDPOINTS_MAX: usize = 4096;
 
 /// A destination as policies define it.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -56,6 +58,8 @@ impl std::fmt::Display for DestinationKey {
     }
 }
 
+type Parties = Mutex<HashMap<String, Party, RandomState>>;
+
 /// One destination.
 #[derive(Debug)]
 pub(super) struct Destination {
@@ -68,6 +72,8 @@ pub(super) struct Destination {
     turn: AtomicU64,
     hash_rings: Mutex<Vec<(u64, Arc<HashRing>)>>,
     first_seen: Mutex<HashMap<TargetKey, Instant>>,
+    /// What records say about its servers without a sidecar.
+    unmeshed: PerView<(), Arc<Parties>>,
     used: Mutex<Instant>,
 }
 
@@ -137,8 +143,23 @@ impl Destination {
             turn: AtomicU64::new(rand::random::<u32>().into()),
             hash_rings: Mutex::default(),
             first_seen: Mutex::default(),
+            unmeshed: PerView::default(),
             used: Mutex::new(Instant::now()),
         }
+    }
+
+    /// The party of a server without a sidecar, by its pod or host; made once for each view.
+    pub(super) fn unmeshed_party(&self, view: &Arc<View>, name: &str, make: impl FnOnce() -> Party) -> Party {
+        let parties = self.unmeshed.get(view, &(), Arc::default);
+        let mut parties = lock(&parties);
+        if let Some(known) = parties.get(name) {
+            return known.clone();
+        }
+        // Clients choose the hosts of a ServiceEntry with a wildcard.
+        if parties.len() >= ENDPOINTS_MAX {
+            parties.clear();
+        }
+        parties.entry(name.to_owned()).or_insert_with(make).clone()
     }
 
     fn unused(&self) -> Duration {
@@ -220,7 +241,7 @@ impl Destination {
         let now = Instant::now();
         let first = first_seen.is_empty();
         let birth = if first { now.checked_sub(warmup.duration).unwrap_or(now) } else { now };
-        let keys: Vec<TargetKey> = keys.take(FIRST_SEEN_MAX).collect();
+        let keys: Vec<TargetKey> = keys.take(ENDPOINTS_MAX).collect();
         for key in &keys {
             first_seen.entry(key.clone()).or_insert(birth);
         }

@@ -1,6 +1,7 @@
 //! The changes that a rule makes to a request and its response, and its local replies.
 
 use std::borrow::Cow;
+use std::sync::LazyLock;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use http::uri::{Authority, PathAndQuery};
@@ -18,8 +19,8 @@ const ORIGINAL_PATH: HeaderName = HeaderName::from_static("x-envoy-original-path
 const SERVICE_TIME: HeaderName = HeaderName::from_static("x-envoy-upstream-service-time");
 
 /// The changes that one decision makes to the response, also to a local reply.
-pub(super) struct ResponseEdits {
-    edits: Vec<HeaderEdits>,
+pub(super) struct ResponseEdits<'d> {
+    decision: &'d RouteDecision,
     /// The values for Envoy's format strings, if there are any.
     format_context: Option<Box<FormatContext>>,
     cookie: Option<HeaderValue>,
@@ -85,10 +86,10 @@ fn protocol(version: http::Version) -> &'static str {
     }
 }
 
-impl ResponseEdits {
+impl<'d> ResponseEdits<'d> {
     /// Call it before anything of the request is changed.
     pub(super) fn of(
-        decision: &RouteDecision,
+        decision: &'d RouteDecision,
         head: &request::Parts,
         authority: &Authority,
         ingress: &IngressKind,
@@ -101,11 +102,10 @@ impl ResponseEdits {
                 CorsDecision::Nothing => {}
             }
         }
-        let edits = operations(decision).map(|operations| operations.response.clone()).collect();
         let format_context = FormatContext::for_decision(decision, head, authority, ingress);
         let cookie = decision.affinity.as_ref().and_then(|affinity| affinity.set_cookie.as_ref());
         let cookie = cookie.and_then(|cookie| HeaderValue::from_bytes(cookie.value.as_bytes()).ok());
-        Self { edits, format_context, cookie, cors, preflight }
+        Self { decision, format_context, cookie, cors, preflight }
     }
 
     /// Header operations on the request, with format strings replaced by their values.
@@ -134,7 +134,7 @@ impl ResponseEdits {
     /// Changes a response of a server, or a local reply.
     pub(super) fn apply<B>(&self, response: &mut Response<B>) {
         let status = response.status().as_u16();
-        for edits in &self.edits {
+        for edits in operations(self.decision).map(|operations| &operations.response) {
             let edits = match &self.format_context {
                 Some(format_context) => format_context.render(edits, Some((status, response.headers()))),
                 None => Cow::Borrowed(edits),
@@ -151,7 +151,9 @@ impl ResponseEdits {
 
 /// Sets the header with the server's response time.
 pub(super) fn service_time(headers: &mut HeaderMap, time: Duration) {
-    headers.insert(SERVICE_TIME, HeaderValue::from(u64::try_from(time.as_millis()).unwrap_or(u64::MAX)));
+    static SHORT: LazyLock<[HeaderValue; 100]> = LazyLock::new(|| std::array::from_fn(HeaderValue::from));
+    let millis = usize::try_from(time.as_millis()).unwrap_or(usize::MAX);
+    headers.insert(SERVICE_TIME, SHORT.get(millis).cloned().unwrap_or_else(|| millis.into()));
 }
 
 /// The header operations of a decision: of its rule, then of its destination.
@@ -167,7 +169,7 @@ fn operations(decision: &RouteDecision) -> impl Iterator<Item = &mesh::model::He
 /// Changes the head of a request as its rule says, and returns the authority that the server sees.
 pub(super) fn edit(
     decision: &RouteDecision,
-    answers: &ResponseEdits,
+    answers: &ResponseEdits<'_>,
     head: &mut request::Parts,
     authority: Authority,
     scheme: &str,
@@ -175,12 +177,13 @@ pub(super) fn edit(
     if decision.rule.is_none() {
         return authority;
     }
-    let original = head.uri.path_and_query().map_or("/", PathAndQuery::as_str).to_owned();
+    let original = head.uri.path_and_query().cloned();
+    let original = original.as_ref().map_or("/", PathAndQuery::as_str);
     let facts = HttpRequest {
         method: head.method.as_str(),
         scheme,
         authority: authority.as_str(),
-        path_and_query: &original,
+        path_and_query: original,
         headers: &head.headers,
     };
     let edits = mesh::request::rewrite(decision, &facts);

@@ -11,9 +11,9 @@ use http::{HeaderName, HeaderValue, Request, Response, request};
 use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, TrafficPolicy, View};
 use mesh::request::{Failure, RouteDecision, Target};
 
-use super::attempt::Attempts;
+use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
-use super::{Engine, remote_key};
+use super::{Engine, TargetKey};
 use crate::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
 use crate::body::{Body, Replay};
 use crate::error::UpstreamError;
@@ -88,16 +88,34 @@ impl Engine {
     pub(super) async fn exchange(
         &self,
         attempts: &Attempts<'_>,
-        target: &Target,
+        SelectedTarget { target, key, .. }: &SelectedTarget,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let decision = attempts.decision;
-        // Everything else is boxed, so that the future of each request has no room for it.
-        let Target::Local { endpoint, address, expected: Some(expected), .. } = target else {
-            return match target {
-                Target::Remote { .. } => Box::pin(self.exchange_with_remote(attempts, target, outgoing)).await,
-                _ => Box::pin(self.exchange_with_unmeshed(decision, target, outgoing)).await,
-            };
+        let unmeshed = |pod| {
+            let make = || server_party(outgoing.view, decision, target, pod, None);
+            attempts.destination.unmeshed_party(outgoing.view, pod, make)
+        };
+        // All but the first are boxed, so that the future of each request has no room for them.
+        let (endpoint, address, expected) = match target {
+            Target::Local { endpoint, address, expected: Some(expected), .. } => (endpoint, address, expected),
+            Target::Local { endpoint, address, expected: None, .. } => {
+                let (host, party) = (outgoing.authority.host(), unmeshed(endpoint));
+                let origin = Origin { host, addresses: vec![*address], party };
+                return Box::pin(self.exchange_with_origin(decision, origin, outgoing)).await;
+            }
+            Target::Hostname { host, port, one_address, .. } => {
+                let exchange = async {
+                    let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
+                    self.exchange_with_origin(decision, Origin { host, addresses, party: unmeshed(host) }, outgoing)
+                        .await
+                };
+                return Box::pin(exchange).await;
+            }
+            Target::Remote { expected, .. } => {
+                let TargetKey::Remote(key) = key else { return Err(UpstreamError::connect("no service")) };
+                return Box::pin(self.exchange_with_remote(attempts, (target, key), expected, outgoing)).await;
+            }
         };
         let key = LocalKey::of(*address, expected);
         let policy = Policy::SHARED.within(&decision.policy.pool);
@@ -106,44 +124,23 @@ impl Engine {
         self.exchange_with_sidecar(lease, address.port(), outgoing, server).await
     }
 
-    async fn exchange_with_unmeshed(
-        &self,
-        decision: &RouteDecision,
-        target: &Target,
-        outgoing: &OutgoingRequest<'_>,
-    ) -> Result<Exchange, UpstreamError> {
-        let party = |pod| server_party(outgoing.view, decision, target, pod, None);
-        let origin = match target {
-            Target::Local { endpoint, address, .. } => {
-                Origin { host: outgoing.authority.host(), addresses: vec![*address], party: party(endpoint) }
-            }
-            Target::Hostname { host, port, one_address, .. } => {
-                let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
-                Origin { host, addresses, party: party(host) }
-            }
-            Target::Remote { .. } => return Err(UpstreamError::connect("the server is in another cluster")),
-        };
-        self.exchange_with_origin(decision, origin, outgoing).await
-    }
-
     async fn exchange_with_remote(
         &self,
         attempts: &Attempts<'_>,
-        target: &Target,
+        (target, key): (&Target, &RemoteKey),
+        expected: &BTreeSet<SpiffeId>,
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let decision = attempts.decision;
-        let (Target::Remote { expected, cluster, .. }, Some(key)) = (target, remote_key(decision, target)) else {
-            return Err(UpstreamError::connect("no service"));
-        };
-        let leasing = Box::pin(self.remote_lease(decision, &key, expected, outgoing));
+        let leasing = Box::pin(self.remote_lease(decision, key, expected, outgoing));
         let lease = attempts.within_upstream_wait(leasing).await?;
-        let server = server_over(outgoing.view, decision, target, &lease, || format!("{} in {cluster}", key.service));
+        let server =
+            server_over(outgoing.view, decision, target, &lease, || format!("{} in {}", key.service, key.cluster));
         let pod = lease.endpoint.clone();
         let exchange = self.exchange_with_sidecar(lease, key.port, outgoing, server).await;
         if exchange.as_ref().is_err_and(is_pod_ending) {
             // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
-            self.remote.evict(&key, |connection| connection.endpoint == pod);
+            self.remote.evict(key, |connection| connection.endpoint == pod);
         }
         exchange
     }

@@ -209,7 +209,7 @@ impl Engine {
         let timeout = decision.retry.per_try_timeout;
         let exchange = tokio::select! {
             biased;
-            exchange = self.exchange(attempts, &chosen.target, outgoing) => exchange?,
+            exchange = self.exchange(attempts, chosen, outgoing) => exchange?,
             // The timeout of an attempt does not run while the client is still sending.
             () = route_timeout(timeout, outgoing.body) => return Err(UpstreamError::per_try_timeout(timeout.unwrap_or_default())),
         };

@@ -14,7 +14,7 @@ use mesh::model::{Denial, View};
 use mesh::request::{Failure, HeadRules, InjectedFault, RouteDecision};
 
 use super::Outbound;
-use super::connect::Established;
+use super::connect::{EarlyData, Established};
 use super::context::{IngressKind, RequestContext};
 use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
@@ -66,14 +66,13 @@ impl Outbound {
         headers::default_host(&mut request, || dialled.map(|dialled| authority_of(&dialled.host, dialled.port)));
         let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: dialled.is_some() };
         let admitted = headers::admit(&mut request, rules);
-        let named = admitted.as_ref().map(|authority| authority.as_str().to_owned()).unwrap_or_default();
-        let mut record = Record::begin(Reporter::Source, "http", named);
+        let mut record = Record::begin_request(Reporter::Source, admitted.as_ref().map_or("", Authority::as_str));
         record.set_request(&request);
         record.source = self.0.source(&view, &ingress);
         record.set_downstream_address(ingress.source(), ingress.remote_ip());
         let authority = match admitted {
             Ok(authority) => authority,
-            Err(refusal) => return Box::pin(ready(self.0.config.recorder.refused_head(record, &request, refusal))),
+            Err(refusal) => return Box::pin(ready(self.0.config.recorder.refused_head(*record, &request, refusal))),
         };
         // Whether a tunnel may be opened is for the server's side to check.
         let switch = Switch::of(&request, true);
@@ -90,7 +89,7 @@ impl Outbound {
             _ => headers::strip_trusted_headers(request.headers_mut()),
         }
         headers::set_forwarded_scheme(request.headers_mut(), ingress.scheme());
-        record.request_id = headers::ensure_request_id(request.headers_mut());
+        record.request_id.push_str(headers::ensure_request_id(request.headers_mut()));
         let (head, body) = request.into_parts();
         let record = self.0.config.recorder.open(record);
         Box::pin(self.clone().route_request(AdmittedRequest { view, ingress, head, body, authority, switch, record }))
@@ -122,7 +121,7 @@ impl Outbound {
             head.headers.remove(headers::XFCC);
             let request = Request::from_parts(head, body);
             let upgrade = Upgrade { request, switch, authority, record, hold: Box::new(()) };
-            let mut response = Box::pin(self.upgrade(&decision, ingress, upgrade)).await;
+            let mut response = Box::pin(self.upgrade((&view, &decision), ingress, upgrade)).await;
             answers.apply(&mut response);
             return response;
         }
@@ -192,13 +191,18 @@ impl Outbound {
     }
 
     /// Forwards an upgrade request, on an opaque flow of its own.
-    async fn upgrade(&self, decision: &RouteDecision, ingress: &IngressKind, mut upgrade: Upgrade) -> Response<Body> {
+    async fn upgrade(
+        &self,
+        routed: (&View, &RouteDecision),
+        ingress: &IngressKind,
+        mut upgrade: Upgrade,
+    ) -> Response<Body> {
         let host = ingress.original_destination().map_or(upgrade.authority.host(), |dialled| &dialled.host).to_owned();
-        let Established { connected, chosen, permit, attempts } = match self.0.establish(decision, &host, ingress).await
-        {
-            Ok(established) => established,
-            Err(error) => return error_reply(&error, upgrade.record, ingress, false),
-        };
+        let Established { connected, chosen, permit, attempts } =
+            match self.0.establish(routed, &host, ingress, &mut EarlyData::default()).await {
+                Ok(established) => established,
+                Err(error) => return error_reply(&error, upgrade.record, ingress, false),
+            };
         upgrade.record.update(|record| {
             record.attempts = attempts;
             record.set_server(&connected.server);

@@ -158,7 +158,7 @@ impl Outbound {
         authority: &Authority,
         port: u16,
     ) -> Result<Response<Body>, UpstreamError> {
-        let policy = TrafficPolicy { tls: ClientTls::Originate(Box::default()), ..TrafficPolicy::default() };
+        let policy = Arc::new(TrafficPolicy { tls: ClientTls::Originate(Box::default()), ..TrafficPolicy::default() });
         let host = authority.host();
         let view = self.0.view();
         let addresses = self.0.dns_cache.addresses(&*self.0.config.resolver, host, port, false).await?;

@@ -4,23 +4,23 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use bytes::{Bytes, BytesMut};
-use mesh::model::{Protocol, Reason};
-use mesh::request::{RouteDecision, RouteOutcome};
-use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
+use bytes::Bytes;
+use mesh::model::View;
+use mesh::request::RouteDecision;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpStream;
 
-use super::connect::{Connected, Established};
+use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
+use super::inspect::Handling;
 use super::{Engine, Outbound};
 use crate::access::{self, ClosedBy, Record, Reporter};
 use crate::body;
 use crate::copy::{CopyOutcome, abort_tcp, copy_reporting};
-use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
+use crate::detect::Rewind;
 use crate::error::{UpstreamError, flag};
 use crate::hbone::H2Io;
 use crate::serve::{self, Http1ParseError};
-use crate::sni::{self, SniResult};
 
 /// A connection without traffic for this long is closed (Envoy's default for TCP).
 const IDLE: Duration = Duration::from_secs(3600);
@@ -48,148 +48,32 @@ impl AbortableStream for H2Io {
     fn abort(&self) {}
 }
 
+/// A flow whose server was connected to, or could not be.
+pub(super) struct OpaqueFlow {
+    pub(super) established: Result<Established, UpstreamError>,
+    /// What the server has sent already.
+    pub(super) of_server: Bytes,
+    record: Record,
+    decision: RouteDecision,
+}
+
 impl Outbound {
     /// Proxies one stream to its original destination, by the port's declared protocol.
-    pub async fn stream<T: AbortableStream>(&self, mut io: T, original_dst: OriginalDestination) {
-        let original_dst = Arc::new(original_dst);
-        let ingress = IngressKind::Captured(original_dst.clone());
-        let decision = self.0.decide_connection(&original_dst.host, original_dst.port, &ingress).await;
-        let in_mesh = !matches!(decision.outcome, RouteOutcome::Passthrough);
-        let by_host = is_unknown_address(&decision, &original_dst) && self.0.has_http(original_dst.port);
-        let ingress = if by_host || original_dst.transparent {
-            IngressKind::CapturedByHost(original_dst.clone())
-        } else {
-            ingress
-        };
-        match decision.protocol {
-            protocol if protocol.is_http() && original_dst.transparent => {
-                Box::pin(self.declared_http(io, ingress, decision, original_dst)).await;
-            }
-            protocol if protocol.is_http() => Box::pin(self.http(io, ingress)).await,
-            Protocol::Auto if in_mesh || by_host => match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
-                Ok(sniffed)
-                    if sniffed.protocol != DetectedProtocol::Opaque
-                        && !is_connect_request(&original_dst, &sniffed.first) =>
-                {
-                    Box::pin(self.http(Rewind::new(sniffed.first, io), ingress)).await;
-                }
-                Ok(sniffed) if sniffed.first.is_empty() && !sniffed.closed => {
-                    Box::pin(self.wait_for_first_byte(io, ingress, decision, original_dst)).await;
-                }
-                Ok(sniffed) => Box::pin(self.relay_by_sni(sniffed.first, io, decision, original_dst)).await,
-                Err(error) => tracing::debug!(%error, "a captured connection failed"),
-            },
-            _ => Box::pin(self.relay_by_sni(Bytes::new(), io, decision, original_dst)).await,
-        }
-    }
-
-    /// Proxies a port that is declared as HTTP; a CONNECT on it is for a proxy of the application's own choice.
-    async fn declared_http<T: AbortableStream>(
-        &self,
-        mut io: T,
-        ingress: IngressKind,
-        decision: RouteDecision,
-        original_dst: Arc<OriginalDestination>,
-    ) {
-        match sniff(&mut io, self.0.limits.header_timeout).await {
-            Ok(sniffed) if is_connect_request(&original_dst, &sniffed.first) => {
-                Box::pin(self.relay_by_sni(sniffed.first, io, decision, original_dst)).await;
-            }
-            Ok(sniffed) => Box::pin(self.http(Rewind::new(sniffed.first, io), ingress)).await,
+    pub async fn stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination) {
+        let mut io = Rewind::new(Bytes::new(), io);
+        let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
+        match handling {
+            Ok(Handling::Http(ingress)) => Box::pin(self.http(io, ingress)).await,
+            Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
             Err(error) => tracing::debug!(%error, "a captured connection failed"),
         }
     }
 
-    /// For a port without a declared protocol: connects to the destination, and the first byte from either side decides.
-    async fn wait_for_first_byte<T: AbortableStream>(
-        &self,
-        mut io: T,
-        ingress: IngressKind,
-        decision: RouteDecision,
-        original_dst: Arc<OriginalDestination>,
-    ) {
-        let captured = IngressKind::Captured(original_dst.clone());
-        let record = self.0.begin_flow(&decision, &captured);
-        let mut established = match self.0.establish(&decision, &captured.host(), &captured).await {
-            Ok(established) => established,
-            Err(error) => return self.0.record_connect_failure(io, &error, record),
-        };
-        let (mut of_client, mut of_server) = (BytesMut::with_capacity(1024), BytesMut::with_capacity(1024));
-        let client_spoke = async {
-            tokio::select! {
-                read = io.read_buf(&mut of_client) => read.map(|_| true),
-                read = established.connected.upstream.read_buf(&mut of_server) => read.map(|_| false),
-            }
-        };
-        let client_spoke = tokio::time::timeout(idle_timeout(&decision).unwrap_or(Duration::MAX), client_spoke).await;
-        let (of_client, of_server) = (of_client.freeze(), of_server.freeze());
-        match client_spoke.unwrap_or_else(|elapsed| Err(elapsed.into())) {
-            Err(error) => {
-                established.connected.upstream.abort();
-                io.abort();
-                tracing::debug!(%error, "a captured connection failed before its first byte");
-            }
-            Ok(true) if !of_client.is_empty() => {
-                let mut io = Rewind::new(of_client, io);
-                match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
-                    Ok(sniffed)
-                        if sniffed.protocol != DetectedProtocol::Opaque
-                            && !is_connect_request(&original_dst, &sniffed.first) =>
-                    {
-                        // Requests use pooled connections; the one that was opened here is not needed.
-                        drop(established);
-                        Box::pin(self.http(Rewind::new(sniffed.first, io), ingress)).await;
-                    }
-                    Ok(sniffed) if self.0.needs_sni(&decision, &original_dst) => {
-                        drop(established);
-                        Box::pin(self.relay_by_sni(sniffed.first, io, decision, original_dst)).await;
-                    }
-                    Ok(sniffed) => {
-                        let io = Rewind::new(sniffed.first, io);
-                        self.0.relay_established(io, established, Bytes::new(), (record, &decision)).await;
-                    }
-                    Err(error) => tracing::debug!(%error, "a captured connection failed"),
-                }
-            }
-            // The server spoke first, or one of the two ended: relay unchanged.
-            Ok(_) => self.0.relay_established(io, established, of_server, (record, &decision)).await,
-        }
-    }
-
-    /// Relays a captured stream that is not HTTP. If rules match the SNI, the ClientHello is read first.
-    async fn relay_by_sni<T: AbortableStream>(
-        &self,
-        first: Bytes,
-        io: T,
-        decision: RouteDecision,
-        original_dst: Arc<OriginalDestination>,
-    ) {
-        let ingress = IngressKind::Captured(original_dst.clone());
-        let mut io = Rewind::new(first, io);
-        if !self.0.needs_sni(&decision, &original_dst) {
-            return Box::pin(self.0.relay_opaque(io, &decision, &ingress)).await;
-        }
-        let (hello, first) = match sni::read(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
-            Ok(read) => read,
-            Err(error) => return tracing::debug!(%error, "a captured connection failed"),
-        };
-        let io = Rewind::new(first, io);
-        let SniResult::ServerName(name) = hello else {
-            return Box::pin(self.0.relay_opaque(io, &decision, &ingress)).await;
-        };
-        // For an unknown address the SNI names the server.
-        let unknown = decision.reasons.contains(&Reason::NotInMesh);
-        let host = if unknown { name.clone() } else { original_dst.host.clone() };
-        let ingress = IngressKind::CapturedWithSni(original_dst.clone(), name.into());
-        let named = self.0.decide_connection(&host, original_dst.port, &ingress).await;
-        Box::pin(self.0.relay_opaque(io, &named, &ingress)).await;
-    }
-
     /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one.
     pub async fn gateway_stream<T: AbortableStream>(&self, io: T, context: RequestContext) {
-        let ingress = IngressKind::Gateway(Arc::new(context));
-        let decision = self.0.decide_connection(&ingress.host(), ingress.port(), &ingress).await;
-        Box::pin(self.0.relay_opaque(io, &decision, &ingress)).await;
+        let mut io = Rewind::new(Bytes::new(), io);
+        let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
+        Box::pin(self.0.relay_flow(io, *flow)).await;
     }
 
     /// Records a malformed request of the workload, after the error response.
@@ -203,9 +87,10 @@ impl Outbound {
     /// Relays one connection of an unmeshed client as opaque bytes, whatever the protocol of its port, under the identity of
     /// this gateway (`<cluster>/<name>`). It goes to its original destination and nowhere else: no byte of it is inspected.
     pub async fn unmeshed_stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination, gateway: &str) {
-        let ingress = IngressKind::Captured(Arc::new(original_dst));
-        let decision = self.0.decide_connection(&ingress.host(), ingress.port(), &ingress).await;
-        Box::pin(self.0.relay_opaque_from(io, &decision, &ingress, Some(access::unmeshed(gateway)))).await;
+        let mut io = Rewind::new(Bytes::new(), io);
+        let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
+        flow.record.unmeshed_client = Some(access::unmeshed(gateway));
+        Box::pin(self.0.relay_flow(io, *flow)).await;
     }
 
     async fn http<T: AbortableStream>(&self, io: T, ingress: IngressKind) {
@@ -220,55 +105,32 @@ impl Outbound {
 }
 
 impl Engine {
-    /// Whether a ClientHello may decide where a flow goes: the host has TLS rules, or the destination is an unknown address
-    /// while there are hosts that only names tell apart.
-    fn needs_sni(&self, decision: &RouteDecision, original_dst: &OriginalDestination) -> bool {
-        let view = self.view();
-        let service = decision.service.as_ref();
-        let service = service.and_then(|name| view.services.get(name).or_else(|| view.service_entries.get(name)));
-        let by_rule = service.is_some_and(|service| {
-            let routes = service.config.routes.iter().chain(service.config.clusterset_routes.iter().flatten());
-            routes.into_iter().any(|routes| !routes.tls.is_empty())
-        });
-        by_rule || (is_unknown_address(decision, original_dst) && !view.service_entries.is_empty())
-    }
-
-    /// Whether a known service or ServiceEntry may use HTTP on this port. Elsewhere an unknown address may belong to a server
-    /// that speaks first, and bytes are relayed unchanged.
-    fn has_http(&self, port: u16) -> bool {
-        let view = self.view();
-        let may_speak = |protocol: Protocol| protocol.is_http() || protocol == Protocol::Auto;
-        let mut known = view.services.values().chain(view.service_entries.values());
-        known.any(|service| service.port(port).is_some_and(|port| may_speak(port.protocol)))
-    }
-
-    /// Relays bytes both ways. Another target is tried only before the first byte was delivered.
-    async fn relay_opaque<T: AbortableStream>(&self, io: T, decision: &RouteDecision, ingress: &IngressKind) {
-        self.relay_opaque_from(io, decision, ingress, None).await;
-    }
-
-    /// The same; `client` names a client without a sidecar in records.
-    async fn relay_opaque_from<T: AbortableStream>(
+    async fn decide_and_open_flow<T: AbortableStream>(
         &self,
-        io: T,
-        decision: &RouteDecision,
-        ingress: &IngressKind,
-        client: Option<Arc<str>>,
-    ) {
-        let mut record = self.begin_flow(decision, ingress);
-        record.unmeshed_client = client;
-        match self.establish(decision, &ingress.host(), ingress).await {
-            Ok(established) => self.relay_established(io, established, Bytes::new(), (record, decision)).await,
-            Err(error) => self.record_connect_failure(io, &error, record),
-        }
+        io: &mut Rewind<T>,
+        ingress: IngressKind,
+    ) -> Box<OpaqueFlow> {
+        let mut view = self.view();
+        let decision = self.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
+        self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await
     }
 
-    fn begin_flow(&self, decision: &RouteDecision, ingress: &IngressKind) -> Record {
-        let mut record = Record::begin(Reporter::Source, "tcp", authority_of(&ingress.host(), ingress.port()));
-        ingress.record_decision(&mut record, decision);
-        record.source = self.source(&self.view(), ingress);
+    /// Connects to a target of the decision, which was made on `view`.
+    pub(super) async fn open_flow(
+        &self,
+        view: Arc<View>,
+        decision: RouteDecision,
+        ingress: &IngressKind,
+        mut early: EarlyData<'_>,
+    ) -> Box<OpaqueFlow> {
+        let host = ingress.host();
+        let mut record = Record::begin(Reporter::Source, "tcp", authority_of(&host, ingress.port()));
+        ingress.record_decision(&mut record, &decision);
+        record.source = self.source(&view, ingress);
         record.set_downstream_address(ingress.source(), ingress.remote_ip());
-        record
+        let established = Box::pin(self.establish((&view, &decision), &host, ingress, &mut early)).await;
+        record.retriable = established.is_err() && !early.is_in_doubt;
+        Box::new(OpaqueFlow { established, of_server: Bytes::new(), record, decision })
     }
 
     /// Records that no connection could be opened for a stream, and resets it.
@@ -276,24 +138,21 @@ impl Engine {
         record.flags = if error.flag == flag::NONE { flag::NO_HEALTHY_UPSTREAM } else { error.flag };
         record.error = Some(error.message.clone());
         record.closed_by = ClosedBy::Us;
-        record.retriable = true;
         io.abort();
         drop(io);
         self.config.recorder.connection_opened(&record);
         self.config.recorder.connection_closed(record);
     }
 
-    /// Relays a stream; `first` is what the server has sent already.
-    async fn relay_established<T: AbortableStream>(
-        &self,
-        io: T,
-        established: Established,
-        first: Bytes,
-        (mut record, decision): (Record, &RouteDecision),
-    ) {
-        let Established { connected, chosen, permit, attempts } = established;
+    /// Relays bytes both ways.
+    async fn relay_flow<T: AbortableStream>(&self, io: T, flow: OpaqueFlow) {
+        let OpaqueFlow { established, of_server, mut record, decision } = flow;
+        let Established { connected, chosen, permit, attempts } = match established {
+            Ok(established) => established,
+            Err(error) => return self.record_connect_failure(io, &error, record),
+        };
         record.attempts = attempts;
-        self.relay(io, (connected, first), record, decision).await;
+        self.relay(io, (connected, of_server), record, &decision).await;
         // Until here the target counted as busy.
         drop((chosen, permit));
     }
@@ -334,18 +193,8 @@ impl Engine {
 }
 
 /// How long a flow may be quiet; a policy switches the limit off with zero.
-fn idle_timeout(decision: &RouteDecision) -> Option<Duration> {
+pub(super) fn idle_timeout(decision: &RouteDecision) -> Option<Duration> {
     Some(decision.policy.pool.tcp_idle_timeout.unwrap_or(IDLE)).filter(|idle| !idle.is_zero())
-}
-
-/// Whether a client that does not know this proxy sends CONNECT to another one, which must receive it.
-fn is_connect_request(original_dst: &OriginalDestination, first: &[u8]) -> bool {
-    original_dst.transparent && first.trim_ascii_start().starts_with(b"CONNECT ")
-}
-
-/// Whether the original destination is an unknown address.
-fn is_unknown_address(decision: &RouteDecision, original_dst: &OriginalDestination) -> bool {
-    original_dst.host.parse::<std::net::IpAddr>().is_ok() && decision.reasons.contains(&Reason::NotInMesh)
 }
 
 /// As in a URL: an IPv6 address needs brackets.

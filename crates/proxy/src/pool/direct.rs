@@ -3,14 +3,15 @@
 //! With TLS the first handshake negotiates the protocol, which is cached for a while.
 
 use std::collections::HashMap;
+use std::hash::{Hash, Hasher};
 use std::net::SocketAddr;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use http::uri::Authority;
 use http::{Request, Response};
 use identity::Credentials;
-use mesh::model::{ClientTls, View};
+use mesh::model::{ClientTls, TrafficPolicy, View};
 
 use super::http::{ConnectionParts, HttpConnection, Pings};
 use super::http1::Http1Pool;
@@ -32,8 +33,32 @@ const EITHER: &[&[u8]] = &[b"h2", b"http/1.1"];
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 struct DirectKey {
     address: SocketAddr,
-    /// TLS and PROXY protocol settings, and the host that certificates are checked against.
-    settings: String,
+    tls: Option<TlsKey>,
+    /// With the PROXY protocol a connection serves only one source: the version, the source and what that dialled.
+    proxy_protocol: Option<(u8, [Option<SocketAddr>; 2])>,
+}
+
+/// The settings of TLS that the proxy originates.
+#[derive(Debug, Clone)]
+struct TlsKey {
+    /// What certificates are checked against.
+    host: String,
+    /// Only its TLS settings count.
+    policy: Arc<TrafficPolicy>,
+}
+
+impl PartialEq for TlsKey {
+    fn eq(&self, other: &Self) -> bool {
+        self.host == other.host && (Arc::ptr_eq(&self.policy, &other.policy) || self.policy.tls == other.policy.tls)
+    }
+}
+
+impl Eq for TlsKey {}
+
+impl Hash for TlsKey {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.host.hash(state);
+    }
 }
 
 /// The connections.
@@ -178,15 +203,32 @@ impl DirectPool {
 }
 
 fn key_of(target: &DialTarget<'_>) -> DirectKey {
-    let tls = match &target.policy.tls {
-        ClientTls::Originate(tls) => format!("{} {tls:?}", target.host),
-        _ => String::new(),
-    };
-    // With the PROXY protocol, a connection serves only one source.
-    let proxy = target
-        .policy
-        .proxy_protocol
-        .map(|version| format!("{version} {:?} {:?}", target.source, target.dialled))
-        .unwrap_or_default();
-    DirectKey { address: target.address, settings: format!("{tls}{proxy}") }
+    let is_originated = matches!(target.policy.tls, ClientTls::Originate(_));
+    DirectKey {
+        address: target.address,
+        tls: is_originated.then(|| TlsKey { host: target.host.to_owned(), policy: Arc::clone(target.policy) }),
+        proxy_protocol: target.policy.proxy_protocol.map(|version| (version, [target.source, target.dialled])),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn connections_are_shared_by_policies_with_equal_tls_for_one_host() {
+        let key = |host, sni: &str, proxy_protocol| {
+            let mut tls = ClientTls::Originate(Box::default());
+            if let ClientTls::Originate(settings) = &mut tls {
+                settings.sni = Some(sni.to_owned());
+            }
+            let policy = &Arc::new(TrafficPolicy { tls, proxy_protocol, ..TrafficPolicy::default() });
+            let (address, timeout) = (([192, 0, 2, 1], 443).into(), Duration::ZERO);
+            key_of(&DialTarget { address, host, policy, source: None, dialled: None, timeout, alpn: &[] })
+        };
+        assert_eq!(key("a", "a", None), key("a", "a", None));
+        for other in [key("b", "a", None), key("a", "b", None), key("a", "a", Some(1))] {
+            assert_ne!(key("a", "a", None), other);
+        }
+    }
 }

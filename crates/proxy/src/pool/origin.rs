@@ -4,6 +4,7 @@
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
+use std::sync::Arc;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ pub struct DialTarget<'a> {
     /// The host that certificates are checked against, unless the policy says otherwise.
     pub host: &'a str,
     /// The policy of the destination.
-    pub policy: &'a TrafficPolicy,
+    pub policy: &'a Arc<TrafficPolicy>,
     /// For the PROXY protocol; `None`: the local address of the connection.
     pub source: Option<SocketAddr>,
     /// The address that the client connected to, for the PROXY protocol; `None`: the server's.

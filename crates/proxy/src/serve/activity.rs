@@ -8,7 +8,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Response;
 use http_body::{Body as HttpBody, Frame, SizeHint};
-use http_body_util::BodyExt;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -99,13 +98,13 @@ impl Drop for ActiveRequest {
 
 impl ActiveRequest {
     /// The request is in flight until the response has been forwarded.
-    pub(super) fn track_response(mut self, response: Response<Body>) -> Response<Body> {
+    pub(super) fn track_response(mut self, response: Response<Body>) -> Response<TrackedResponseBody> {
         self.answered = true;
-        response.map(|inner| TrackedResponseBody { inner, _active: self }.boxed_unsync())
+        response.map(|inner| TrackedResponseBody { inner, _active: self })
     }
 }
 
-struct TrackedResponseBody {
+pub(super) struct TrackedResponseBody {
     inner: Body,
     _active: ActiveRequest,
 }

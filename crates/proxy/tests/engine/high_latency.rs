@@ -70,7 +70,7 @@ async fn a_request_during_a_long_response_uses_a_spare_connection() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn round_trips_of_an_opaque_flow_before_its_first_response() {
+async fn an_opaque_flow_has_its_first_response_after_two_round_trips() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let app = listener.local_addr().unwrap();
     tokio::spawn(async move {
@@ -88,5 +88,5 @@ async fn round_trips_of_an_opaque_flow_before_its_first_response() {
     stream.write_all(b"x").await.unwrap();
     stream.read_u8().await.unwrap();
     let took = begun.elapsed().as_secs_f64() / (ONE_WAY_DELAY * 2).as_secs_f64();
-    assert!((2.0..3.9).contains(&took), "{took} round trips");
+    assert!((2.0..2.9).contains(&took), "{took} round trips");
 }

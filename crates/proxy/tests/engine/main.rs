@@ -5,6 +5,7 @@
 #[cfg(test)]
 mod destinations;
 #[cfg(test)]
+mod early_data;
 mod envoy;
 #[cfg(test)]
 mod forward_proxy;

@@ -134,7 +134,7 @@ async fn a_configured_policy_retries_a_post_and_sends_the_attempt_count() {
     let world = World::new();
     for (attempts, status, made, flags) in [(3, 200, 3, "-"), (1, 500, 2, "URX")] {
         let (app, calls) = statuses(|number| if number < 3 { 500 } else { 200 }).await;
-        let rule = HttpRule { retry: retry(&[RetryCondition::FiveXx], attempts), ..rule() };
+        let rule = HttpRule { retry: retry(&[RetryCondition::FiveXx], attempts).map(Into::into), ..rule() };
         let client = Client::start(&world, routed(unmeshed(&[app]), rule));
         let response = client.http1("reviews", post("/", "body")).await;
         assert_eq!((response.status().as_u16(), calls.load(Ordering::SeqCst)), (status, made));
@@ -165,7 +165,7 @@ async fn a_request_that_times_out_gets_504_and_an_attempt_that_times_out_is_retr
     let mut policy = retry(&[RetryCondition::GatewayError], 1).unwrap();
     // Ample for the second one, which gets a response at once.
     policy.per_try_timeout = Some(Duration::from_secs(2));
-    let rule = HttpRule { timeout: None, retry: Some(policy), ..slow };
+    let rule = HttpRule { timeout: None, retry: Some(policy.into()), ..slow };
     let client = Client::start(&world, routed(unmeshed(&[app]), rule));
     let opener = tokio::spawn(async move {
         arrivals.recv().await.unwrap();

@@ -107,7 +107,7 @@ fn retries_say_what_and_how_often() {
     let given = retry("{attempts: 3, perTryTimeout: 2s, retryOn: 'gateway-error,503,reset', backoff: 10ms}");
     assert_eq!((given.attempts, given.per_try_timeout), (3, Some(Duration::from_secs(2))));
     let on = [RetryCondition::GatewayError, RetryCondition::Reset, RetryCondition::RetriableStatusCodes];
-    assert_eq!((given.on, given.statuses), (on.into(), BTreeSet::from([503])));
+    assert_eq!((&given.on, &given.statuses), (&on.into(), &BTreeSet::from([503])));
     assert_eq!(given.backoff, Duration::from_millis(10));
     let few = retry("{attempts: 1}");
     assert!(few.configured && few.on.contains(&RetryCondition::ConnectFailure) && few.statuses.is_empty());

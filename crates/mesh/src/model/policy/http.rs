@@ -51,7 +51,7 @@ pub struct HttpRule {
     pub timeout: Option<Duration>,
     /// `None` = the default policy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub retry: Option<RetryPolicy>,
+    pub retry: Option<std::sync::Arc<RetryPolicy>>,
     /// Faults to inject.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fault: Option<FaultInjection>,
@@ -184,6 +184,9 @@ pub struct HeaderEdits {
     /// Removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remove: Vec<String>,
+    /// The same as parsed headers, from their first use on.
+    #[serde(skip)]
+    pub derived: crate::model::Derived,
 }
 
 impl HeaderEdits {

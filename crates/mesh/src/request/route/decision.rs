@@ -51,7 +51,7 @@ pub struct RouteDecision {
     #[serde(with = "crate::model::optional_millis", skip_serializing_if = "Option::is_none")]
     pub timeout: Option<Duration>,
     /// The retry policy.
-    pub retry: RetryPolicy,
+    pub retry: Arc<RetryPolicy>,
     /// Faults to inject into this request.
     pub fault: InjectedFault,
     /// Destinations of copies of this request.
@@ -121,6 +121,8 @@ pub struct SetCookie {
 
 /// The policy without a DestinationRule.
 static DEFAULT_POLICY: LazyLock<Arc<TrafficPolicy>> = LazyLock::new(Arc::default);
+/// That of a request whose rule has none.
+static DEFAULT_RETRY: LazyLock<Arc<RetryPolicy>> = LazyLock::new(Arc::default);
 
 impl RouteDecision {
     /// The initial decision: refused.
@@ -139,7 +141,7 @@ impl RouteDecision {
             policy_origin: None,
             connect_timeout: CONNECT_TIMEOUT,
             timeout: None,
-            retry: RetryPolicy::default(),
+            retry: Arc::clone(&DEFAULT_RETRY),
             fault: InjectedFault::default(),
             mirrors: Vec::new(),
             affinity: None,

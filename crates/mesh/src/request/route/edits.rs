@@ -1,5 +1,8 @@
 //! `rewrite()` and `apply_headers()`: what a rule changes of a request before it is forwarded.
 
+use std::collections::BTreeMap;
+use std::sync::OnceLock;
+
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::RouteDecision;
@@ -90,7 +93,7 @@ fn new_authority(rule: &HttpRule, destination: Option<usize>) -> Option<String> 
 }
 
 fn authority_of(edits: &HeaderEdits) -> Option<String> {
-    let find = |names: &std::collections::BTreeMap<String, String>| {
+    let find = |names: &BTreeMap<String, String>| {
         names.get(":authority").or_else(|| names.get("host")).filter(|value| !value.is_empty()).cloned()
     };
     find(&edits.set).or_else(|| find(&edits.add))
@@ -99,20 +102,40 @@ fn authority_of(edits: &HeaderEdits) -> Option<String> {
 /// Removes, then sets, then adds, which is Envoy's order. The authority is not a header here: [`rewrite`] changes it.
 /// Invalid header values are left out.
 pub fn apply_headers(edits: &HeaderEdits, headers: &mut HeaderMap) {
-    let name = |name: &str| {
-        let internal = name.starts_with(':') || name.eq_ignore_ascii_case("host");
-        if internal { None } else { HeaderName::try_from(name).ok() }
-    };
-    for removed in edits.remove.iter().filter_map(|removed| name(removed)) {
-        headers.remove(removed);
+    if edits.is_empty() {
+        return;
     }
-    // Bytes, because conversions from text refuse what is not ASCII.
-    let pair = |(key, value): (&String, &String)| Some((name(key)?, HeaderValue::from_bytes(value.as_bytes()).ok()?));
-    for (key, value) in edits.set.iter().filter_map(pair) {
-        headers.insert(key, value);
+    let Some(kept) = edits.derived.get::<OnceLock<ParsedEdits>>() else { return };
+    let ParsedEdits { remove, set, add } = kept.get_or_init(|| ParsedEdits::of(edits));
+    for name in remove {
+        headers.remove(name);
     }
-    for (key, value) in edits.add.iter().filter_map(pair) {
-        headers.append(key, value);
+    for (name, value) in set {
+        headers.insert(name, value.clone());
+    }
+    for (name, value) in add {
+        headers.append(name, value.clone());
+    }
+}
+
+/// The [`Derived`](crate::model::Derived) value of [`HeaderEdits`].
+struct ParsedEdits {
+    remove: Vec<HeaderName>,
+    set: Vec<(HeaderName, HeaderValue)>,
+    add: Vec<(HeaderName, HeaderValue)>,
+}
+
+impl ParsedEdits {
+    fn of(edits: &HeaderEdits) -> Self {
+        let name = |name: &String| {
+            let internal = name.starts_with(':') || name.eq_ignore_ascii_case("host");
+            if internal { None } else { HeaderName::try_from(name).ok() }
+        };
+        // Bytes, because conversions from text refuse what is not ASCII.
+        let pair =
+            |(key, value): (&String, &String)| Some((name(key)?, HeaderValue::from_bytes(value.as_bytes()).ok()?));
+        let [set, add] = [&edits.set, &edits.add].map(|all| all.iter().filter_map(pair).collect());
+        Self { remove: edits.remove.iter().filter_map(name).collect(), set, add }
     }
 }
 
@@ -126,5 +149,20 @@ mod tests {
         let mut headers = HeaderMap::new();
         apply_headers(&edits, &mut headers);
         assert_eq!(headers["x-city"].as_bytes(), "Zürich".as_bytes());
+    }
+
+    #[test]
+    fn requests_share_the_parsed_values_and_a_changed_copy_has_its_own() {
+        let edits = HeaderEdits { set: [("x-a".to_owned(), "1".to_owned())].into(), ..HeaderEdits::default() };
+        let applied = |edits: &HeaderEdits| {
+            let mut headers = HeaderMap::new();
+            apply_headers(edits, &mut headers);
+            headers["x-a"].clone()
+        };
+        let [first, second] = [&edits; 2].map(applied);
+        assert!(std::ptr::eq(first.as_bytes(), second.as_bytes()));
+        let mut changed = edits.clone();
+        changed.set.insert("x-a".to_owned(), "2".to_owned());
+        assert_eq!(applied(&changed), "2");
     }
 }

@@ -6,6 +6,7 @@
 //! ignored at a gateway.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use super::EntryPoint;
@@ -57,12 +58,13 @@ fn timeouts(http: &HttpRequest<'_>, decision: &mut RouteDecision) {
         note(TIMEOUT, decision);
     }
     if let Some(timeout) = millis(TRY_TIMEOUT) {
-        decision.retry.per_try_timeout = positive(timeout);
+        Arc::make_mut(&mut decision.retry).per_try_timeout = positive(timeout);
         note(TRY_TIMEOUT, decision);
     }
     // If both are equal, the timeout of the whole request applies.
     let most = decision.timeout;
-    decision.retry.per_try_timeout = decision.retry.per_try_timeout.filter(|one| most.is_none_or(|most| *one < most));
+    Arc::make_mut(&mut decision.retry).per_try_timeout =
+        decision.retry.per_try_timeout.filter(|one| most.is_none_or(|most| *one < most));
 }
 
 fn retries(http: &HttpRequest<'_>, decision: &mut RouteDecision) {
@@ -72,7 +74,7 @@ fn retries(http: &HttpRequest<'_>, decision: &mut RouteDecision) {
         .filter_map(|word| RetryCondition::parse(word))
         .collect();
     if !conditions.is_empty() {
-        let policy = &mut decision.retry;
+        let policy = Arc::make_mut(&mut decision.retry);
         if policy.attempts == 0 {
             // The rule disables retries: only the request's conditions are retried.
             *policy = RetryPolicy {
@@ -88,11 +90,11 @@ fn retries(http: &HttpRequest<'_>, decision: &mut RouteDecision) {
     }
     let statuses: BTreeSet<u16> = words(http, STATUSES).iter().filter_map(|word| word.parse().ok()).collect();
     if !statuses.is_empty() && decision.retry.on.contains(&RetryCondition::RetriableStatusCodes) {
-        decision.retry.statuses.extend(statuses);
+        Arc::make_mut(&mut decision.retry).statuses.extend(statuses);
         note(STATUSES, decision);
     }
     if let Some(most) = number(http, MAX_RETRIES).filter(|_| decision.retry.attempts > 0) {
-        decision.retry.attempts = most;
+        Arc::make_mut(&mut decision.retry).attempts = most;
         note(MAX_RETRIES, decision);
     }
 }

@@ -72,6 +72,7 @@ fn headers_are_removed_set_and_added() {
         set: map(&[("a", "1"), ("host", "x"), (":authority", "x"), ("bad name", "x"), ("e", "line\nbreak")]),
         add: map(&[("b", "3"), ("f", "4")]),
         remove: vec!["c".into(), "host".into(), ":path".into(), String::new()],
+        ..HeaderEdits::default()
     };
     let mut given = headers(&[("a", "0"), ("a", "00"), ("b", "2"), ("c", "5"), ("d", "6"), ("host", "h")]);
     apply_headers(&edits, &mut given);

@@ -229,10 +229,8 @@ fn http_rule(origin: Origin, matches: &str, action: &str, options: &str) -> Http
         action: http_action(action),
         rewrite: (rewrite != Rewrite::default()).then_some(rewrite),
         timeout: seconds("timeout"),
-        retry: options.get("retry").map(|attempts| RetryPolicy {
-            configured: true,
-            attempts: attempts.parse().unwrap(),
-            ..RetryPolicy::default()
+        retry: options.get("retry").map(|attempts| {
+            Arc::new(RetryPolicy { configured: true, attempts: attempts.parse().unwrap(), ..RetryPolicy::default() })
         }),
         fault: (delay.is_some() || abort.is_some()).then_some(FaultInjection { delay, abort }),
         mirrors: mirror.into_iter().collect(),
