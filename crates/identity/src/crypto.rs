@@ -6,11 +6,15 @@ use aws_lc_rs::{digest, rand};
 use rcgen::KeyPair;
 use rustls::crypto::{CryptoProvider, WebPkiSupportedAlgorithms};
 
-static PROVIDER: LazyLock<Arc<CryptoProvider>> =
-    LazyLock::new(|| Arc::new(rustls::crypto::aws_lc_rs::default_provider()));
+static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| {
+    let mut provider = rustls::crypto::aws_lc_rs::default_provider();
+    // As BoringSSL in Envoy: ten rounds for each block instead of fourteen.
+    provider.cipher_suites.sort_by_key(|suite| suite.suite() != rustls::CipherSuite::TLS13_AES_128_GCM_SHA256);
+    Arc::new(provider)
+});
 
 /// The cryptography provider that every configuration of this crate uses: aws-lc-rs with its default, post-quantum
-/// preferring, key exchanges.
+/// preferring, key exchanges, and AES-128-GCM as the first choice of TLS 1.3.
 pub fn provider() -> Arc<CryptoProvider> {
     Arc::clone(&PROVIDER)
 }
@@ -19,7 +23,7 @@ pub fn provider() -> Arc<CryptoProvider> {
 /// or after somebody else installed one, changes nothing.
 pub fn install_crypto() {
     // An error only says that a provider is there already, which is what was asked for.
-    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    let _ = CryptoProvider::clone(&PROVIDER).install_default();
 }
 
 /// The signature algorithms accepted in certificates and handshakes.
