@@ -23,11 +23,9 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     telemetry::raise_descriptor_limit();
     identity::install_crypto();
     let config = dns::Config::load(&arguments.config)?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .context("the runtime cannot start")?;
+    // One task reads the UDP socket. A second thread would only be woken to look for work.
+    let runtime =
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime cannot start")?;
     runtime.block_on(async {
         let shutdown = telemetry::Shutdown::on_signals().context("signals cannot be handled")?;
         dns::run(config, shutdown).await.map_err(anyhow::Error::from)

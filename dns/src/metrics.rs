@@ -1,5 +1,6 @@
 //! The shim's metrics.
 
+use std::borrow::Cow;
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -14,7 +15,7 @@ struct QueryLabels {
     /// `clusterset` or `cluster`: a `.local` zone of the shim. `forward`: any other name. `invalid`: a malformed query.
     zone: &'static str,
     /// Response code, such as `NOERROR` or `NXDOMAIN`.
-    rcode: String,
+    rcode: Cow<'static, str>,
     /// `udp` or `tcp`.
     proto: &'static str,
 }
@@ -124,16 +125,16 @@ impl Metrics {
 }
 
 /// The code as dig prints it.
-fn rcode(code: ResponseCode) -> String {
+fn rcode(code: ResponseCode) -> Cow<'static, str> {
     match code {
-        ResponseCode::NoError => "NOERROR".to_owned(),
-        ResponseCode::FormErr => "FORMERR".to_owned(),
-        ResponseCode::ServFail => "SERVFAIL".to_owned(),
-        ResponseCode::NXDomain => "NXDOMAIN".to_owned(),
-        ResponseCode::NotImp => "NOTIMP".to_owned(),
-        ResponseCode::Refused => "REFUSED".to_owned(),
-        ResponseCode::BADVERS => "BADVERS".to_owned(),
+        ResponseCode::NoError => "NOERROR".into(),
+        ResponseCode::FormErr => "FORMERR".into(),
+        ResponseCode::ServFail => "SERVFAIL".into(),
+        ResponseCode::NXDomain => "NXDOMAIN".into(),
+        ResponseCode::NotImp => "NOTIMP".into(),
+        ResponseCode::Refused => "REFUSED".into(),
+        ResponseCode::BADVERS => "BADVERS".into(),
         // Upstreams choose the code; few codes exist, so the number of labels is bounded.
-        other => format!("RCODE{}", u16::from(other)),
+        other => format!("RCODE{}", u16::from(other)).into(),
     }
 }

@@ -5,7 +5,7 @@ use std::str::FromStr as _;
 
 use hickory_proto::op::{Query, ResponseCode};
 use hickory_proto::rr::rdata::{CNAME, PTR, SOA, SRV, TXT};
-use hickory_proto::rr::{DNSClass, LowerName, Name, RData, Record, RecordType};
+use hickory_proto::rr::{DNSClass, Name, RData, Record, RecordType};
 use mesh::model::View;
 use mesh::request::{DNS_TTL, DnsData, DnsOutcome, DnsRecord, Question, QuestionKind, Zone, Zones};
 
@@ -62,9 +62,7 @@ pub(crate) enum ZoneAnswer {
 /// first one are balanced.
 pub(crate) fn answer_from_view(view: &View, zones: Zones, query: &Query, rotation: usize) -> ZoneAnswer {
     let (name, record) = (query.name(), query.query_type());
-    // LowerName compares and prints in lower case.
-    let text = LowerName::from(name).to_string();
-    let text = text.strip_suffix('.').unwrap_or(&text);
+    let text = &lower_case_text(name);
     let decision = mesh::request::resolve(view, zones, &Question { name: text, kind: kind(record) });
     let zone = decision.zone.unwrap_or(Zone::Clusterset);
     let reply = |reply| ZoneAnswer::Reply(zone, reply);
@@ -103,6 +101,23 @@ pub(crate) fn answer_from_view(view: &View, zones: Zones, query: &Query, rotatio
         },
         DnsOutcome::Forward => return ZoneAnswer::Forward,
     })
+}
+
+/// A name as the view has it: without the last dot, and international labels in their ASCII form.
+fn lower_case_text(name: &Name) -> String {
+    let is_plain = |byte: &u8| byte.is_ascii_alphanumeric() || b"-_".contains(byte);
+    let mut text = String::with_capacity(name.len());
+    for label in name.iter() {
+        if !label.iter().all(is_plain) {
+            // With escapes, so that a dot in a label does not make two.
+            text = name.to_ascii();
+            break;
+        }
+        text.extend([str::from_utf8(label).unwrap_or_default(), "."]);
+    }
+    text.make_ascii_lowercase();
+    text.truncate(text.strip_suffix('.').unwrap_or(&text).len());
+    text
 }
 
 fn kind(record: RecordType) -> QuestionKind {
@@ -155,4 +170,22 @@ fn soa(view: &View, zone: Zone) -> Vec<Record> {
     let serial = view.revision as u32;
     let data = SOA::new(server, mailbox, serial, 7200, 1800, 86_400, DNS_TTL);
     vec![Record::from_rdata(zone, DNS_TTL, RData::SOA(data))]
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn names_are_looked_up_in_lower_case_ascii_with_their_labels_intact() {
+        let cases: [(&[&str], &str); 4] = [
+            (&[], ""),
+            (&["Reviews", "_TCP"], "reviews._tcp"),
+            (&["xn--bcher-kva", "example"], "xn--bcher-kva.example"),
+            (&["A.b", "c"], "a\\.b.c"),
+        ];
+        for (labels, text) in cases {
+            assert_eq!(lower_case_text(&Name::from_labels(labels.iter().map(|label| label.as_bytes())).unwrap()), text);
+        }
+    }
 }
