@@ -58,7 +58,7 @@ pub use mixed::{Flow, FlowKind, MixedLoad, MixedLoadReport};
 pub use namespace_runtime::NamespaceRuntime;
 pub use netns::{network_file, require_netns, run_in_namespace, with_netns_fleet};
 pub use released::Released;
-pub use tools::{ExternalServer, cargo_metadata, python, python_package_binary, require_tool};
+pub use tools::{ExternalServer, cargo_metadata, conda_binary, python, python_package_binary, require_tool};
 
 /// Two clusters: `east/web` calls, `west/reviews` serves. One hub voter and one gateway each, to start fast.
 pub const SMALL: &str = "

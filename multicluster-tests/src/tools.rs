@@ -72,6 +72,25 @@ pub fn python_package_binary(python: &Path, name: &str) -> String {
     python.with_file_name(name).display().to_string()
 }
 
+/// A program of a package of conda-forge, kept in the cache directory of CI.
+pub fn conda_binary(package: &str, name: &str) -> PathBuf {
+    let directory = cache().join("conda").join(package.replace('=', "-"));
+    let program = directory.join("bin").join(name);
+    if !program.exists() {
+        eprintln!("installing {package} from conda-forge into {}", directory.display());
+        let output = sh(&format!(
+            "micromamba create --yes --quiet --prefix '{}' --channel conda-forge {package}",
+            directory.display()
+        ));
+        assert!(
+            program.exists(),
+            "{package} cannot be installed: {output}\nhint: install micromamba, or put {name} at {}",
+            program.display()
+        );
+    }
+    program
+}
+
 fn names<'a>(packages: &[&'a str]) -> Vec<&'a str> {
     packages.iter().filter_map(|package| package.split("==").next()).collect()
 }
@@ -116,6 +135,11 @@ impl ExternalServer {
         })
         .await;
         server
+    }
+
+    /// Its process id.
+    pub fn pid(&self) -> i32 {
+        self.child.id().cast_signed()
     }
 
     /// The output of the server.

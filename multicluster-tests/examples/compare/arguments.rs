@@ -38,6 +38,9 @@ pub(crate) struct Arguments {
     /// A section `tunnel` with which the gateways are restarted, such as `{congestion: cubic}`; each is a case.
     #[arg(long, value_name = "YAML")]
     pub(crate) tunnel: Vec<String>,
+    /// On the WAN, nothing but one download.
+    #[arg(long, conflicts_with = "write_docs")]
+    pub(crate) bulk_only: bool,
     /// Keep a profile of the proxies for each case of the first round, for `perf report`. It slows them down.
     #[arg(long)]
     pub(crate) profile: bool,
@@ -56,8 +59,12 @@ pub(crate) enum Part {
     Pair,
     /// Two clusters with 80 ms between them: gateways, beside Envoy's SNI passthrough.
     Wan,
-    /// The DNS shim, beside unbound.
+    /// The same two without delay or limit, beside quinn alone too.
+    Fast,
+    /// The DNS shim, beside unbound and a bare loop on hickory.
     Dns,
+    /// The agent on an API server with 1,000 Services, and 1,000 clients.
+    Agent,
     /// Instructions and allocations of a sidecar for one request, by callgrind; little depends on the machine's load.
     Instructions,
 }
@@ -67,7 +74,9 @@ impl Part {
         match self {
             Self::Pair => "pair",
             Self::Wan => "wan",
+            Self::Fast => "fast",
             Self::Dns => "dns",
+            Self::Agent => "agent",
             Self::Instructions => "instructions",
         }
     }

@@ -1,14 +1,13 @@
-//! The DNS shim beside unbound, for a name that both know without asking anybody.
+//! The DNS shim beside unbound and a bare loop, for a name that all know without asking anybody.
 
-use std::process::{Command, Stdio};
 use std::time::Duration;
 
-use multicluster_tests::{Scenario, eventually, network_file, step};
+use multicluster_tests::{Scenario, eventually, step};
 
 use super::arguments::Arguments;
 use super::load::{exec, numbers};
 use super::report::{Report, Table};
-use super::setup::{ENVOY_CLIENT, KilledOnDrop};
+use super::setup::{ENVOY_CLIENT, KilledOnDrop, example, in_pod};
 use super::usage;
 
 const NAME: &str = "far.default.svc.clusterset.local";
@@ -20,13 +19,16 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
          use-syslog: no\n verbosity: 0\n local-data: '{NAME}. 5 A 192.0.2.1'\n",
         pod.ip
     );
-    let mut unbound = Command::new("nsenter");
-    unbound.arg(format!("--net={}", network_file(&scenario.fleet, &format!("east/{}", pod.name))));
-    unbound.args(["unbound", "-d", "-c", &scenario.write_test_file("unbound.conf", &config)]);
-    let unbound = KilledOnDrop(unbound.stdin(Stdio::null()).spawn().expect("nsenter runs"));
+    let config = scenario.write_test_file("unbound.conf", &config);
+    let unbound =
+        KilledOnDrop(in_pod(scenario, "east/enear").args(["unbound", "-d", "-c", &config]).spawn().expect("it starts"));
+    let other = scenario.fleet.pod("east/eother").expect("a pod").1.ip;
+    let raw = in_pod(scenario, "east/eother").arg(example("raw_hickory")).arg(format!("{other}:53")).spawn();
+    let raw = KilledOnDrop(raw.expect("it starts"));
     let servers = [
         ("DNS shim", cluster.dns.to_string(), scenario.fleet.record("east/dns").expect("it runs").pid),
         ("unbound", pod.ip.to_string(), unbound.0.id().cast_signed()),
+        ("raw hickory loop", other.to_string(), raw.0.id().cast_signed()),
     ];
     for (name, address, _) in &servers {
         eventually(&format!("{name} answers"), Duration::from_secs(20), async || {

@@ -60,6 +60,8 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
                 table.add(&case, "instructions", instructions(&dump).expect("a total") / run.requests);
                 table.add(&case, "allocations", calls(&dump, &["malloc", "calloc", "posix_memalign"]) / run.requests);
                 table.add(&case, "reallocations", calls(&dump, &["realloc"]) / run.requests);
+                // The standard library and tokio reach futex(2) through syscall(2), and hardly anything else.
+                table.add(&case, "futex calls", calls(&dump, &["syscall"]) / run.requests);
                 if arguments.profile {
                     let file =
                         format!("{}-{}.callgrind", name.replace('/', "").to_lowercase(), end.trim_end_matches("'s"));

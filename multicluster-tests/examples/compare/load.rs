@@ -74,12 +74,13 @@ pub(crate) struct Bulk {
 
 /// Runs curl for some seconds.
 pub(crate) async fn bulk(scenario: &Scenario, client: &str, url: &str, seconds: u64) -> Bulk {
-    let seconds = seconds.to_string();
+    let (planned, seconds) = (seconds as f64, seconds.to_string());
     let write = "%{size_download} %{time_total} %{http_code}\\n";
     let command = ["curl", "-s", "-o", "/dev/null", "--max-time", &seconds, "-w", write, url];
     let output = exec(scenario, client, &command).await;
     let mut words = output.split_whitespace().map(|word| word.parse::<f64>().unwrap_or(0.0));
     let (bytes, took) = (words.next().unwrap_or(0.0), words.next().unwrap_or(1.0));
+    assert!(words.next() == Some(200.0) && took > 0.9 * planned, "the download of {url} failed: {output}");
     Bulk { mbit: bytes * 8.0 / 1e6 / took.max(0.001), bytes }
 }
 

@@ -2,9 +2,12 @@
 
 #![expect(clippy::expect_used, clippy::panic, reason = "whatever fails here is a failed measurement")]
 
+mod agent_load;
+mod api_server;
 mod arguments;
 mod dns_shim;
 mod envoy;
+mod fast_link;
 mod instructions;
 mod load;
 mod open_loop;
@@ -19,7 +22,7 @@ use std::path::PathBuf;
 use std::process::{Command, ExitCode};
 
 use clap::Parser;
-use multicluster_tests::{PROGRAMS_VARIABLE, step, with_netns_fleet};
+use multicluster_tests::{PROGRAMS_VARIABLE, Scenario, step, with_netns_fleet};
 use telemetry::WORKERS_VARIABLE;
 
 use arguments::{Arguments, Part};
@@ -58,7 +61,8 @@ fn main() -> ExitCode {
 fn build() -> PathBuf {
     step("programs");
     let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    let status = cargo.args(["build", "--release", "--bins"]).current_dir(report::repository()).status();
+    cargo.args(["build", "--release", "--bins"]).args(setup::EXAMPLES.map(|name| format!("--example={name}")));
+    let status = cargo.current_dir(report::repository()).status();
     assert!(status.expect("cargo runs").success(), "the programs do not build");
     // target/<profile>/examples/<this>
     std::env::current_exe().expect("the path of this").ancestors().nth(3).expect("a target directory").join("release")
@@ -67,13 +71,21 @@ fn build() -> PathBuf {
 fn measure(part: Part, arguments: &Arguments) {
     std::fs::create_dir_all(arguments.output()).expect("the directory for the results");
     let files = setup::files();
-    with_netns_fleet(&setup::fleet(files.path(), part), async |scenario| {
+    let fleet = if part == Part::Agent { agent_load::FLEET.to_owned() } else { setup::fleet(files.path(), part) };
+    let measure = async |scenario: &Scenario| {
         let report = match part {
             Part::Pair => pair::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
             Part::Wan => wan_link::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
+            Part::Fast => fast_link::measure(&EnvoySetup::new(scenario, arguments.workers).await, arguments).await,
             Part::Dns => dns_shim::measure(scenario, arguments).await,
+            Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
         };
         report.publish(part, arguments);
-    });
+    };
+    if part == Part::Agent {
+        let runtime = tokio::runtime::Runtime::new().expect("a runtime");
+        return runtime.block_on(async { measure(&Scenario::up(&fleet).await).await });
+    }
+    with_netns_fleet(&fleet, measure);
 }

@@ -49,7 +49,14 @@ fn cases(setup: &EnvoySetup<'_>, (name, _, authority, hops): Traffic) -> Vec<Cas
         authority: format!("127.0.0.1:{}", hop.client_port),
         proxies: setup.envoys(&[ENVOY_CLIENT, "east/enear"]),
     });
-    [ours].into_iter().chain(envoys).collect()
+    // Less than HTTP/1.1 between our sidecars would cost.
+    let plain = (name == HTTP1.0).then(|| Case {
+        name: format!("{name}: Isthmus over HTTP/1.1, no TLS"),
+        from: OUR_CLIENT,
+        authority: "plain:9080".to_owned(),
+        proxies: setup.ours(&["east/web-1/sidecar", "east/plain-1/sidecar"]),
+    });
+    [ours].into_iter().chain(plain).chain(envoys).collect()
 }
 
 struct Tables {
@@ -68,13 +75,19 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     };
     let mut memory = Table::new("resident MiB");
     let ends: Vec<Proxy> = cases(setup, TCP).into_iter().flat_map(|case| case.proxies).collect();
-    ends.iter().for_each(|proxy| memory.add(&proxy.0, "before", usage::of(proxy).resident_mib));
+    let mut note_memory = |when: &str| {
+        for (name, used) in ends.iter().map(|proxy| (&proxy.0, usage::of(proxy))) {
+            memory.add(name, when, used.resident_mib);
+            memory.add(name, &format!("{when}, not shared"), used.anonymous_mib);
+        }
+    };
+    note_memory("before");
     for round in 1..=arguments.rounds {
         step(&format!("pair, round {round} of {}", arguments.rounds));
         saturate(setup, arguments, arguments.profile && round == 1, &mut tables).await;
         pace(setup, arguments, &mut tables.paced).await;
         download(setup, arguments, arguments.profile && round == 1, &mut tables.bulk).await;
-        ends.iter().for_each(|proxy| memory.add(&proxy.0, "after a round", usage::of(proxy).resident_mib));
+        note_memory("after a round");
     }
     let Tables { saturated, paced, bulk, each } = tables;
     let mut ratios = Table::new("Isthmus ÷ Envoy's best configuration");

@@ -13,6 +13,8 @@ pub(crate) struct Usage {
     /// Voluntary ones, of all threads.
     pub(crate) switches: f64,
     pub(crate) resident_mib: f64,
+    /// Without pages of files, which processes share.
+    pub(crate) anonymous_mib: f64,
 }
 
 /// Runs `work`, and returns what each proxy used meanwhile; of memory what it has afterwards.
@@ -37,7 +39,16 @@ pub(crate) fn of((name, pid): &Proxy) -> Usage {
         cpu_seconds: sum("schedstat", "") / 1e9,
         switches: sum("status", "voluntary_ctxt_switches:"),
         resident_mib: number(&process.join("status"), "VmRSS:").unwrap_or_default() / 1024.0,
+        anonymous_mib: number(&process.join("status"), "RssAnon:").unwrap_or_default() / 1024.0,
     }
+}
+
+/// Since its start, also in threads that have ended; in steps of 10 ms.
+pub(crate) fn cpu_seconds_of_all_threads((name, pid): &Proxy) -> f64 {
+    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).unwrap_or_else(|error| panic!("{name}: {error}"));
+    // `utime` and `stime` of proc_pid_stat(5); the name before them may contain anything.
+    let after_name = stat.rsplit_once(") ").unwrap_or_default().1.split(' ');
+    after_name.skip(11).take(2).filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() / 100.0
 }
 
 /// The first number of the first line that begins with `key`.

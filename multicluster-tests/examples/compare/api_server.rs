@@ -1,0 +1,108 @@
+//! A real Kubernetes API server on its etcd, without nodes or controllers.
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::process::Command;
+use std::time::Duration;
+
+use multicluster_tests::{Certificates, ExternalServer, Scenario, conda_binary, eventually, require_tool};
+use serde_json::{Value, json};
+
+const TOKEN: &str = "measurement";
+
+/// Installs what is missing, and returns the server's program.
+pub(crate) fn install() -> PathBuf {
+    require_tool("etcd", "etcd-server");
+    conda_binary("kubernetes-server=1.34", "kube-apiserver")
+}
+
+/// A request: method, path, content type and body.
+pub(crate) type Request = (&'static str, String, &'static str, String);
+
+/// It ends with this value.
+pub(crate) struct ApiServer<'a> {
+    scenario: &'a Scenario,
+    address: SocketAddr,
+    _servers: [ExternalServer; 2],
+}
+
+impl<'a> ApiServer<'a> {
+    pub(crate) async fn start(scenario: &'a Scenario) -> Self {
+        let [clients, peers, address] = [2379, 2380, 6443].map(|port| scenario.unused_address(1, port));
+        let file = |name| scenario.test_file(name).display().to_string();
+        let etcd = format!(
+            "etcd --data-dir={} --listen-client-urls=http://{clients} --advertise-client-urls=http://{clients} \
+             --listen-peer-urls=http://{peers}",
+            file("etcd")
+        );
+        let etcd = ExternalServer::start(scenario, "etcd", &etcd.split(' ').collect::<Vec<_>>(), clients).await;
+        let certificates = Certificates::new(&["accounts=accounts.example"]);
+        let ([certificate, key], ip) =
+            (["accounts.crt", "accounts.key"].map(|name| certificates.file(name)), address.ip());
+        let tokens = scenario.write_test_file("tokens", &format!("{TOKEN},admin,1,system:masters\n"));
+        let server = format!(
+            "{} --etcd-servers=http://{clients} --bind-address={ip} --advertise-address={ip} --endpoint-reconciler-type=none \
+             --cert-dir={} --token-auth-file={tokens} --service-cluster-ip-range=10.96.0.0/16 \
+             --disable-admission-plugins=ServiceAccount --service-account-issuer=https://accounts.example \
+             --service-account-key-file={certificate} --service-account-signing-key-file={key}",
+            install().display(),
+            file("api-server")
+        );
+        let server =
+            ExternalServer::start(scenario, "api-server", &server.split(' ').collect::<Vec<_>>(), address).await;
+        let started = Self { scenario, address, _servers: [server, etcd] };
+        eventually("the API server is ready", Duration::from_secs(90), async || {
+            started.try_send([("GET", "/readyz".to_owned(), "text/plain", String::new())])
+        })
+        .await;
+        started
+    }
+
+    /// The path of a kubeconfig with all rights.
+    pub(crate) fn kubeconfig(&self) -> String {
+        let config = json!({
+            "apiVersion": "v1",
+            "kind": "Config",
+            "current-context": "own",
+            "contexts": [{"name": "own", "context": {"cluster": "own", "user": "own"}}],
+            "clusters": [{"name": "own", "cluster": {"server": format!("https://{}", self.address), "insecure-skip-tls-verify": true}}],
+            "users": [{"name": "own", "user": {"token": TOKEN}}],
+        });
+        self.scenario.write_test_file("kubeconfig", &config.to_string())
+    }
+
+    /// Sends requests, some at a time; all must succeed.
+    pub(crate) fn send(&self, requests: impl IntoIterator<Item = Request>) {
+        self.try_send(requests).unwrap_or_else(|error| panic!("the API server: {error}"));
+    }
+
+    /// Sends one request, and returns the response.
+    pub(crate) fn ask(&self, request: Request) -> Value {
+        self.send([request]);
+        serde_json::from_slice(&std::fs::read(self.scenario.test_file("response")).expect("a response")).expect("JSON")
+    }
+
+    fn try_send(&self, requests: impl IntoIterator<Item = Request>) -> Result<(), String> {
+        let section = |(method, path, content_type, body): Request| {
+            format!(
+                "url = https://{}{path}\nrequest = {method}\ninsecure\nnoproxy = *\noauth2-bearer = {TOKEN}\n\
+                 header = \"content-type: {content_type}\"\ndata-raw = {}\noutput = {}\nwrite-out = \"%{{http_code}} %{{url}}\\n\"\n",
+                self.address,
+                json!(body),
+                self.scenario.test_file("response").display()
+            )
+        };
+        let sections: Vec<_> = requests.into_iter().map(section).collect();
+        let file = self.scenario.write_test_file("requests", &sections.join("next\n"));
+        let output = Command::new("curl")
+            .args(["--no-progress-meter", "--parallel", "--parallel-max", "8", "--config", &file])
+            .output();
+        let output = output.expect("curl runs");
+        let statuses = String::from_utf8_lossy(&output.stdout);
+        if statuses.lines().filter(|line| line.starts_with('2')).count() == sections.len() {
+            return Ok(());
+        }
+        let failed = statuses.lines().find(|line| !line.starts_with('2')).unwrap_or_default();
+        Err(format!("{failed} {}", String::from_utf8_lossy(&output.stderr)))
+    }
+}
