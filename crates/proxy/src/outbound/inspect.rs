@@ -11,15 +11,15 @@ use mesh::model::{Protocol, Reason, View};
 use mesh::request::{RouteDecision, RouteOutcome};
 use tokio::io::AsyncReadExt;
 
-use super::Engine;
 use super::connect::EarlyData;
 use super::context::{IngressKind, OriginalDestination};
 use super::stream::{AbortableStream, OpaqueFlow, idle_timeout};
+use super::{Engine, Outbound};
 use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
 use crate::sni::{self, SniResult};
 
 /// How a stream is proxied.
-pub(super) enum Handling {
+enum Handling {
     Http(IngressKind),
     Opaque(Box<OpaqueFlow>),
 }
@@ -32,9 +32,22 @@ struct Captured {
     decision: RouteDecision,
 }
 
+impl Outbound {
+    /// Proxies one stream to its original destination, by the port's declared protocol.
+    pub async fn stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination) {
+        let mut io = Rewind::new(Bytes::new(), io);
+        let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
+        match handling {
+            Ok(Handling::Http(ingress)) => Box::pin(self.http(io, ingress)).await,
+            Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
+            Err(error) => tracing::debug!(%error, "a captured connection failed"),
+        }
+    }
+}
+
 impl Engine {
     /// Reads as much as is needed to tell, and puts it back.
-    pub(super) async fn inspect<T: AbortableStream>(
+    async fn inspect<T: AbortableStream>(
         &self,
         io: &mut Rewind<T>,
         original_dst: Arc<OriginalDestination>,

@@ -1,4 +1,4 @@
-//! One captured stream of the workload: HTTP is proxied by request, everything else is relayed unchanged.
+//! One stream of the workload or at a gateway: HTTP is proxied by request, everything else is relayed unchanged.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -12,7 +12,6 @@ use tokio::net::TcpStream;
 
 use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
-use super::inspect::Handling;
 use super::{Engine, Outbound};
 use crate::access::{self, ClosedBy, Record, Reporter};
 use crate::body;
@@ -58,17 +57,6 @@ pub(super) struct OpaqueFlow {
 }
 
 impl Outbound {
-    /// Proxies one stream to its original destination, by the port's declared protocol.
-    pub async fn stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination) {
-        let mut io = Rewind::new(Bytes::new(), io);
-        let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
-        match handling {
-            Ok(Handling::Http(ingress)) => Box::pin(self.http(io, ingress)).await,
-            Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
-            Err(error) => tracing::debug!(%error, "a captured connection failed"),
-        }
-    }
-
     /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one.
     pub async fn gateway_stream<T: AbortableStream>(&self, io: T, context: RequestContext) {
         let mut io = Rewind::new(Bytes::new(), io);
@@ -93,7 +81,7 @@ impl Outbound {
         Box::pin(self.0.relay_flow(io, *flow)).await;
     }
 
-    async fn http<T: AbortableStream>(&self, io: T, ingress: IngressKind) {
+    pub(super) async fn http<T: AbortableStream>(&self, io: T, ingress: IngressKind) {
         let (outbound, source) = (self.clone(), ingress.source());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, move |request| {
             outbound.proxy_request(request.map(body::incoming), ingress.clone())
@@ -145,7 +133,7 @@ impl Engine {
     }
 
     /// Relays bytes both ways.
-    async fn relay_flow<T: AbortableStream>(&self, io: T, flow: OpaqueFlow) {
+    pub(super) async fn relay_flow<T: AbortableStream>(&self, io: T, flow: OpaqueFlow) {
         let OpaqueFlow { established, of_server, mut record, decision } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
