@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 
-use mesh::model::changed_keys;
+use imbl::OrdMap;
+use mesh::model::changed_shared_keys;
 
 use super::snapshot::Snapshot;
 use crate::kind::Kind;
@@ -24,16 +25,16 @@ pub struct Changes {
 impl Changes {
     /// Compares two snapshots.
     pub fn between(before: &Snapshot, after: &Snapshot) -> Self {
-        let (none, owned) = (Arc::default(), |keys: Vec<&String>| keys.into_iter().cloned().collect());
+        let (none, owned) = (OrdMap::new(), |keys: Vec<&String>| keys.into_iter().cloned().collect());
         let of_kind = |kind| {
             let [old, new] = [before, after].map(|snapshot| snapshot.resources.get(&kind).unwrap_or(&none));
-            (kind, owned(changed_keys(old, new)))
+            (kind, owned(changed_shared_keys(old, new)))
         };
         let Snapshot { revision: _, resources: _, owners, shared_services, secret_readers, entry_readers, held } =
             after;
         Self {
             names: Kind::ALL.map(of_kind).into(),
-            owners: owned(changed_keys(&before.owners, owners)),
+            owners: owned(changed_shared_keys(&before.owners, owners)),
             is_visibility_changed: (shared_services, secret_readers, entry_readers, held)
                 != (&before.shared_services, &before.secret_readers, &before.entry_readers, &before.held),
         }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use imbl::OrdMap;
 use mesh::model::SpiffeId;
 use prost::Message;
 
@@ -10,15 +11,15 @@ use super::encoded::EncodedResource;
 use crate::kind::Kind;
 use crate::types::{NodeId, Role};
 
-/// Everything that an agent serves, at one revision. A clone shares the large maps until it changes them.
+/// Everything that an agent serves, at one revision. A clone shares all of the large maps that it does not change.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Snapshot {
     /// Grows with every change; also after a restart of the agent.
     pub revision: u64,
     /// Resources by kind and name.
-    pub resources: BTreeMap<Kind, Arc<BTreeMap<String, Arc<EncodedResource>>>>,
+    pub resources: BTreeMap<Kind, OrdMap<String, Arc<EncodedResource>>>,
     /// The identity that the sidecar of a workload needs to see that workload.
-    pub owners: Arc<BTreeMap<String, SpiffeId>>,
+    pub owners: OrdMap<String, SpiffeId>,
     /// Services that are exported or imported: all that gateways get.
     pub shared_services: BTreeSet<String>,
     /// Of each secret the workloads whose configuration names it; nobody else sees it.
@@ -49,15 +50,14 @@ impl Snapshot {
     pub fn insert(&mut self, kind: Kind, name: String, message: &impl Message) {
         let bytes = message.encode_to_vec();
         if self.get(kind, &name).is_none_or(|known| known.bytes != bytes) {
-            let resources = Arc::make_mut(self.resources.entry(kind).or_default());
-            resources.insert(name, Arc::new(EncodedResource::new(kind, bytes)));
+            self.resources.entry(kind).or_default().insert(name, Arc::new(EncodedResource::new(kind, bytes)));
         }
     }
 
     /// Removes a resource, if it is there.
     pub fn remove(&mut self, kind: Kind, name: &str) {
         let Some(resources) = self.resources.get_mut(&kind).filter(|all| all.contains_key(name)) else { return };
-        Arc::make_mut(resources).remove(name);
+        resources.remove(name);
         if resources.is_empty() {
             self.resources.remove(&kind);
         }
@@ -66,10 +66,9 @@ impl Snapshot {
     /// Sets or removes the [owner](Self::owners) of a workload.
     pub fn set_owner(&mut self, workload: &str, owner: Option<SpiffeId>) {
         if self.owners.get(workload) != owner.as_ref() {
-            let owners = Arc::make_mut(&mut self.owners);
             match owner {
-                Some(owner) => owners.insert(workload.to_owned(), owner),
-                None => owners.remove(workload),
+                Some(owner) => self.owners.insert(workload.to_owned(), owner),
+                None => self.owners.remove(workload),
             };
         }
     }
