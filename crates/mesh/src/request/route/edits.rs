@@ -105,7 +105,9 @@ pub fn apply_headers(edits: &HeaderEdits, headers: &mut HeaderMap) {
     if edits.is_empty() {
         return;
     }
-    let Some(kept) = edits.derived.get::<OnceLock<ParsedEdits>>() else { return };
+    // If the slot holds a value of another type, the edits are parsed anew: they are never skipped.
+    let unshared = OnceLock::new();
+    let kept = edits.derived.get::<OnceLock<ParsedEdits>>().unwrap_or(&unshared);
     let ParsedEdits { remove, set, add } = kept.get_or_init(|| ParsedEdits::of(edits));
     for name in remove {
         headers.remove(name);
@@ -149,6 +151,15 @@ mod tests {
         let mut headers = HeaderMap::new();
         apply_headers(&edits, &mut headers);
         assert_eq!(headers["x-city"].as_bytes(), "Zürich".as_bytes());
+    }
+
+    #[test]
+    fn edits_apply_also_if_something_else_was_derived_from_them() {
+        let edits = HeaderEdits { set: [("x-a".to_owned(), "1".to_owned())].into(), ..HeaderEdits::default() };
+        assert!(edits.derived.get::<OnceLock<u8>>().is_some());
+        let mut headers = HeaderMap::new();
+        apply_headers(&edits, &mut headers);
+        assert_eq!(headers["x-a"], "1");
     }
 
     #[test]
