@@ -38,7 +38,9 @@ fn imbalance(mbit: f64, path: &Path, seed: u64) -> f64 {
 fn two_flows_share_one_to_three_at_worst() {
     for (mbit, rtt, queue, loss) in [(20.0, 10, 1.0, 0.0), (20.0, 80, 1.0, 1.0), (50.0, 80, 4.0, 0.0)] {
         for seed in [1, 2] {
-            assert!(imbalance(mbit, &Path::new(mbit, rtt, queue, loss), seed) < 3.0);
+            let path = Path::new(mbit, rtt, queue, loss);
+            let ratio = imbalance(mbit, &path, seed);
+            assert!(ratio < 3.0, "seed {seed}, {path:?}: 1 to {ratio}");
         }
     }
 }
