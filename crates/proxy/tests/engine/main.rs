@@ -6,6 +6,7 @@
 mod destinations;
 #[cfg(test)]
 mod early_data;
+#[cfg(test)]
 mod envoy;
 #[cfg(test)]
 mod forward_proxy;
