@@ -155,7 +155,7 @@ impl UnmeshedClientListeners {
             transparent: false,
             udp: false,
         };
-        Box::pin(context.outbound.unmeshed_stream(stream, destination, &gateway)).await;
+        context.outbound.unmeshed_stream(Box::new(stream), destination, &gateway).await;
         drop(permit);
     }
 

@@ -10,7 +10,8 @@ use proxy::body::{self, Body};
 use proxy::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::reply;
-use proxy::serve::{serve, upgraded_stream};
+use proxy::serve::{Handler, serve, upgraded_stream};
+use proxy::stream::BoxFuture;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::association::Association;
@@ -64,7 +65,7 @@ impl ExplicitProxy {
             Ok(Ok(SocksRequest::Connect(Destination { host, port }))) => {
                 let original_destination =
                     OriginalDestination { host, port, source: Some(source), transparent: false, udp: false };
-                self.outbound.stream(stream, original_destination).await;
+                self.outbound.stream(Box::new(stream), original_destination).await;
             }
             Ok(Ok(SocksRequest::Associate)) => {
                 let Self { outbound, life, .. } = self;
@@ -79,37 +80,37 @@ impl ExplicitProxy {
 
     async fn http(self, stream: TcpStream, source: SocketAddr) {
         let explicit = self.clone();
-        let handle = move |request| explicit.clone().request(request, source);
-        if let Some(why) = Box::pin(serve(stream, &self.limits, &self.life, handle)).await {
+        let handle: Handler = Box::new(move |request| explicit.request(request, source));
+        if let Some(why) = serve(Box::new(stream), &self.limits, &self.life, handle).await {
             self.outbound.record_malformed_request(Some(source), why);
         }
     }
 
-    async fn request(self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
-        // HTTP/2 always names a host, also in a request for this listener itself, which would be forwarded in a loop.
-        if request.version() == Version::HTTP_2 {
-            return reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: send HTTP/2 through CONNECT");
-        }
-        if request.method() == Method::CONNECT {
-            return self.connect(request, source);
-        }
-        // Without a host in the request line the request is for this listener itself.
-        if request.uri().authority().is_none() {
-            return reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: set http_proxy to it");
-        }
-        self.outbound.request(request, source).await
+    fn request(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+        let response = if request.version() == Version::HTTP_2 {
+            // HTTP/2 always names a host, also in a request for this listener itself, which would be forwarded in a loop.
+            reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: send HTTP/2 through CONNECT")
+        } else if request.method() == Method::CONNECT {
+            self.connect(request, source)
+        } else if request.uri().authority().is_none() {
+            // Without a host in the request line the request is for this listener itself.
+            reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: set http_proxy to it")
+        } else {
+            return self.outbound.request(request, source);
+        };
+        Box::pin(std::future::ready(response))
     }
 
     /// Responds at once; whether the server can be reached shows in the flow.
-    fn connect(self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
+    fn connect(&self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
         let authority = request.uri().authority();
         let named = authority.and_then(|authority| mesh::request::checked_authority(authority.clone()).ok());
         let Some((host, port)) = named.and_then(|named| Some((named.host().to_owned(), named.port_u16()?))) else {
             return reply::text(StatusCode::BAD_REQUEST, "CONNECT needs host:port");
         };
-        let outbound = self.outbound;
+        let outbound = self.outbound.clone();
         self.life.spawn(async move {
-            match hyper::upgrade::on(request).await.map(upgraded_stream::<TcpStream>) {
+            match hyper::upgrade::on(request).await.map(upgraded_stream) {
                 Ok(Some(io)) => {
                     outbound
                         .stream(

@@ -5,7 +5,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use proxy::inbound::Inbound;
 use proxy::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
-use proxy::outbound::{AbortableStream as _, OriginalDestination, Outbound};
+use proxy::outbound::{OriginalDestination, Outbound};
+use proxy::stream::AbortableStream as _;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -36,7 +37,7 @@ impl TransparentProxy {
                 let (host, port) = (original.ip().to_string(), original.port());
                 outbound
                     .stream(
-                        stream,
+                        Box::new(stream),
                         OriginalDestination { host, port, source: Some(peer), transparent: true, udp: false },
                     )
                     .await;

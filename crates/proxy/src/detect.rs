@@ -11,6 +11,7 @@ pub use mesh::request::HTTP2_PREFACE;
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 
 use crate::delegate::delegate_async_write;
+use crate::stream::AbortableStream;
 
 /// How long an undeclared port waits for its client before it connects to the application (design: point 4).
 pub const PROTOCOL_DETECTION_TIMEOUT: Duration = Duration::from_millis(100);
@@ -186,6 +187,12 @@ impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
 }
 
 delegate_async_write!(Rewind);
+
+impl<T: AbortableStream> AbortableStream for Rewind<T> {
+    fn abort(&self) {
+        self.inner.abort();
+    }
+}
 
 #[cfg(test)]
 mod tests {

@@ -19,7 +19,6 @@ use dial::Dialer;
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
 use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope};
-use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 
 use crate::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
@@ -30,6 +29,7 @@ use crate::outbound::Directory;
 use crate::per_view::PerView;
 use crate::policy_enforcer::{DownstreamInfo, PolicyEnforcer};
 use crate::pool::plain::PlainPool;
+use crate::stream::{BoxFuture, Io};
 use plain_text::PlainTextClients;
 pub use plain_text::{PlainTextClient, PlainTextReport};
 
@@ -193,35 +193,30 @@ impl Inbound {
     }
 
     /// Serves mutual TLS for all ports until draining.
-    pub async fn serve_mtls(&self, listener: TcpListener) {
+    pub fn serve_mtls(&self, listener: TcpListener) -> BoxFuture<'_, ()> {
         let config = &self.0.config;
-        listen::accept(listener, &config.limits, &config.life, |accepted| {
+        Box::pin(listen::accept(listener, &config.limits, &config.life, |accepted| {
             let engine = self.0.clone();
             async move { Box::pin(engine.serve_mtls_connection(accepted)).await }
-        })
-        .await;
+        }))
     }
 
     /// Serves mutual TLS on one stream, which `source` opened, until its end.
-    pub async fn serve_stream<T>(&self, stream: T, source: SocketAddr)
-    where
-        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
-        self.0.clone().serve_mtls_stream(stream, source, None).await;
+    pub fn serve_stream(&self, stream: Box<dyn Io>, source: SocketAddr) -> BoxFuture<'static, ()> {
+        Box::pin(self.0.clone().serve_mtls_stream(stream, source, None))
     }
 
     /// Serves one port of the workload in plain text until draining.
-    pub async fn serve_plain(&self, listener: TcpListener, number: u16) {
+    pub fn serve_plain(&self, listener: TcpListener, number: u16) -> BoxFuture<'_, ()> {
         let config = &self.0.config;
-        listen::accept(listener, &config.limits, &config.life, |accepted| {
+        Box::pin(listen::accept(listener, &config.limits, &config.life, move |accepted| {
             let engine = self.0.clone();
             async move {
                 let local =
                     accepted.stream.local_addr().ok().map(|it| SocketAddr::new(it.ip().to_canonical(), it.port()));
                 engine.serve_plain_connection(accepted, local, number).await;
             }
-        })
-        .await;
+        }))
     }
 
     /// Who was let in without mutual TLS.
@@ -230,8 +225,8 @@ impl Inbound {
     }
 
     /// Serves one captured connection in plain text, whose destination was `original`.
-    pub async fn serve_captured(&self, accepted: AcceptedConnection, original: SocketAddr) {
-        self.0.clone().serve_plain_connection(accepted, Some(original), original.port()).await;
+    pub fn serve_captured(&self, accepted: AcceptedConnection, original: SocketAddr) -> BoxFuture<'static, ()> {
+        Box::pin(self.0.clone().serve_plain_connection(accepted, Some(original), original.port()))
     }
 }
 

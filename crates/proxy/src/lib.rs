@@ -90,6 +90,8 @@ pub mod side_channel;
 
 pub mod udp;
 
+pub mod stream;
+
 pub mod copy;
 
 pub mod access;

@@ -52,7 +52,6 @@ use crate::resolve::Resolve;
 
 pub use context::{EndpointRow, ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
 pub use spillover::Division;
-pub use stream::AbortableStream;
 pub(crate) use stream::note_copy;
 
 use context::IngressKind;

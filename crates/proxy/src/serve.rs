@@ -5,7 +5,6 @@ mod client_stream;
 mod parse_error;
 
 use std::convert::Infallible;
-use std::future::Future;
 
 use hyper::body::Incoming;
 use hyper::service::service_fn;
@@ -14,11 +13,11 @@ use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
 use mesh::request::HTTP2_BOUNDS;
 use telemetry::record_shed_connection;
-use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::body::{Body, chain};
 use crate::detect::Rewind;
 use crate::listen::{Lifecycle, ListenerLimits};
+use crate::stream::{BoxFuture, BoxedStream};
 use crate::when_woken::when_woken;
 use activity::Activity;
 use client_stream::{ClientStream, RawTargets, SlowHead};
@@ -29,15 +28,35 @@ pub const STREAM_WINDOW: u32 = 256 * 1024;
 /// The same for a whole HTTP/2 connection; bounds its memory, and keeps a few slow readers from blocking the others.
 pub const CONNECTION_WINDOW: u32 = 4 * 1024 * 1024;
 
+/// Answers the requests of one connection.
+pub type Handler = Box<dyn Fn(Request<Incoming>) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
+
+/// The handler of a function whose futures are not boxed yet.
+pub fn handler<F>(handle: impl Fn(Request<Incoming>) -> F + Send + Sync + 'static) -> Handler
+where
+    F: Future<Output = Response<Body>> + Send + 'static,
+{
+    Box::new(move |request| Box::pin(handle(request)))
+}
+
 /// Serves HTTP/1.1 and HTTP/2 with prior knowledge, detected by the first bytes, until the client closes or the last
 /// request after draining is answered. A connection without requests is closed after the idle timeout. `Some`: it ended
 /// because the client sent a malformed request, which has been answered.
-pub async fn serve<T, H, F>(io: T, limits: &ListenerLimits, life: &Lifecycle, handle: H) -> Option<Http1ParseError>
-where
-    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    H: Fn(Request<Incoming>) -> F + Send + Sync + 'static,
-    F: Future<Output = Response<Body>> + Send + 'static,
-{
+pub fn serve<'a>(
+    io: BoxedStream,
+    limits: &'a ListenerLimits,
+    life: &'a Lifecycle,
+    handle: Handler,
+) -> BoxFuture<'a, Option<Http1ParseError>> {
+    Box::pin(serve_connection(io, limits, life, handle))
+}
+
+async fn serve_connection(
+    io: BoxedStream,
+    limits: &ListenerLimits,
+    life: &Lifecycle,
+    handle: Handler,
+) -> Option<Http1ParseError> {
     let mut builder = auto::Builder::new(TokioExecutor::new());
     // hyper's timeout for heads also runs between requests, so `ClientStream` has its own.
     builder.http1().header_read_timeout(None).max_buf_size(mesh::request::HEAD_MAX);
@@ -101,14 +120,11 @@ where
     Http1ParseError::of(error)
 }
 
-/// The stream that [`serve`] was given, after an HTTP/1 upgrade or CONNECT on it; `None` if it is no `T`.
-pub fn upgraded_stream<T>(upgraded: hyper::upgrade::Upgraded) -> Option<Rewind<T>>
-where
-    T: AsyncRead + AsyncWrite + Unpin + 'static,
-{
-    let parts = auto::upgrade::downcast::<TokioIo<ClientStream<T>>>(upgraded).ok()?;
+/// The stream that [`serve`] was given, after an HTTP/1 upgrade or CONNECT on it; `None` if it was served by something else.
+pub fn upgraded_stream(upgraded: hyper::upgrade::Upgraded) -> Option<BoxedStream> {
+    let parts = auto::upgrade::downcast::<TokioIo<ClientStream<BoxedStream>>>(upgraded).ok()?;
     let (unread, io) = parts.io.into_inner().into_parts();
-    Some(Rewind::new([parts.read_buf, unread].concat().into(), io))
+    Some(Box::new(Rewind::new([parts.read_buf, unread].concat().into(), io)))
 }
 
 const SLOW_HEAD: &str = "slow-head";
@@ -148,7 +164,7 @@ mod tests {
                 tokio::time::sleep(Duration::from_secs(3 * 3600)).await;
                 Response::new(body::full("late"))
             };
-            serve(server_io, &ListenerLimits::default(), &Lifecycle::default(), handle).await;
+            serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await;
         });
         let (mut requests, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(client_io)).await.unwrap();
         let client = tokio::spawn(connection);
@@ -168,7 +184,7 @@ mod tests {
         let (client_io, server_io) = tokio::io::duplex(64 * 1024);
         let server = tokio::spawn(async move {
             let handle = |_| std::future::pending();
-            serve(server_io, &ListenerLimits::default(), &Lifecycle::default(), handle).await
+            serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await
         });
         let (mut requests, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(client_io)).await.unwrap();
         let client = tokio::spawn(connection);
@@ -195,7 +211,7 @@ mod tests {
                 Response::new(body::full(crate::target::on_the_wire(&request)))
             };
             let began = Instant::now();
-            serve(io, &ListenerLimits::default(), &Lifecycle::default(), handle).await;
+            serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await;
             began.elapsed().as_secs()
         });
         for (number, piece) in pieces.iter().enumerate() {

@@ -20,7 +20,7 @@ pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
 pub use subject_alt_names::client_cert_header;
 
-use crate::outbound::AbortableStream;
+use crate::stream::AbortableStream;
 
 impl<T: AbortableStream> AbortableStream for tokio_rustls::server::TlsStream<T> {
     fn abort(&self) {

@@ -13,17 +13,15 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadBuf};
 
 use crate::body::{Body, chain};
 use crate::error::UpstreamError;
+use crate::stream::BoxedIo;
 use crate::{framing, target};
 
 /// Sends a request that is in the form of HTTP/1.1, with its target as the client wrote it.
-pub(crate) async fn send<T>(
-    io: T,
+pub(crate) async fn send(
+    io: BoxedIo,
     mut request: Request<Body>,
     upstream: &str,
-) -> Result<Response<Incoming>, UpstreamError>
-where
-    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
+) -> Result<Response<Incoming>, UpstreamError> {
     framing::frame_http1_request(&mut request);
     if request.method() != Method::CONNECT {
         // The side that closes first keeps its port in TIME_WAIT, and the server needs only one.
@@ -34,9 +32,9 @@ where
     let start = [request.method().as_str().as_bytes(), b" ", &target::on_the_wire(&request)].concat();
     inner.write_all(&start).await.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     *request.uri_mut() = Uri::from_static("/");
-    let io = SkipWritten { inner, skip: request.method().as_str().len() + " /".len() };
+    let io: BoxedIo = Box::new(SkipWritten { inner, skip: request.method().as_str().len() + " /".len() });
     let broken = |error| UpstreamError::from_hyper(&error, false, upstream);
-    let (mut sender, connection) = http1::handshake(TokioIo::new(Box::new(io))).await.map_err(broken)?;
+    let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(broken)?;
     let response = sender.send_request(request);
     tokio::spawn(async move {
         if let Err(error) = connection.with_upgrades().await {

@@ -10,12 +10,12 @@ use http::uri::Authority;
 use http::{Method, Request, Response, StatusCode, Version};
 use hyper_util::rt::TokioIo;
 use mesh::request::{HeadRefusal, is_tunnel_response};
-use tokio::io::{AsyncRead, AsyncWrite};
 
 use crate::access::OpenRecord;
 use crate::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
 use crate::copy::copy_bidirectional;
 use crate::error::UpstreamError;
+use crate::stream::BoxedIo;
 use crate::{headers, reply, unpooled};
 
 /// What a request wants its connection to become.
@@ -71,10 +71,10 @@ pub(crate) struct Upgrade {
 }
 
 /// Sends the request over `io` and returns the response; if the server agrees, both streams are joined.
-pub(crate) async fn forward_upgrade<T>(io: T, upgrade: Upgrade) -> Result<Response<Body>, (UpstreamError, OpenRecord)>
-where
-    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-{
+pub(crate) async fn forward_upgrade(
+    io: BoxedIo,
+    upgrade: Upgrade,
+) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
     let Upgrade { mut request, switch, authority, mut record, hold } = upgrade;
     let client = hyper::upgrade::on(&mut request);
     headers::to_http1(&mut request, &authority);

@@ -65,7 +65,7 @@ pub(super) async fn forward_flow(context: &Context, mut io: TunnelIo, flow: Unme
     let byte_counts = Arc::new(ByteCounts::default());
     let counted = CountingIo { io, byte_counts: Arc::clone(&byte_counts) };
     tokio::select! {
-        () = flow.engine.serve_stream(counted, context.hbone_address) => record.closed_by = "client",
+        () = flow.engine.serve_stream(Box::new(counted), context.hbone_address) => record.closed_by = "client",
         () = too_slow.cancelled() => "the server reads too slowly".clone_into(&mut record.error),
         () = context.shutdown.ended().cancelled_owned() => "the gateway ended".clone_into(&mut record.error),
     }

@@ -9,8 +9,9 @@ use identity::{PeerIdentity, peer_identity};
 use mesh::model::{HostPattern, Listener, Server, ServerProtocol, ServerTlsMode, View};
 use proxy::detect::Rewind;
 use proxy::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
-use proxy::outbound::{AbortableStream, PolicyVerdict, RequestContext};
+use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy_enforcer::{ConnectionAdmission, DownstreamInfo};
+use proxy::stream::{AbortableStream, BoxedStream};
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, read_client_hello};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
@@ -90,14 +91,14 @@ impl Edge {
             certificate: None,
             server: None,
         };
-        Box::pin(self.serve_stream(stream, connection, &life)).await;
+        Box::pin(self.serve_stream(Box::new(stream), connection, &life)).await;
         drop(permit);
     }
 
     /// Serves a stream with the protocol of the port, TLS included.
-    pub(super) async fn serve_stream<T: AbortableStream>(
+    pub(super) async fn serve_stream(
         self: Arc<Self>,
-        mut io: T,
+        mut io: BoxedStream,
         connection: ConnectionInfo,
         life: &Lifecycle,
     ) {
@@ -124,7 +125,9 @@ impl Edge {
         let Some(tls) = &server.tls else { return };
         let io = Rewind::new(hello.first.clone(), io);
         match tls.mode {
-            ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => self.forward_tcp(io, connection).await,
+            ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => {
+                self.forward_tcp(Box::new(io), connection).await
+            }
             _ => {
                 let config = match self.tls.select(tls, &view, protocols(server, &hello)) {
                     Ok(config) => config,
@@ -141,19 +144,19 @@ impl Edge {
                 };
                 let stream =
                     if connection.peer.is_some() { TlsClose::strict(stream) } else { TlsClose::lenient(stream) };
-                self.serve_until_peer_expires(stream, server.protocol, connection, life).await;
+                self.serve_until_peer_expires(Box::new(stream), server.protocol, connection, life).await;
             }
         }
     }
 
     /// Terminates TLS. Every refusal is logged with the Gateway and the client.
-    async fn accept_tls<T: AbortableStream>(
+    async fn accept_tls(
         &self,
         acceptor: TlsAcceptor,
-        io: Rewind<T>,
+        io: Rewind<BoxedStream>,
         server: &Arc<Server>,
         mut connection: ConnectionInfo,
-    ) -> Option<(TlsStream<Rewind<T>>, ConnectionInfo)> {
+    ) -> Option<(TlsStream<Rewind<BoxedStream>>, ConnectionInfo)> {
         let tls = server.tls.as_ref()?;
         let handshake = tokio::time::timeout(self.limits.handshake_timeout, acceptor.accept(io));
         let stream = match run_in_cpu_slot(&self.handshakes, handshake).await? {
@@ -188,9 +191,9 @@ impl Edge {
     }
 
     /// Serves the protocol inside TLS, for a mesh peer only as long as its identity is valid.
-    async fn serve_until_peer_expires<T: AbortableStream>(
+    async fn serve_until_peer_expires(
         self: &Arc<Self>,
-        io: T,
+        io: BoxedStream,
         protocol: ServerProtocol,
         connection: ConnectionInfo,
         life: &Lifecycle,
@@ -212,9 +215,9 @@ impl Edge {
     }
 
     /// Serves the protocol inside TLS, or in plain text.
-    pub(super) async fn serve_protocol<T: AbortableStream>(
+    pub(super) async fn serve_protocol(
         self: &Arc<Self>,
-        io: T,
+        io: BoxedStream,
         protocol: ServerProtocol,
         connection: ConnectionInfo,
         life: &Lifecycle,
@@ -226,7 +229,7 @@ impl Edge {
     }
 
     /// Forwards bytes.
-    async fn forward_tcp<T: AbortableStream>(&self, io: T, connection: ConnectionInfo) {
+    async fn forward_tcp(&self, io: BoxedStream, connection: ConnectionInfo) {
         let view = self.view();
         let Some(workload) = &view.workload else { return };
         let admitted = self.guard.admit_connection(&workload.config.inbound, &connection.facts(None)).await;

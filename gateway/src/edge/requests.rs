@@ -12,9 +12,10 @@ use proxy::error::flag;
 use proxy::grpc_web::GrpcWeb;
 use proxy::hbone::Incoming;
 use proxy::listen::{self, AcceptedConnection, Lifecycle};
-use proxy::outbound::{AbortableStream, PolicyVerdict, RequestContext};
+use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::peers::{self, BoxFuture, PeerHandler};
 use proxy::policy_enforcer::{ConnectionRefusal, Refusal};
+use proxy::stream::BoxedStream;
 use proxy::{headers, reply, serve};
 use tokio::net::TcpListener;
 
@@ -23,26 +24,21 @@ use super::{Edge, client_auth, forwarded};
 
 impl Edge {
     /// Serves HTTP/1.1 and HTTP/2 until the client ends it or the listener drains.
-    pub(super) async fn serve_http<T: AbortableStream>(
-        self: &Arc<Self>,
-        io: T,
-        connection: ConnectionInfo,
-        life: &Lifecycle,
-    ) {
+    pub(super) async fn serve_http(self: &Arc<Self>, io: BoxedStream, connection: ConnectionInfo, life: &Lifecycle) {
         let (edge, connection) = (self.clone(), Arc::new(connection));
         let of_connection = connection.clone();
-        let served = serve::serve(io, &self.limits, life, move |request| {
+        let handle = serve::handler(move |request| {
             let (edge, connection) = (edge.clone(), connection.clone());
-            Box::pin(async move {
+            async move {
                 let mut response = edge.handle_request(request.map(body::incoming), &connection).await;
                 if connection.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());
                 }
                 response
-            })
+            }
         });
-        if let Some(why) = served.await {
+        if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
             record.set_downstream_address(Some(of_connection.source), None);
             self.recorder.http1_parse_error(record, why);
@@ -279,8 +275,8 @@ impl PeerHandler for MeshConnection {
             let Ok(io) = incoming.accept(Vec::new()) else { return };
             let life = self.edge.life.clone();
             match ended.and_then(Result::ok) {
-                Some(protocol) => self.edge.serve_protocol(io, protocol, connection, &life).await,
-                None => Box::pin(self.edge.clone().serve_stream(io, connection, &life)).await,
+                Some(protocol) => self.edge.serve_protocol(Box::new(io), protocol, connection, &life).await,
+                None => Box::pin(self.edge.clone().serve_stream(Box::new(io), connection, &life)).await,
             }
         })
     }

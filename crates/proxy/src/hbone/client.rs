@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::keep_alive::{StreamCounter, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, Settings};
 use crate::batch::Corked;
+use crate::stream::BoxedIo;
 use crate::when_woken::when_woken;
 
 /// Why a connection could not be established.
@@ -116,7 +117,9 @@ impl HboneConnection {
             .max_frame_size(settings.max_frame)
             .max_header_list_size(settings.max_header_list)
             .enable_push(false);
-        let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(Corked::new(io))).await;
+        let handshake =
+            tokio::time::timeout(settings.handshake_timeout, builder.handshake(Corked::<BoxedIo>::new(Box::new(io))))
+                .await;
         let (requests, mut connection) =
             handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
         let shared = Arc::new(HboneState {

@@ -12,6 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
 
 use super::keep_alive::StreamGuard;
+use crate::stream::AbortableStream;
 
 /// A flow on an HTTP/2 connection, both directions.
 ///
@@ -44,6 +45,11 @@ impl H2Io {
     pub fn reset(mut self, reason: Reason) {
         self.writer.reset(reason);
     }
+}
+
+/// Dropping it before its end always resets it.
+impl AbortableStream for H2Io {
+    fn abort(&self) {}
 }
 
 impl AsyncRead for H2Io {

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::keep_alive::{StreamCounter, StreamGuard, wait_until_unresponsive};
 use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
 use crate::batch::Corked;
+use crate::stream::BoxedIo;
 use crate::when_woken::when_woken;
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
@@ -48,7 +49,7 @@ where
     }
     // Streams that were reset end a moment later; more than this many at once are a reset flood.
     let most = usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_mul(2);
-    let handshake = builder.handshake::<_, Bytes>(Corked::new(io));
+    let handshake = builder.handshake::<_, Bytes>(Corked::<BoxedIo>::new(Box::new(io)));
     let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;
     let mut connection = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
     let streams = StreamCounter::default();

@@ -24,9 +24,10 @@ use crate::error::flag;
 use crate::hbone::Incoming;
 use crate::headers::DENIAL;
 use crate::listen::AcceptedConnection;
-use crate::outbound::{AbortableStream, note_copy};
+use crate::outbound::note_copy;
 use crate::policy_enforcer::{DownstreamInfo, with_access_request};
 use crate::serve;
+use crate::stream::{AbortableStream, BoxedStream};
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {
@@ -58,7 +59,7 @@ impl Engine {
         match connection.admitted.protocol {
             Protocol::Tcp | Protocol::TcpServerFirst => Box::pin(self.serve_opaque_connect(incoming, connection)).await,
             _ => match incoming.accept(Vec::new()) {
-                Ok(io) => self.serve_connection(io, connection).await,
+                Ok(io) => self.serve_connection(Box::new(io), connection).await,
                 Err(error) => tracing::debug!(%error, "a peer went away before its flow was accepted"),
             },
         }
@@ -75,7 +76,7 @@ impl Engine {
         };
         match self.dial(&connection.admitted).await {
             Ok(app) => match incoming.accept(Vec::new()) {
-                Ok(io) => self.relay(io, app, connection.record, permit).await,
+                Ok(io) => self.relay(Box::new(io), Box::new(app), connection.record, permit).await,
                 Err(error) => tracing::debug!(%error, "a peer went away before its flow was accepted"),
             },
             Err(error) => {
@@ -102,7 +103,7 @@ impl Engine {
             Ok(admitted) => {
                 let _open = self.plain_text_clients.open(source.ip(), number);
                 let connection = InboundConnection { caller, admitted, record, view };
-                Box::pin(Arc::clone(&self).serve_connection(stream, connection)).await;
+                Box::pin(Arc::clone(&self).serve_connection(Box::new(stream), connection)).await;
             }
             Err(denial) => {
                 stream.abort();
@@ -120,17 +121,17 @@ impl Engine {
     }
 
     /// Serves an accepted connection by its port's protocol.
-    async fn serve_connection<T: AbortableStream>(self: Arc<Self>, mut io: T, connection: InboundConnection) {
+    async fn serve_connection(self: Arc<Self>, mut io: BoxedStream, connection: InboundConnection) {
         match connection.admitted.protocol {
             protocol if protocol.is_http() => self.serve_http(io, connection).await,
             Protocol::Auto => match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                 Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
-                    self.serve_http(Rewind::new(sniffed.first, io), connection).await;
+                    self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
                 }
                 Ok(sniffed) if sniffed.first.is_empty() && !sniffed.closed => {
                     self.serve_silent_client(io, connection).await
                 }
-                Ok(sniffed) => self.serve_opaque(Rewind::new(sniffed.first, io), connection).await,
+                Ok(sniffed) => self.serve_opaque(Box::new(Rewind::new(sniffed.first, io)), connection).await,
                 Err(error) => tracing::debug!(%error, "a connection failed"),
             },
             _ => self.serve_opaque(io, connection).await,
@@ -138,7 +139,7 @@ impl Engine {
     }
 
     /// A client of an undeclared port that sends nothing: connect to the application; the first byte from either side decides.
-    async fn serve_silent_client<T: AbortableStream>(self: Arc<Self>, mut io: T, mut connection: InboundConnection) {
+    async fn serve_silent_client(self: Arc<Self>, mut io: BoxedStream, mut connection: InboundConnection) {
         let permit = match self.enforce_policy(&mut connection).await {
             Ok(permit) => permit,
             Err((denial, flag)) => return self.serve_silent_client_http_only(io, connection, denial, flag).await,
@@ -170,21 +171,24 @@ impl Engine {
                     Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
                         // Requests use pooled connections; this one is closed unused.
                         drop((app, permit));
-                        self.serve_http(Rewind::new(sniffed.first, io), connection).await;
+                        self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
                     }
-                    Ok(sniffed) => self.relay(Rewind::new(sniffed.first, io), app, connection.record, permit).await,
+                    Ok(sniffed) => {
+                        self.relay(Box::new(Rewind::new(sniffed.first, io)), Box::new(app), connection.record, permit)
+                            .await
+                    }
                     Err(error) => tracing::debug!(%error, "a connection failed"),
                 }
             }
             // The application sent first, or one of the two closed: relay it as opaque.
-            Ok(_) => self.relay(io, Rewind::new(app_bytes.freeze(), app), connection.record, permit).await,
+            Ok(_) => self.relay(io, Box::new(Rewind::new(app_bytes.freeze(), app)), connection.record, permit).await,
         }
     }
 
     /// Policies refuse opaque bytes, so the application is not connected to; the client may still send a request.
-    async fn serve_silent_client_http_only<T: AbortableStream>(
+    async fn serve_silent_client_http_only(
         self: Arc<Self>,
-        mut io: T,
+        mut io: BoxedStream,
         connection: InboundConnection,
         denial: Denial,
         flag: &'static str,
@@ -195,7 +199,7 @@ impl Engine {
             let mut io = Rewind::new(first.freeze(), io);
             return match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                 Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
-                    self.serve_http(Rewind::new(sniffed.first, io), connection).await;
+                    self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
                 }
                 _ => {
                     io.abort();
@@ -207,18 +211,19 @@ impl Engine {
         self.record_refused(connection.record, denial, flag);
     }
 
-    async fn serve_http<T: AbortableStream>(self: Arc<Self>, io: T, connection: InboundConnection) {
+    async fn serve_http(self: Arc<Self>, io: BoxedStream, connection: InboundConnection) {
         let InboundConnection { caller, admitted, view, .. } = connection;
         let (engine, number, client) = (self.clone(), admitted.port.number, caller.clone());
-        let served = serve::serve(io, &self.config.limits, &self.config.life, move |request| {
+        let handle = move |request: http::Request<hyper::body::Incoming>| {
             engine.serve_request(request.map(body::incoming), &client, Some(number))
-        });
+        };
+        let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
         if let Some(why) = served.await {
             self.config.recorder.http1_parse_error(self.begin_record("http", String::new(), &view, &caller), why);
         }
     }
 
-    async fn serve_opaque<T: AbortableStream>(&self, io: T, mut connection: InboundConnection) {
+    async fn serve_opaque(&self, io: BoxedStream, mut connection: InboundConnection) {
         let permit = match self.enforce_policy(&mut connection).await {
             Ok(pass) => pass,
             Err((denial, flag)) => {
@@ -228,7 +233,7 @@ impl Engine {
             }
         };
         match self.dial(&connection.admitted).await {
-            Ok(app) => self.relay(io, app, connection.record, permit).await,
+            Ok(app) => self.relay(io, Box::new(app), connection.record, permit).await,
             Err(error) => {
                 io.abort();
                 drop(io);
@@ -278,13 +283,7 @@ impl Engine {
         (!record.mutual_tls).then_some(self.config.limits.idle_timeout)
     }
 
-    async fn relay<A: AbortableStream, B: AbortableStream>(
-        &self,
-        mut io: A,
-        mut app: B,
-        mut record: Record,
-        permit: Option<Permit>,
-    ) {
+    async fn relay(&self, mut io: BoxedStream, mut app: BoxedStream, mut record: Record, permit: Option<Permit>) {
         self.config.recorder.connection_opened(&record);
         let idle = self.idle_timeout(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);

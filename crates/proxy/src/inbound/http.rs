@@ -2,7 +2,6 @@
 
 use std::future::ready;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock};
 
@@ -19,6 +18,7 @@ use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
 use crate::policy_enforcer::{Admission, DownstreamInfo, Refusal};
 use crate::pool::plain::UpstreamProtocol;
+use crate::stream::BoxFuture;
 use crate::upgrade::{self, Switch, Upgrade};
 use crate::{headers, reply, target};
 
@@ -36,7 +36,7 @@ impl Engine {
         mut request: Request<Body>,
         caller: &Arc<Caller>,
         listener_port: Option<u16>,
-    ) -> Pin<Box<dyn Future<Output = Response<Body>> + Send>> {
+    ) -> BoxFuture<'static, Response<Body>> {
         let view = self.config.directory.view();
         let ends = self.ends(&view, caller);
         headers::default_host(&mut request, || {
@@ -189,7 +189,7 @@ impl Engine {
     /// Requests an upgrade from the application, on a connection of its own.
     async fn upgrade(&self, admitted: &AdmittedPort, upgrade: Upgrade, grpc: bool) -> Response<Body> {
         match self.dial(admitted).await {
-            Ok(app) => upgrade::forward_upgrade(app, upgrade)
+            Ok(app) => upgrade::forward_upgrade(Box::new(app), upgrade)
                 .await
                 .unwrap_or_else(|(error, record)| upstream_error_response(&error, record, grpc)),
             Err(error) => upstream_error_response(&UpstreamError::connect(error.to_string()), upgrade.record, grpc),

@@ -23,6 +23,7 @@ use crate::listen::AcceptedConnection;
 use crate::pool::http::END_GRACE;
 use crate::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
 use crate::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
+use crate::stream::BoxedIo;
 use crate::when_woken::when_woken;
 
 /// How long a connection to a terminating pod takes new requests. Meanwhile gateways learn to pick another pod for the next.
@@ -33,19 +34,17 @@ impl Engine {
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
-        Box::pin(self.serve_mtls_stream(ReadAhead::new(accepted.stream), source, destination_ip)).await;
+        Box::pin(self.serve_mtls_stream(Box::new(ReadAhead::new(accepted.stream)), source, destination_ip)).await;
         drop(accepted.permit);
     }
 
     /// The same for any stream; `source` is the peer's address.
-    pub(super) async fn serve_mtls_stream<T>(
+    pub(super) async fn serve_mtls_stream(
         self: Arc<Self>,
-        stream: T,
+        stream: BoxedIo,
         source: SocketAddr,
         destination_ip: Option<IpAddr>,
-    ) where
-        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
-    {
+    ) {
         let limits = &self.config.limits;
         let handshake = async {
             let config = self.config.credentials.server_config(PeerPolicy::AnyKnownOrFederated, &[b"h2"]);

@@ -1,103 +1,33 @@
 //! Connections for opaque flows: to sidecars, through gateways, to servers without either.
 
 use std::any::Any;
-use std::io;
-use std::pin::Pin;
-use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use http::Response;
 use mesh::model::{Protocol, View};
 use mesh::request::{Outcome, RouteDecision, RouteOutcome, Target};
-use tokio::io::{AsyncRead, AsyncWrite, DuplexStream, ReadBuf};
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
 use super::exchange::{Origin, server_party, unmeshed_server_label};
 use super::{Engine, remote_key};
-use crate::access::{OpenRecord, Party, Server};
-use crate::body::{Body, chain};
+use crate::access::{Party, Server};
+use crate::body::chain;
 use crate::circuit_breaker::Permit;
 use crate::error::UpstreamError;
 use crate::hbone::{H2Io, HboneConnection, Settings};
 use crate::metrics::MetricEvent;
 use crate::pool::dial::{self, LocalKey};
 use crate::pool::expiry::end_with_identity;
-use crate::pool::origin::{self, DialTarget, OriginIo};
+use crate::pool::origin::{self, DialTarget};
 use crate::side_channel::DatagramChannel;
-use crate::upgrade::{self, Upgrade};
+use crate::stream::BoxedStream;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
-pub(super) enum Upstream {
-    Tunnel(H2Io),
-    Origin(OriginIo),
-    /// The datagrams of a server without a sidecar, as capsules.
-    UdpOrigin(DuplexStream),
-    /// The stream of a UDP flow, and its datagrams on the side channel.
-    WithSideChannel(H2Io, Box<DatagramChannel>),
-}
-
-impl Upstream {
-    /// Makes a later drop reset the connection. An HTTP/2 stream that is dropped before its end is always reset.
-    pub(super) fn abort(&self) {
-        if let Self::Origin(io) = self {
-            io.abort();
-        }
-    }
-
-    /// Forwards an upgrade.
-    pub(super) async fn upgrade(self, upgrade: Upgrade) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
-        match self {
-            Self::Tunnel(io) => upgrade::forward_upgrade(io, upgrade).await,
-            Self::Origin(io) => upgrade::forward_upgrade(io, upgrade).await,
-            Self::UdpOrigin(io) => upgrade::forward_upgrade(io, upgrade).await,
-            Self::WithSideChannel(io, _) => upgrade::forward_upgrade(io, upgrade).await,
-        }
-    }
-}
-
-impl AsyncRead for Upstream {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match &mut *self {
-            Self::Tunnel(io) => Pin::new(io).poll_read(cx, buf),
-            Self::Origin(io) => Pin::new(io).poll_read(cx, buf),
-            Self::UdpOrigin(io) => Pin::new(io).poll_read(cx, buf),
-            Self::WithSideChannel(io, _) => Pin::new(io).poll_read(cx, buf),
-        }
-    }
-}
-
-impl AsyncWrite for Upstream {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        match &mut *self {
-            Self::Tunnel(io) => Pin::new(io).poll_write(cx, buf),
-            Self::Origin(io) => Pin::new(io).poll_write(cx, buf),
-            Self::UdpOrigin(io) => Pin::new(io).poll_write(cx, buf),
-            Self::WithSideChannel(io, _) => Pin::new(io).poll_write(cx, buf),
-        }
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut *self {
-            Self::Tunnel(io) => Pin::new(io).poll_flush(cx),
-            Self::Origin(io) => Pin::new(io).poll_flush(cx),
-            Self::UdpOrigin(io) => Pin::new(io).poll_flush(cx),
-            Self::WithSideChannel(io, _) => Pin::new(io).poll_flush(cx),
-        }
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        match &mut *self {
-            Self::Tunnel(io) => Pin::new(io).poll_shutdown(cx),
-            Self::Origin(io) => Pin::new(io).poll_shutdown(cx),
-            Self::UdpOrigin(io) => Pin::new(io).poll_shutdown(cx),
-            Self::WithSideChannel(io, _) => Pin::new(io).poll_shutdown(cx),
-        }
-    }
-}
-
 pub(super) struct Connected {
-    pub(super) upstream: Upstream,
+    /// Of a UDP flow it has datagrams as capsules.
+    pub(super) upstream: BoxedStream,
+    /// The side channel of a UDP flow to another cluster.
+    pub(super) datagrams: Option<Box<DatagramChannel>>,
     pub(super) server: Server,
     /// Leases of the underlying connections.
     pub(super) hold: Box<dyn Any + Send>,
@@ -191,7 +121,7 @@ impl Engine {
                         None => io,
                     };
                     let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
-                    return Ok(Connected { upstream: Upstream::Origin(io), server, hold: Box::new(()) });
+                    return Ok(Connected { upstream: Box::new(io), datagrams: None, server, hold: Box::new(()) });
                 }
                 Err(error) => failed.get_or_insert(error),
             };
@@ -251,7 +181,7 @@ impl Engine {
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
-                Ok(Connected { upstream: Upstream::Tunnel(io), server, hold: Box::new(lease) })
+                Ok(Connected { upstream: Box::new(io), datagrams: None, server, hold: Box::new(lease) })
             }
             Target::Local { endpoint, address, expected: None, .. } => {
                 let party = server_party(view, decision, target, endpoint, None);
@@ -290,11 +220,8 @@ impl Engine {
                     mutual_tls: true,
                     unmeshed,
                 };
-                let upstream = match remote.datagrams {
-                    Some(datagrams) => Upstream::WithSideChannel(io, Box::new(datagrams)),
-                    None => Upstream::Tunnel(io),
-                };
-                Ok(Connected { upstream, server, hold: Box::new((hbone, remote.hold, expiry)) })
+                let (datagrams, hold) = (remote.datagrams.map(Box::new), Box::new((hbone, remote.hold, expiry)));
+                Ok(Connected { upstream: Box::new(io), datagrams, server, hold })
             }
         }
     }

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use mesh::request::RouteDecision;
 use tokio::sync::mpsc;
 
-use super::connect::{Connected, EarlyData, Established, Upstream};
+use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination};
 use super::exchange::Origin;
 use super::stream::authority_of;
@@ -16,6 +16,7 @@ use super::{Engine, Outbound};
 use crate::access::{ClosedBy, Record, Reporter, Server};
 use crate::copy::CopyProgress;
 use crate::error::{UpstreamError, flag};
+use crate::stream::BoxFuture;
 use crate::udp::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 
 /// How long datagrams to a refused destination are dropped before the next attempt, so that a flood of them causes no flood
@@ -25,7 +26,16 @@ const REFUSED_FOR: Duration = Duration::from_secs(1);
 impl Outbound {
     /// Relays the datagrams of one flow until `from` closes, the server ends it, or none is relayed for [`udp::IDLE`]. When
     /// it returns, `from` is closed: a later datagram begins another flow.
-    pub async fn datagrams(&self, from: mpsc::Receiver<Bytes>, to: Deliver, original_dst: OriginalDestination) {
+    pub fn datagrams(
+        &self,
+        from: mpsc::Receiver<Bytes>,
+        to: Deliver,
+        original_dst: OriginalDestination,
+    ) -> BoxFuture<'_, ()> {
+        Box::pin(self.relay_datagrams(from, to, original_dst))
+    }
+
+    async fn relay_datagrams(&self, from: mpsc::Receiver<Bytes>, to: Deliver, original_dst: OriginalDestination) {
         let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
         let host = ingress.host();
         let mut view = self.0.view();
@@ -59,7 +69,7 @@ impl Outbound {
 
 impl Engine {
     async fn exchange_datagrams(&self, local: &mut LocalEndpoint, connected: Connected, mut record: Record) {
-        let Connected { upstream, server, hold } = connected;
+        let Connected { upstream, datagrams, server, hold } = connected;
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
@@ -67,11 +77,11 @@ impl Engine {
             let moved = CopyProgress { a_to_b: counts.sent_bytes(), b_to_a: counts.received_bytes() };
             self.config.recorder.connection_progress(&mut record, moved);
         };
-        let end = match upstream {
-            Upstream::WithSideChannel(io, mut datagrams) => {
-                udp::relay_protected(local, (io, &mut datagrams), udp::IDLE, &counts, report).await
+        let end = match datagrams {
+            Some(mut datagrams) => {
+                udp::relay_protected(local, (upstream, &mut datagrams), udp::IDLE, &counts, report).await
             }
-            upstream => udp::relay(local, upstream, udp::IDLE, &counts, report).await,
+            None => udp::relay(local, upstream, udp::IDLE, &counts, report).await,
         };
         drop(hold);
         record.bytes_received = counts.sent_bytes();
@@ -109,6 +119,6 @@ impl Engine {
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);
         tracing::debug!(revision = decision.revision, %address, "datagrams go to a server without a sidecar");
         let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
-        Ok(Connected { upstream: Upstream::UdpOrigin(local), server, hold: Box::new(hold) })
+        Ok(Connected { upstream: Box::new(local), datagrams: None, server, hold: Box::new(hold) })
     }
 }

@@ -2,7 +2,6 @@
 
 use std::future::ready;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::time::Instant;
@@ -24,7 +23,8 @@ use crate::access::{ClosedBy, OpenRecord, Record, Reporter, host_of};
 use crate::body::{self, Body, Replay, TimeoutBody, TrackedBody};
 use crate::error::{UpstreamError, flag};
 use crate::metrics::MetricEvent;
-use crate::upgrade::{Switch, Upgrade};
+use crate::stream::BoxFuture;
+use crate::upgrade::{self, Switch, Upgrade};
 use crate::{headers, reply, target};
 
 /// A request whose head may be forwarded, and its context.
@@ -40,8 +40,8 @@ struct AdmittedRequest {
 
 impl Outbound {
     /// Proxies one request with an explicit host, as clients of a forward proxy send them. Failures become responses.
-    pub async fn request(&self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
-        self.proxy_request(request.map(body::incoming), IngressKind::ExplicitHost(Some(source))).await
+    pub fn request(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+        self.proxy_request(request.map(body::incoming), IngressKind::ExplicitHost(Some(source)))
     }
 
     /// Proxies one request that arrived at a gateway. Failures become responses.
@@ -55,7 +55,7 @@ impl Outbound {
         &self,
         mut request: Request<Body>,
         ingress: IngressKind,
-    ) -> Pin<Box<dyn Future<Output = Response<Body>> + Send>> {
+    ) -> BoxFuture<'static, Response<Body>> {
         let most_headers = if matches!(ingress, IngressKind::Gateway(_)) {
             mesh::request::MESH_HEADERS_MAX
         } else {
@@ -208,7 +208,7 @@ impl Outbound {
             record.set_server(&connected.server);
         });
         upgrade.hold = Box::new((connected.hold, chosen.map(|chosen| chosen.load), permit));
-        let carried = connected.upstream.upgrade(upgrade).await;
+        let carried = upgrade::forward_upgrade(connected.upstream, upgrade).await;
         carried.unwrap_or_else(|(error, record)| error_reply(&error, record, ingress, false))
     }
 }

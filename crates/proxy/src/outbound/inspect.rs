@@ -13,10 +13,11 @@ use tokio::io::AsyncReadExt;
 
 use super::connect::EarlyData;
 use super::context::{IngressKind, OriginalDestination};
-use super::stream::{AbortableStream, OpaqueFlow, idle_timeout};
+use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
 use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
 use crate::sni::{self, SniResult};
+use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
 /// How a stream is proxied.
 enum Handling {
@@ -34,22 +35,24 @@ struct Captured {
 
 impl Outbound {
     /// Proxies one stream to its original destination, by the port's declared protocol.
-    pub async fn stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination) {
-        let mut io = Rewind::new(Bytes::new(), io);
-        let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
-        match handling {
-            Ok(Handling::Http(ingress)) => Box::pin(self.http(io, ingress)).await,
-            Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
-            Err(error) => tracing::debug!(%error, "a captured connection failed"),
-        }
+    pub fn stream(&self, io: BoxedStream, original_dst: OriginalDestination) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
+            match handling {
+                Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
+                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
+                Err(error) => tracing::debug!(%error, "a captured connection failed"),
+            }
+        })
     }
 }
 
 impl Engine {
     /// Reads as much as is needed to tell, and puts it back.
-    async fn inspect<T: AbortableStream>(
+    async fn inspect(
         &self,
-        io: &mut Rewind<T>,
+        io: &mut Rewind<BoxedStream>,
         original_dst: Arc<OriginalDestination>,
     ) -> io::Result<Handling> {
         let (mut view, ingress) = (self.view(), IngressKind::Captured(original_dst.clone()));
@@ -81,9 +84,9 @@ impl Engine {
     }
 
     /// For a port without a declared protocol: connects to the destination, and the first byte from either side decides.
-    async fn wait_for_first_byte<T: AbortableStream>(
+    async fn wait_for_first_byte(
         &self,
-        io: &mut Rewind<T>,
+        io: &mut Rewind<BoxedStream>,
         view: Arc<View>,
         captured: Captured,
     ) -> io::Result<Handling> {
@@ -124,9 +127,9 @@ impl Engine {
     }
 
     /// Connects a stream that is not HTTP. If rules match the SNI, the ClientHello is read first.
-    async fn open_by_sni<T: AbortableStream>(
+    async fn open_by_sni(
         &self,
-        io: &mut Rewind<T>,
+        io: &mut Rewind<BoxedStream>,
         mut view: Arc<View>,
         Captured { original_dst, mut decision, .. }: Captured,
     ) -> io::Result<Handling> {
@@ -157,7 +160,7 @@ impl Captured {
     }
 }
 
-async fn peek<T: AbortableStream>(io: &mut Rewind<T>, timeout: std::time::Duration) -> io::Result<SniffResult> {
+async fn peek(io: &mut Rewind<BoxedStream>, timeout: std::time::Duration) -> io::Result<SniffResult> {
     sniff(io, timeout).await.inspect(|sniffed| io.unread(sniffed.first.clone()))
 }
 

@@ -21,21 +21,22 @@ use crate::error::{UpstreamError, flag};
 use crate::headers;
 use crate::pool::origin::DialTarget;
 use crate::pool::plain::UpstreamProtocol;
+use crate::stream::BoxFuture;
 
 /// Maximum size of a fetched document.
 const FETCH_MAX: usize = 1 << 20;
 
 impl Outbound {
     /// Sends one of the proxy's own requests and waits for the head of its response.
-    pub async fn call(
-        &self,
-        destination: &Destination,
+    pub fn call<'a>(
+        &'a self,
+        destination: &'a Destination,
         request: Request<Body>,
         timeout: Duration,
-    ) -> Result<Response<Body>, UpstreamError> {
+    ) -> BoxFuture<'a, Result<Response<Body>, UpstreamError>> {
         let authority = headers::authority(&request);
         let port = authority.as_ref().and_then(Authority::port_u16).unwrap_or(80);
-        self.call_with_port(destination, request, port, timeout).await
+        Box::pin(self.call_with_port(destination, request, port, timeout))
     }
 
     /// As [`Outbound::call`], for a destination that may name no port: `port` is the requested one, and counts unless the
@@ -98,9 +99,10 @@ impl Outbound {
     }
 
     /// The document at a URL, `http` or `https`.
-    pub async fn fetch(&self, url: &str, timeout: Duration) -> Result<Bytes, UpstreamError> {
-        let fetched = Box::pin(self.fetch_untimed(url));
-        tokio::time::timeout(timeout, fetched).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
+    pub fn fetch<'a>(&'a self, url: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Bytes, UpstreamError>> {
+        Box::pin(async move {
+            tokio::time::timeout(timeout, self.fetch_untimed(url)).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
+        })
     }
 
     async fn fetch_untimed(&self, url: &str) -> Result<Bytes, UpstreamError> {

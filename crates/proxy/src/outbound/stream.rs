@@ -5,47 +5,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use http::Request;
+use hyper::body::Incoming;
 use mesh::model::View;
 use mesh::request::RouteDecision;
-use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 
 use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
 use super::{Engine, Outbound};
 use crate::access::{self, ClosedBy, Record, Reporter};
 use crate::body;
-use crate::copy::{CopyOutcome, abort_tcp, copy_reporting};
+use crate::copy::{CopyOutcome, copy_reporting};
 use crate::detect::Rewind;
 use crate::error::{UpstreamError, flag};
-use crate::hbone::H2Io;
 use crate::serve::{self, Http1ParseError};
+use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
 /// A connection without traffic for this long is closed (Envoy's default for TCP).
 const IDLE: Duration = Duration::from_secs(3600);
-
-/// A stream that can be reset instead of ended cleanly, so that a reset on one side becomes one on the other.
-pub trait AbortableStream: AsyncRead + AsyncWrite + Unpin + Send + 'static {
-    /// Makes a later drop reset the stream.
-    fn abort(&self);
-}
-
-impl AbortableStream for TcpStream {
-    fn abort(&self) {
-        abort_tcp(self);
-    }
-}
-
-impl<T: AbortableStream> AbortableStream for Rewind<T> {
-    fn abort(&self) {
-        self.get_ref().abort();
-    }
-}
-
-/// Dropping an HTTP/2 stream before its end always resets it.
-impl AbortableStream for H2Io {
-    fn abort(&self) {}
-}
 
 /// A flow whose server was connected to, or could not be.
 pub(super) struct OpaqueFlow {
@@ -58,10 +35,12 @@ pub(super) struct OpaqueFlow {
 
 impl Outbound {
     /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one.
-    pub async fn gateway_stream<T: AbortableStream>(&self, io: T, context: RequestContext) {
-        let mut io = Rewind::new(Bytes::new(), io);
-        let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
-        Box::pin(self.0.relay_flow(io, *flow)).await;
+    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
+            Box::pin(self.0.relay_flow(io, *flow)).await;
+        })
     }
 
     /// Records a malformed request of the workload, after the error response.
@@ -74,18 +53,26 @@ impl Outbound {
 
     /// Relays one connection of an unmeshed client as opaque bytes, whatever the protocol of its port, under the identity of
     /// this gateway (`<cluster>/<name>`). It goes to its original destination and nowhere else: no byte of it is inspected.
-    pub async fn unmeshed_stream<T: AbortableStream>(&self, io: T, original_dst: OriginalDestination, gateway: &str) {
-        let mut io = Rewind::new(Bytes::new(), io);
-        let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
-        flow.record.unmeshed_client = Some(access::unmeshed(gateway));
-        Box::pin(self.0.relay_flow(io, *flow)).await;
+    pub fn unmeshed_stream(
+        &self,
+        io: BoxedStream,
+        original_dst: OriginalDestination,
+        gateway: &str,
+    ) -> BoxFuture<'_, ()> {
+        let client = access::unmeshed(gateway);
+        Box::pin(async move {
+            let mut io = Rewind::new(Bytes::new(), io);
+            let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
+            flow.record.unmeshed_client = Some(client);
+            Box::pin(self.0.relay_flow(io, *flow)).await;
+        })
     }
 
-    pub(super) async fn http<T: AbortableStream>(&self, io: T, ingress: IngressKind) {
+    pub(super) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
         let (outbound, source) = (self.clone(), ingress.source());
-        let served = serve::serve(io, &self.0.limits, &self.0.config.life, move |request| {
-            outbound.proxy_request(request.map(body::incoming), ingress.clone())
-        });
+        let handle =
+            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), ingress.clone());
+        let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
         if let Some(why) = served.await {
             self.record_malformed_request(source, why);
         }
@@ -93,11 +80,7 @@ impl Outbound {
 }
 
 impl Engine {
-    async fn decide_and_open_flow<T: AbortableStream>(
-        &self,
-        io: &mut Rewind<T>,
-        ingress: IngressKind,
-    ) -> Box<OpaqueFlow> {
+    async fn decide_and_open_flow(&self, io: &mut Rewind<BoxedStream>, ingress: IngressKind) -> Box<OpaqueFlow> {
         let mut view = self.view();
         let decision = self.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
         self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await
@@ -122,7 +105,7 @@ impl Engine {
     }
 
     /// Records that no connection could be opened for a stream, and resets it.
-    fn record_connect_failure<T: AbortableStream>(&self, io: T, error: &UpstreamError, mut record: Record) {
+    fn record_connect_failure(&self, io: Rewind<BoxedStream>, error: &UpstreamError, mut record: Record) {
         record.flags = if error.flag == flag::NONE { flag::NO_HEALTHY_UPSTREAM } else { error.flag };
         record.error = Some(error.message.clone());
         record.closed_by = ClosedBy::Us;
@@ -133,7 +116,7 @@ impl Engine {
     }
 
     /// Relays bytes both ways.
-    pub(super) async fn relay_flow<T: AbortableStream>(&self, io: T, flow: OpaqueFlow) {
+    pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow) {
         let OpaqueFlow { established, of_server, mut record, decision } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
@@ -145,14 +128,14 @@ impl Engine {
         drop((chosen, permit));
     }
 
-    async fn relay<T: AbortableStream>(
+    async fn relay(
         &self,
-        mut io: T,
+        mut io: Rewind<BoxedStream>,
         (connected, first): (Connected, Bytes),
         mut record: Record,
         decision: &RouteDecision,
     ) {
-        let Connected { upstream, server, hold } = connected;
+        let Connected { upstream, server, hold, .. } = connected;
         let mut upstream = Rewind::new(first, upstream);
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
@@ -165,7 +148,7 @@ impl Engine {
             Some(most) => tokio::time::timeout(most, copy).await.ok(),
         };
         if outcome.as_ref().is_none_or(|outcome| outcome.error.is_some()) {
-            upstream.get_ref().abort();
+            upstream.abort();
             io.abort();
         }
         drop((io, upstream, hold));

@@ -181,7 +181,7 @@ impl DirectPool {
             }
         };
         if crate::target::is_escaped(&request) {
-            let send = async { unpooled::send(dial().await?, request, &target.address.to_string()).await };
+            let send = async { unpooled::send(Box::new(dial().await?), request, &target.address.to_string()).await };
             return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
         }
         let (response, lease) =

@@ -27,6 +27,7 @@ use crate::h2body;
 use crate::hbone::{WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
 use crate::per_view::PerView;
 use crate::serve::STREAM_WINDOW;
+use crate::stream::BoxedIo;
 use crate::when_woken::when_woken;
 
 /// An HTTP/2 client connection.
@@ -157,7 +158,7 @@ impl HttpConnection {
         let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, meter } = parts;
         let has_received = Arc::new(AtomicBool::new(false));
         let noted = Arc::clone(&has_received);
-        let io = InspectReader::new(io, move |_: &[u8]| noted.store(true, Ordering::Relaxed));
+        let io: BoxedIo = Box::new(InspectReader::new(io, move |_: &[u8]| noted.store(true, Ordering::Relaxed)));
         let handshake = builder.handshake(Corked::new(io)).await;
         let (requests, mut connection) = handshake
             .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;

@@ -15,6 +15,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use super::policy::idle_of;
 use crate::body::{self, Body, chain};
 use crate::error::UpstreamError;
+use crate::stream::BoxedIo;
 use crate::{framing, workers};
 
 /// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
@@ -143,7 +144,8 @@ async fn handshake<T>(
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let (requests, connection) = http1::handshake(TokioIo::new(io.await?))
+    let io: BoxedIo = Box::new(io.await?);
+    let (requests, connection) = http1::handshake(TokioIo::new(io))
         .await
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     tokio::spawn(async move {

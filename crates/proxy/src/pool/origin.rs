@@ -16,6 +16,7 @@ use tokio_rustls::client::TlsStream;
 
 use crate::copy::abort_tcp;
 use crate::error::UpstreamError;
+use crate::stream::AbortableStream;
 use crate::tls::{TlsClose, TlsOriginator};
 
 /// Maximum size of the head of a proxy's response to CONNECT.
@@ -57,9 +58,10 @@ impl OriginIo {
             Self::Tls(stream) => stream.get_ref().get_ref().1.alpn_protocol(),
         }
     }
+}
 
-    /// Makes a later drop reset the connection.
-    pub fn abort(&self) {
+impl AbortableStream for OriginIo {
+    fn abort(&self) {
         match self {
             Self::Plain(stream) => abort_tcp(stream),
             Self::Tls(stream) => abort_tcp(stream.get_ref().get_ref().0),

@@ -73,7 +73,9 @@ impl PlainPool {
                 headers::to_http1(&mut request, authority);
                 // A forward proxy may tie credentials to a connection, which clients must not share.
                 if target::is_escaped(&request) || request.uri().scheme().is_some() {
-                    let send = async { unpooled::send(self.open(address).await?, request, &address.to_string()).await };
+                    let send = async {
+                        unpooled::send(Box::new(self.open(address).await?), request, &address.to_string()).await
+                    };
                     return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
                 }
                 let (response, lease) =

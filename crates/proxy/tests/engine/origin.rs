@@ -78,7 +78,13 @@ impl TlsApp {
                             http::Response::new(body::full(format!("{:?}", request.version())))
                         }
                     };
-                    serve(stream, &ListenerLimits::default(), &Lifecycle::default(), answer).await;
+                    serve(
+                        Box::new(stream),
+                        &ListenerLimits::default(),
+                        &Lifecycle::default(),
+                        proxy::serve::handler(answer),
+                    )
+                    .await;
                 });
             }
         });

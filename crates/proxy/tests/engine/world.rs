@@ -372,7 +372,7 @@ impl Client {
                     udp: false,
                 };
                 let outbound = outbound.clone();
-                tokio::spawn(async move { outbound.stream(stream, original_destination).await });
+                tokio::spawn(async move { outbound.stream(Box::new(stream), original_destination).await });
             }
         });
         at
@@ -437,7 +437,15 @@ where
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
             let handle = handle.clone();
-            tokio::spawn(async move { serve(stream, &ListenerLimits::default(), &Lifecycle::default(), handle).await });
+            tokio::spawn(async move {
+                serve(
+                    Box::new(stream),
+                    &ListenerLimits::default(),
+                    &Lifecycle::default(),
+                    proxy::serve::handler(handle),
+                )
+                .await
+            });
         }
     });
     at
