@@ -30,9 +30,12 @@ use phase::{Drain, Phase};
 use rate::{AckAggregation, DeliveryState, MeanRtt, RateFilter, Round};
 use rtt::{RecentMinRtt, RttEstimator};
 
-/// The first window (RFC 9002, section 7.2).
-const INITIAL_BYTES: u64 = 14_720;
-const INITIAL_PACKETS: u64 = 10;
+/// The first window. RFC 9002, section 7.2, has ten packets; between gateways that costs a download nearly two round trips.
+const INITIAL_PACKETS: u64 = 32;
+/// The window after persistent congestion.
+const RESTART_PACKETS: u64 = 10;
+/// What a packet counts for at most in these two, in bytes.
+const COMMON_PACKET: u64 = 1_472;
 /// The minimum window.
 const MIN_WINDOW_PACKETS: u64 = 4;
 /// The window over the BDP while cruising: it must be above one, so that the rate can grow where possible.
@@ -45,6 +48,10 @@ const SLACK_PACKETS: u64 = 3;
 const MAX_ACK_AGGREGATION: f64 = 0.3;
 const PROBE_UP_GAIN: f64 = 1.25;
 const DRAIN_GAIN: f64 = 0.85;
+/// A drain phase ends when this part of its window has measured the RTT.
+const DRAIN_MEASURED_DIVISOR: u64 = 4;
+/// Or so many samples have, where the application sends little.
+const DRAIN_SAMPLES: u32 = 64;
 /// Up to this part of the BDP this connection has no queue.
 const NO_QUEUE_GAIN: f64 = 0.92;
 /// While probing the minimum RTT.
@@ -125,7 +132,7 @@ impl WanCongestion {
         Self {
             packet,
             in_flight: 0,
-            window: Self::initial(packet),
+            window: INITIAL_PACKETS * packet.min(COMMON_PACKET),
             phase: Phase::Startup { best: 0.0, flat: 0 },
             round: Round::begin(now, delivered, 0),
             in_flight_before: 0,
@@ -159,7 +166,7 @@ impl WanCongestion {
 
     /// The first window of a connection, in bytes.
     pub fn initial_window(&self) -> u64 {
-        Self::initial(self.packet)
+        INITIAL_PACKETS * self.packet.min(COMMON_PACKET)
     }
 
     /// The current estimates of the path.
@@ -234,6 +241,7 @@ impl WanCongestion {
                 && low.drained_at.is_some_and(|settled| newest >= settled)
             {
                 low.rtt.take(rtt);
+                low.acked += bytes;
             }
         }
         self.round.app_limited |= app_limited;
@@ -276,10 +284,12 @@ impl WanCongestion {
                 }
                 let hold = if low.probes_rtt { PROBE_RTT_DURATION } else { Duration::ZERO };
                 let held = low.drained_at.is_some_and(|settled| now.saturating_duration_since(settled) >= hold);
-                let samples = u32::try_from(low.window / self.packet / 8)
-                    .unwrap_or(MIN_RTT_SAMPLES)
-                    .clamp(2, MIN_RTT_SAMPLES * 8);
-                if held && let Some(mean) = low.rtt.get(samples) {
+                // Not by samples alone: a peer that receives in batches acknowledges only some twenty times a round.
+                let is_measured = low.acked >= low.window / DRAIN_MEASURED_DIVISOR || low.rtt.count >= DRAIN_SAMPLES;
+                if held
+                    && is_measured
+                    && let Some(mean) = low.rtt.get(2)
+                {
                     let (searches, first) = (low.probes_rtt, low.after_startup);
                     self.rtt.record_drained(now, mean, searches);
                     self.losses.leave_drained(now);
@@ -397,6 +407,7 @@ impl WanCongestion {
             after_startup: first,
             drained_at: None,
             rtt: MeanRtt::default(),
+            acked: 0,
         });
     }
 
@@ -422,17 +433,19 @@ impl WanCongestion {
         self.losses.forget_ceiling();
         self.rate.reset(0.0);
         (self.last_rate, self.slower_rounds) = (0.0, 0);
-        self.window = Self::initial(self.packet);
+        self.window = RESTART_PACKETS * self.packet.min(COMMON_PACKET);
         self.phase = Phase::Startup { best: 0.0, flat: 0 };
     }
 
     /// The BDP, and a little more.
     fn target(&self) -> f64 {
-        let rtt = self.rtt.base_rtt().mul_f64(CRUISE_GAIN) + RTT_SLACK;
-        let path = self.rate.get() * rtt.as_secs_f64() / (1.0 - self.losses.random_loss());
+        let in_flight = |rtt: Duration| self.rate.get() * rtt.as_secs_f64() / (1.0 - self.losses.random_loss());
+        let path = in_flight(self.rtt.base_rtt());
         // Two packets are acknowledged together anyway.
-        let aggregated = self.ack_aggregation.most() - (2 * self.packet) as f64;
-        path + aggregated.clamp(0.0, MAX_ACK_AGGREGATION * self.bdp()) + (SLACK_PACKETS * self.packet) as f64
+        let aggregated = (self.ack_aggregation.most() - (2 * self.packet) as f64).min(MAX_ACK_AGGREGATION * self.bdp());
+        // Either keeps the path busy and lets the rate grow; their sum would only wait in the queue.
+        let room = aggregated.max((CRUISE_GAIN - 1.0) * path);
+        path + room + in_flight(RTT_SLACK) + (SLACK_PACKETS * self.packet) as f64
     }
 
     /// The estimated BDP without a queue.
@@ -452,9 +465,5 @@ impl WanCongestion {
             Phase::ProbeUp { .. } => self.losses.bound(self.target() * PROBE_UP_GAIN, true),
         };
         self.window = (window as u64).max(MIN_WINDOW_PACKETS * self.packet);
-    }
-
-    fn initial(packet: u64) -> u64 {
-        INITIAL_BYTES.clamp(2 * packet, INITIAL_PACKETS * packet)
     }
 }

@@ -86,3 +86,20 @@ impl Controller for WanController {
         self
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn statistics_have_the_real_window_while_the_pacer_is_shown_a_larger_one() {
+        let now = Instant::now();
+        let mut controller = WanController(WanCongestion::new(now, 1_200, 1));
+        controller.0.handle_ack(now, now, 1 << 20);
+        controller.on_end_acks(now, 0, false, None);
+        let window = controller.window();
+        controller.on_sent(now, window - 20 * 1_200, 0);
+        assert!(controller.window() > window);
+        assert_eq!(controller.metrics().congestion_window, window);
+    }
+}

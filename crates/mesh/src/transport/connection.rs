@@ -125,7 +125,7 @@ mod tests {
         let (ms, max_delay) = (Duration::from_millis, Duration::from_millis(200));
         let cases = [
             ("a slow connection", 4_000, ms(80), 10_000),
-            ("one that has sent nothing yet", 14_720, ms(80), 36_800),
+            ("one with ten packets", 14_720, ms(80), 36_800),
             ("a fast one", 1 << 20, ms(1), 200 << 20),
             ("one that may send next to nothing", 1_000, ms(2_000), 4_096),
             ("no round trip yet", 1_000, ms(0), 200_000_000),

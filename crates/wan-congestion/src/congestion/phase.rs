@@ -43,6 +43,8 @@ pub(super) struct Drain {
     pub(super) drained_at: Option<Instant>,
     /// RTTs of packets that were sent since.
     pub(super) rtt: MeanRtt,
+    /// The bytes of these packets.
+    pub(super) acked: u64,
 }
 
 impl Phase {

@@ -2,6 +2,7 @@
 //! around it, a pacer at 1.25 windows per smoothed RTT in bursts of 2 ms, loss by three packets or 9/8 of an RTT,
 //! acknowledgements of every second packet. With `ISTHMUS_TRACE=1` it prints its state every 20 ms.
 
+mod bbr;
 mod cubic;
 mod flow;
 
@@ -13,6 +14,7 @@ use super::WanCongestion;
 use crate::LOSS_PROBE_INTERVAL;
 use flow::{Flow, Outstanding};
 
+pub(super) use bbr::Bbr;
 pub(super) use cubic::Cubic;
 pub(super) use flow::Application;
 
@@ -26,6 +28,10 @@ pub(super) trait Controller {
     fn acks_end(&mut self, now: Instant, in_flight: u64, app_limited: bool);
     fn loss(&mut self, now: Instant, sent: Instant, bytes: u64, persistent: bool);
     fn window(&self) -> u64;
+    /// Bytes per second, in bursts of a millisecond as from Linux; `None`: paced as by quinn.
+    fn pacing_rate(&self) -> Option<f64> {
+        None
+    }
     fn describe(&self) -> String;
 }
 
@@ -77,6 +83,8 @@ pub(super) struct Path {
     pub(super) jitter: Duration,
     /// ACKs that would arrive within this time arrive together.
     pub(super) ack_aggregation: Duration,
+    /// The receiver pauses for so long, and acknowledges all packets of a pause at once.
+    pub(super) receive_pause: Duration,
     /// Nothing is processed for so long in each tenth of a second: a process waits for a CPU.
     pub(super) stalls: Duration,
 }
@@ -92,6 +100,7 @@ impl Path {
             loss: loss_percent / 100.0,
             jitter: Duration::ZERO,
             ack_aggregation: Duration::ZERO,
+            receive_pause: Duration::ZERO,
             stalls: Duration::ZERO,
         }
     }
@@ -225,6 +234,9 @@ impl Simulation {
                 let in_order = receiver.expected == number;
                 receiver.expected = receiver.expected.max(number + 1);
                 receiver.unacknowledged.push(number);
+                if !self.path.receive_pause.is_zero() && receiver.controller.pacing_rate().is_none() {
+                    return self.push(self.now + self.path.receive_pause, Event::AckTimer { flow, number });
+                }
                 // Every second packet, and one that comes out of order (RFC 9000, section 13.2.1).
                 if receiver.unacknowledged.len() >= 2 || !in_order {
                     self.acknowledge(flow);

@@ -1,4 +1,4 @@
-use super::simulation::{Application, Controller, Cubic, PACKET, Path, Simulation, Tally};
+use super::simulation::{Application, Bbr, Controller, Cubic, PACKET, Path, Simulation, Tally};
 use super::*;
 
 mod competition;

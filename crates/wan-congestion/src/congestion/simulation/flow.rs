@@ -103,17 +103,20 @@ impl Flow {
     pub(super) fn pace(&mut self, now: Instant) -> Option<Instant> {
         let rtt = self.smoothed.unwrap_or(self.latest).as_secs_f64();
         let window = self.controller.window() as f64;
-        let capacity = (window * 0.002 / rtt).clamp(10.0 * PACKET as f64, 256.0 * PACKET as f64);
+        let (rate, capacity) = match self.controller.pacing_rate() {
+            Some(rate) => (rate, (rate * 0.001).max(2.0 * PACKET as f64)),
+            None => (window * 1.25 / rtt, (window * 0.002 / rtt).clamp(10.0 * PACKET as f64, 256.0 * PACKET as f64)),
+        };
         self.tokens = self.tokens.min(capacity);
         if self.tokens >= PACKET as f64 {
             return None;
         }
         let since = now - self.paced_at.replace(now).unwrap_or(now);
-        self.tokens = (self.tokens + window * 1.25 * since.as_secs_f64() / rtt).min(capacity);
+        self.tokens = (self.tokens + rate * since.as_secs_f64()).min(capacity);
         if self.tokens >= PACKET as f64 {
             return None;
         }
-        Some(now + Duration::from_secs_f64(rtt * (capacity - self.tokens) / window * 0.8))
+        Some(now + Duration::from_secs_f64((capacity - self.tokens) / rate))
     }
 
     pub(super) fn update_rtt(&mut self, rtt: Duration) {

@@ -45,12 +45,14 @@ fn two_flows_share_one_to_three_at_worst() {
     }
 }
 
-/// There single seeds say little: they range from even shares to one to ten.
+/// Of seeds 1 to 24 one is beyond that, with 1 to 4.3.
 #[test]
-fn in_a_queue_of_a_quarter_of_a_bdp_most_pairs_share_better_than_one_to_four() {
+fn in_a_queue_of_a_quarter_of_a_bdp_two_flows_share_better_than_one_to_four() {
     for (mbit, loss) in [(20.0, 0.0), (50.0, 3.0)] {
-        let fair = (1..=5).filter(|seed| imbalance(mbit, &Path::new(mbit, 80, 0.25, loss), *seed) < 4.0);
-        assert!(fair.count() >= 3, "{mbit} Mbit/s");
+        for seed in 1..=5 {
+            let ratio = imbalance(mbit, &Path::new(mbit, 80, 0.25, loss), seed);
+            assert!(ratio < 4.0, "seed {seed}, {mbit} Mbit/s: 1 to {ratio}");
+        }
     }
 }
 
@@ -75,4 +77,28 @@ fn next_to_cubic_neither_starves() {
     }
     let shallow = shares(&Path::new(50.0, 80, 0.25, 0.0), 50.0, 1, 1, 1);
     assert!(shallow[1] > 3.0, "{shallow:?}");
+}
+
+/// A known weakness (ADR 8), which cubic shares.
+#[test]
+fn next_to_bbr_version_1_it_keeps_a_tenth() {
+    for (mbit, seed) in [(20.0, 1), (100.0, 2)] {
+        let share = |first: fn(&Simulation, u64) -> Box<dyn Controller>| {
+            let simulation = Simulation::new(Path::new(mbit, 80, 1.0, 0.0), seed);
+            let (first, bbr) = (first(&simulation, seed), Box::new(Bbr::new(simulation.start())));
+            let mut simulation =
+                simulation.flow(first, Application::Bulk, 0, 20_000).flow(bbr, Application::Bulk, 2_000, 20_000);
+            simulation.run(20_000);
+            let [first, bbr] = [0, 1].map(|flow| simulation.between(flow, 2_000, 20_000));
+            (first.mbit(18_000) / bbr.mbit(18_000), first.overflow_percent())
+        };
+        let ours = share(|simulation, seed| ours(simulation, seed));
+        let (cubic, bbr) =
+            (share(|_, _| Box::new(Cubic::new())), share(|simulation, _| Box::new(Bbr::new(simulation.start()))));
+        println!(
+            "seed {seed}, {mbit} Mbit/s, rate ÷ BBR's and % dropped: ours {ours:.2?}, cubic {cubic:.2?}, BBR {bbr:.2?}"
+        );
+        assert!(ours.0 > 0.1, "seed {seed}");
+        assert!((0.5..2.0).contains(&bbr.0), "seed {seed}: the model of BBR is fair to itself");
+    }
 }

@@ -110,6 +110,25 @@ fn aggregated_acks_are_part_of_the_path() {
     }
 }
 
+/// Drain phases once waited for a number of acknowledgements, which took several rounds here.
+#[test]
+fn a_receiver_that_takes_batches_costs_neither_rate_nor_much_delay() {
+    for (mbit, first_least) in [(20.0, 91.0), (100.0, 87.0)] {
+        let path = Path { receive_pause: Duration::from_millis(4), ..Path::new(mbit, 80, 1.0, 0.0) };
+        let mut simulation = alone(path, Application::Bulk, 10_000);
+        simulation.run(10_000);
+        let (first, then) = (simulation.between(0, 0, 4_800), simulation.between(0, 3_000, 10_000));
+        let shares = (first.mbit(4_800) / mbit * 100.0, then.mbit(7_000) / mbit * 100.0);
+        println!(
+            "{mbit} Mbit/s: {:.1} % from the start, then {:.1} %, wait {:.1} ms",
+            shares.0,
+            shares.1,
+            then.wait_ms()
+        );
+        assert!(shares.0 > first_least && shares.1 > 97.5 && then.wait_ms() < 14.0, "seed {SEED}");
+    }
+}
+
 #[test]
 fn only_room_for_a_short_burst_is_shown_as_a_larger_window() {
     let (now, packet) = (std::time::Instant::now(), PACKET);
