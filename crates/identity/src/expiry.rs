@@ -9,8 +9,6 @@ use crate::bundle::TrustBundles;
 use crate::chain::{PeerError, PeerIdentity, PeerUsage, validate};
 use crate::credentials::Credentials;
 
-/// How often the wall clock is checked: often enough to notice a clock that jumps in time.
-const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// In a rotation gateways replace their connections first, so that no new connection runs inside an old one.
 const AFTER_GATEWAYS: Duration = Duration::from_secs(1);
 
@@ -88,7 +86,7 @@ fn verify_peer(peer: &PeerIdentity, bundles: &TrustBundles, now: SystemTime) -> 
 }
 
 /// Waits until the clock has passed `until` or the bundles have changed for this peer. The chain is validated again
-/// only then: an idle connection costs one check of the clock a second.
+/// only then.
 async fn wait(
     until: SystemTime,
     bundles: &mut watch::Receiver<Arc<TrustBundles>>,
@@ -96,20 +94,14 @@ async fn wait(
 ) {
     let mut watching = true;
     loop {
-        let left = until.duration_since(SystemTime::now()).unwrap_or(Duration::ZERO);
-        // `not_after` is the last valid second, so the chain is validated just after it.
-        let pause = (left + Duration::from_millis(20)).min(CLOCK_CHECK_INTERVAL);
         tokio::select! {
             changed = bundles.changed(), if watching => match changed {
                 Ok(()) if is_same(&bundles.borrow()) && SystemTime::now() <= until => {}
                 Ok(()) => return,
                 Err(_) => watching = false,
             },
-            () = tokio::time::sleep(pause) => {
-                if SystemTime::now() > until {
-                    return;
-                }
-            }
+            // `not_after` is the last valid second.
+            () = crate::clock::wait_until_after(until) => return,
         }
     }
 }

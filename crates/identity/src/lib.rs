@@ -32,6 +32,7 @@ mod rotation;
 mod signed;
 mod svid;
 
+mod clock;
 mod credentials;
 mod expiring_stream;
 mod expiry;

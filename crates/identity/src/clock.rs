@@ -1,0 +1,128 @@
+//! Waits for a time of the wall clock, which may jump: it is set, or the machine was suspended.
+//!
+//! One thread watches for that on behalf of the process, so an idle connection needs no timer that fires every second.
+
+use std::sync::LazyLock;
+use std::time::{Duration, Instant, SystemTime};
+
+use tokio::sync::watch;
+
+/// How often the two clocks are compared.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// So far they may move apart unnoticed.
+const TOLERANCE: Duration = Duration::from_millis(200);
+
+/// Changes after each jump. Closed if there is no thread to watch.
+static JUMPS: LazyLock<watch::Receiver<()>> = LazyLock::new(|| {
+    let (jumps, watching) = watch::channel(());
+    let mut reference = Reading::now();
+    let watcher = std::thread::Builder::new().name("clock".to_owned()).spawn(move || {
+        loop {
+            #[expect(clippy::disallowed_methods, reason = "this thread has no runtime, and outlives all of them")]
+            std::thread::sleep(CHECK_INTERVAL);
+            let now = Reading::now();
+            if now.has_jumped_since(reference) {
+                reference = now;
+                jumps.send_replace(());
+            }
+        }
+    });
+    if let Err(error) = watcher {
+        tracing::warn!(%error, "no thread watches the clock, so each connection does");
+    }
+    watching
+});
+
+/// Both clocks at one moment.
+#[derive(Clone, Copy)]
+struct Reading {
+    wall: SystemTime,
+    monotonic: Instant,
+}
+
+impl Reading {
+    fn now() -> Self {
+        Self { wall: SystemTime::now(), monotonic: Instant::now() }
+    }
+
+    fn has_jumped_since(self, earlier: Self) -> bool {
+        let expected = earlier.wall + self.monotonic.duration_since(earlier.monotonic);
+        self.wall.duration_since(expected).unwrap_or_else(|behind| behind.duration()) > TOLERANCE
+    }
+}
+
+/// Resolves when the wall clock has passed `time`, less than a second late. It always pauses, so it may be called in a loop.
+pub(crate) async fn wait_until_after(time: SystemTime) {
+    wait_on(time, SystemTime::now, JUMPS.clone()).await;
+}
+
+async fn wait_on(time: SystemTime, now: impl Fn() -> SystemTime, mut jumps: watch::Receiver<()>) {
+    let mut left = time.duration_since(now()).unwrap_or_default();
+    loop {
+        let jumped = async {
+            if jumps.changed().await.is_err() {
+                tokio::time::sleep(CHECK_INTERVAL).await;
+            }
+        };
+        // A little longer, or the clock may show just `time`.
+        let _due = tokio::time::timeout(left + Duration::from_millis(20), jumped).await;
+        let Ok(still) = time.duration_since(now()) else { return };
+        left = still;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::cell::Cell;
+
+    use super::*;
+
+    const HOUR: Duration = Duration::from_secs(3600);
+
+    #[test]
+    fn a_jump_is_what_the_monotonic_clock_does_not_account_for() {
+        let first = Reading::now();
+        for (wall_ms, expected) in [(10_000, false), (10_150, false), (9_850, false), (10_300, true), (0, true)] {
+            let (wall, monotonic) = (Duration::from_millis(wall_ms), Duration::from_secs(10));
+            let later = Reading { wall: first.wall + wall, monotonic: first.monotonic + monotonic };
+            assert_eq!(later.has_jumped_since(first), expected, "{wall_ms}");
+        }
+    }
+
+    /// How long a wait for three hours takes, and how often it reads a clock that is set ahead after one.
+    async fn wait(ahead: Duration, is_watched: bool) -> (u64, u32) {
+        let (began, reads) = (tokio::time::Instant::now(), Cell::new(0));
+        let now = || {
+            reads.set(reads.get() + 1);
+            SystemTime::UNIX_EPOCH + began.elapsed() + if began.elapsed() >= HOUR { ahead } else { Duration::ZERO }
+        };
+        let (jumps, watching) = watch::channel(());
+        let jumps = is_watched.then_some(jumps);
+        let jump = async {
+            tokio::time::sleep(HOUR).await;
+            jumps.iter().for_each(|jumps| jumps.send_replace(()));
+        };
+        tokio::join!(wait_on(SystemTime::UNIX_EPOCH + 3 * HOUR, now, watching), jump);
+        (began.elapsed().as_secs(), reads.get())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_wait_reads_the_clock_only_at_its_ends_and_after_a_jump() {
+        assert_eq!(wait(Duration::ZERO, true).await, (3 * 3600, 3));
+        assert_eq!(wait(HOUR, true).await, (2 * 3600, 3));
+        assert_eq!(wait(5 * HOUR, true).await, (3600, 2));
+    }
+
+    /// A certificate is valid during all of its last second, in which its connections ask again and again.
+    #[tokio::test(start_paused = true)]
+    async fn a_time_that_has_passed_still_lets_other_tasks_run() {
+        let other = tokio::spawn(async {});
+        wait_until_after(SystemTime::UNIX_EPOCH).await;
+        assert!(other.is_finished());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn without_the_thread_a_jump_is_still_noticed() {
+        assert_eq!(wait(5 * HOUR, false).await.0, 3600);
+    }
+}
