@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::agent::certificate_authority_server::CertificateAuthorityServer;
+use discovery::keep_alive;
 use discovery::server::{Server, Snapshot, accept_anonymous, accept_mtls};
 use hub_client::MemberFile;
 use identity::{ClusterCa, Credentials, PeerPolicy, TrustBundles};
@@ -48,8 +49,6 @@ const ALPN: &[&[u8]] = &[b"h2"];
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long the exit waits for the release of the Lease. Without one the Lease expires.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(4);
-/// An idle client that vanished silently is noticed after two of these.
-const KEEP_ALIVE: Duration = Duration::from_secs(5);
 
 /// The open listeners.
 #[derive(Debug)]
@@ -337,8 +336,12 @@ async fn listen(config: &Config) -> Result<Listeners, RunError> {
         let bound = telemetry::listen(address).await;
         bound.map_err(|source| RunError::Listen { field, address, source })
     };
+    let discovery = open("discovery", config.listen.discovery).await?;
+    if let Err(error) = keep_alive::set_tcp_keep_alive(&discovery) {
+        tracing::warn!(%error, "the listener for discovery has no TCP keep-alive");
+    }
     Ok(Listeners {
-        discovery: open("discovery", config.listen.discovery).await?,
+        discovery,
         ca: open("ca", config.listen.ca).await?,
         admin: open("admin", config.listen.admin).await?,
         webhook: match config.listen.webhook {
@@ -395,8 +398,8 @@ async fn serve_all(
 /// A gRPC server with the limits of all listeners.
 fn grpc_server() -> tonic::transport::Server {
     tonic::transport::Server::builder()
-        .http2_keepalive_interval(Some(KEEP_ALIVE))
-        .http2_keepalive_timeout(Some(KEEP_ALIVE))
+        .http2_keepalive_interval(Some(keep_alive::PING_INTERVAL))
+        .http2_keepalive_timeout(Some(keep_alive::PING_TIMEOUT))
         .max_concurrent_streams(16)
         .http2_max_header_list_size(HTTP2_BOUNDS.header_list)
         .http2_max_pending_accept_reset_streams(Some(HTTP2_BOUNDS.pending_accept_resets))

@@ -125,6 +125,36 @@ fn quick_a_dead_cluster_is_used_by_nobody_and_returns_as_it_was() {
     });
 }
 
+/// Pings alone would take 35 s.
+#[test]
+fn quick_a_sidecar_and_its_agent_notice_in_10_s_that_the_other_has_vanished() {
+    with_netns_fleet(FILE, async |scenario| {
+        let agent = (scenario.fleet.cluster("east").unwrap().agent, 15020).into();
+        let sidecar = (scenario.fleet.pod("east/web-1").unwrap().1.ip, 15020).into();
+        let in_pod =
+            async |command: &[&str]| scenario.ok(&[&["fleet", "exec", "east/web-1", "--"], command].concat()).await;
+        let both_show = async |connected: bool, within| {
+            eventually(&format!("both show connected: {connected}"), within, async || {
+                let clients = fleet::http::get_json(agent, "/debug/clients", 5 * SECOND).await.unwrap().to_string();
+                let (_, metrics) = fleet::http::get(sidecar, "/metrics", 5 * SECOND).await.unwrap();
+                let metrics = String::from_utf8_lossy(&metrics);
+                let of_sidecar =
+                    metrics.lines().any(|line| line.starts_with("isthmus_discovery_connected") && line.ends_with(" 1"));
+                let shown = [clients.contains("default/web-1"), of_sidecar];
+                if shown == [connected; 2] { Ok(()) } else { Err(format!("agent, sidecar: {shown:?}")) }
+            })
+            .await;
+        };
+        both_show(true, 10 * SECOND).await;
+        let rules = "table inet cut { chain in { type filter hook input priority 0; tcp sport 15010 drop; }; \
+                     chain out { type filter hook postrouting priority 0; tcp dport 15010 drop; }; }";
+        in_pod(&["nft", rules]).await;
+        both_show(false, 15 * SECOND).await;
+        in_pod(&["nft", "delete table inet cut"]).await;
+        both_show(true, 20 * SECOND).await;
+    });
+}
+
 #[test]
 fn a_stale_cluster_is_used_and_its_age_shown() {
     with_netns_fleet(FILE, async |scenario| {

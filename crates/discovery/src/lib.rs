@@ -17,6 +17,7 @@
 
 pub mod client;
 mod endpoints;
+pub mod keep_alive;
 mod kind;
 mod resource;
 pub mod server;

@@ -14,10 +14,10 @@ use tokio_rustls::client::TlsStream;
 use tokio_rustls::rustls::ClientConfig;
 use tonic::transport::{Channel, Endpoint, Uri};
 
+use crate::keep_alive::{PING_INTERVAL, PING_TIMEOUT, set_tcp_keep_alive};
+
 /// Bound on TCP connect and, separately, on the TLS handshake.
 const TIMEOUT: Duration = Duration::from_secs(5);
-/// An agent that is unresponsive for one interval and one timeout is gone.
-const KEEP_ALIVE: Duration = Duration::from_secs(5);
 /// Delays between attempts to reach an agent.
 pub(crate) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(5));
 /// ALPN of gRPC.
@@ -45,8 +45,8 @@ pub(crate) async fn connect(
     let endpoint = Endpoint::from_shared(format!("http://{address}"))
         .map_err(|source| ConnectError::Address { address: address.to_owned(), source })?
         .connect_timeout(2 * TIMEOUT)
-        .http2_keep_alive_interval(KEEP_ALIVE)
-        .keep_alive_timeout(KEEP_ALIVE)
+        .http2_keep_alive_interval(PING_INTERVAL)
+        .keep_alive_timeout(PING_TIMEOUT)
         .keep_alive_while_idle(true);
     let (target, credentials) = (address.to_owned(), credentials.clone());
     let connector = tower::service_fn(move |_: Uri| {
@@ -67,6 +67,7 @@ async fn dial(
 ) -> io::Result<TokioIo<ExpiringStream<TlsStream<TcpStream>>>> {
     let tcp = tokio::time::timeout(TIMEOUT, dialer.connect_to(&address)).await??;
     tcp.set_nodelay(true)?;
+    set_tcp_keep_alive(&tcp)?;
     let (tls, peer) = identity::connect_tls(config, tcp, TIMEOUT).await.map_err(io::Error::other)?;
     if let Some(other_ca) = other_ca
         && identity::is_from_other_ca(&peer.id, peer.chain(), &credentials.bundles())
