@@ -12,6 +12,7 @@ mod hash;
 mod head;
 mod http1_scanner;
 mod http2_bounds;
+mod inspection;
 mod multiplexing;
 mod outlier;
 mod path;
@@ -41,6 +42,7 @@ pub use head::{
 };
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PREMATURE_RESET_WINDOW, has_too_many_premature_resets};
+pub use inspection::{needs_host_header, needs_sni};
 pub use multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
     select_connection, should_dial_ahead,

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use mesh::model::{Protocol, Reason, View};
-use mesh::request::{RouteDecision, RouteOutcome};
+use mesh::request::{RouteDecision, RouteOutcome, needs_host_header, needs_sni};
 use tokio::io::AsyncReadExt;
 
 use super::connect::EarlyData;
@@ -58,7 +58,7 @@ impl Engine {
         let (mut view, ingress) = (self.view(), IngressKind::Captured(original_dst.clone()));
         let decision = self.decide_connection(&mut view, &original_dst.host, original_dst.port, &ingress).await;
         let in_mesh = !matches!(decision.outcome, RouteOutcome::Passthrough);
-        let by_host = is_unknown_address(&decision, &original_dst) && has_http(&view, original_dst.port);
+        let by_host = needs_host_header(&view, &decision, &original_dst.host, original_dst.port);
         let of_requests = if by_host || original_dst.transparent {
             IngressKind::CapturedByHost(original_dst.clone())
         } else {
@@ -118,7 +118,7 @@ impl Engine {
         }
         // The client may have been silent for long.
         let (mut view, to) = (self.view(), &captured.original_dst);
-        if !needs_sni(&view, &captured.decision, to) {
+        if !needs_sni(&view, &captured.decision, &to.host) {
             return Ok(Handling::Opaque(flow));
         }
         drop(flow);
@@ -134,7 +134,7 @@ impl Engine {
         Captured { original_dst, mut decision, .. }: Captured,
     ) -> io::Result<Handling> {
         let mut ingress = IngressKind::Captured(original_dst.clone());
-        let (hello, first) = match needs_sni(&view, &decision, &original_dst) {
+        let (hello, first) = match needs_sni(&view, &decision, &original_dst.host) {
             true => sni::read(io, PROTOCOL_DETECTION_TIMEOUT).await.map(|(hello, first)| (Some(hello), first))?,
             false => (None, Bytes::new()),
         };
@@ -162,28 +162,4 @@ impl Captured {
 
 async fn peek(io: &mut Rewind<BoxedStream>, timeout: std::time::Duration) -> io::Result<SniffResult> {
     sniff(io, timeout).await.inspect(|sniffed| io.unread(sniffed.first.clone()))
-}
-
-/// Whether a ClientHello may decide where a flow goes: the host has TLS rules, or the destination is an unknown address
-/// while there are hosts that only names tell apart.
-fn needs_sni(view: &View, decision: &RouteDecision, original_dst: &OriginalDestination) -> bool {
-    let service = decision.service.as_ref();
-    let service = service.and_then(|name| view.services.get(name).or_else(|| view.service_entries.get(name)));
-    let by_rule = service.is_some_and(|service| {
-        let routes = service.config.routes.iter().chain(service.config.clusterset_routes.iter().flatten());
-        routes.into_iter().any(|routes| !routes.tls.is_empty())
-    });
-    by_rule || (is_unknown_address(decision, original_dst) && !view.service_entries.is_empty())
-}
-
-/// Whether a known service or ServiceEntry may use HTTP on this port. Elsewhere an unknown address may belong to a server
-/// that speaks first, and bytes are relayed unchanged.
-fn has_http(view: &View, port: u16) -> bool {
-    let may_speak = |protocol: Protocol| protocol.is_http() || protocol == Protocol::Auto;
-    let mut known = view.services.values().chain(view.service_entries.values());
-    known.any(|service| service.port(port).is_some_and(|port| may_speak(port.protocol)))
-}
-
-fn is_unknown_address(decision: &RouteDecision, original_dst: &OriginalDestination) -> bool {
-    original_dst.host.parse::<std::net::IpAddr>().is_ok() && decision.reasons.contains(&Reason::NotInMesh)
 }
