@@ -87,7 +87,8 @@ pub(crate) fn install(arguments: &Arguments) {
 
 /// The files of the servers, and their configuration.
 pub(crate) fn files() -> TempDir {
-    let files = tempfile::tempdir().expect("a directory");
+    // In tmpfs the holes of a file are one page of zeros. Elsewhere the first to download a part would pay for its cache.
+    let files = tempfile::tempdir_in("/dev/shm").expect("a directory in /dev/shm");
     let here = files.path().display();
     let small = "x".repeat(SMALL);
     // A gRPC message of that size: not compressed, and its length in four bytes.
