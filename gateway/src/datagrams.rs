@@ -99,6 +99,7 @@ impl FlowDatagrams {
             let (window, rtt) = (congestion_window(connection), connection.rtt());
             mesh::transport::max_queued_datagram_bytes(window, rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
         };
+        // The first test saves the connection's locks in the second.
         if waiting > MIN_QUEUED_BYTES && waiting > most_waiting() {
             return SendOutcome::Dropped;
         }

@@ -4,13 +4,15 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
+use bytes::Bytes;
 use mesh::transport::{DecayingByteCount, FlowClass, StalledFlow, Transport, stalled_to_reset};
+use proxy::copy::ChunkStream;
 use proxy::hbone::H2Io;
 use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -142,6 +144,22 @@ impl AsyncWrite for TunnelIo {
             }
             TransportStream::Tcp(io) => Pin::new(io).poll_shutdown(cx),
         }
+    }
+}
+
+/// Chunks are read by copying: those of QUIC are as small as its packets.
+impl ChunkStream for TunnelIo {
+    fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
+        let before = chunk.len();
+        match &mut self.wire {
+            // It keeps no state of its own, and leaves in the chunk what was not written.
+            TransportStream::Quic { send, .. } => {
+                ready!(pin!(send.write_chunks(std::slice::from_mut(chunk))).poll(cx))?;
+            }
+            TransportStream::Tcp(io) => ready!(io.poll_write_chunk(cx, chunk))?,
+        }
+        self.record_bytes(before - chunk.len());
+        Poll::Ready(Ok(()))
     }
 }
 

@@ -241,6 +241,7 @@ pub(crate) fn http2_settings() -> hbone::Settings {
         max_concurrent_streams: STREAMS_PER_CONNECTION,
         stream_window: u32::try_from(STREAM_WINDOW).unwrap_or(u32::MAX),
         connection_window: u32::try_from(CONNECTION_WINDOW_MAX).unwrap_or(u32::MAX),
+        max_frame: hbone::WAN_FRAME,
         // CONNECT and nothing else: the tunnel header is a frame on the stream.
         max_header_list: 4 * 1024,
         // Probes detect unresponsive connections, as on QUIC; pings only close dead ones.

@@ -4,22 +4,22 @@
 //! ends both: the caller then resets the two streams ([`CopyOutcome::error`] is set), so that a reset is never turned
 //! into a clean end. Dropping an [`crate::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
 
+mod chunks;
+
 use std::future::poll_fn;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use bytes::Bytes;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep_until};
 
 use crate::when_woken::when_woken;
 
-/// A buffer's first size in bytes; most flows never need more.
-const BUFFER_MIN: usize = 16 * 1024;
-/// A buffer's last size in bytes; it doubles towards it while reads fill it.
-const BUFFER_MAX: usize = 256 * 1024;
+pub use chunks::{ChunkBuffer, ChunkStream};
+
 /// How often a copy reports its progress; Istio's interval for TCP metrics is 5 to 15 s.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -58,20 +58,20 @@ pub struct CopyOutcome {
 
 /// Copies until both directions ended, one failed, or no byte moved for `idle`.
 ///
-/// Takes streams by value or by `&mut`. Cancelling it loses bytes that are in its buffers.
-pub async fn copy_bidirectional<A, B>(mut a: A, mut b: B, idle: Option<Duration>) -> CopyOutcome
-where
-    A: AsyncRead + AsyncWrite + Unpin,
-    B: AsyncRead + AsyncWrite + Unpin,
-{
+/// Cancelling it loses bytes that are in its buffers.
+pub async fn copy_bidirectional(
+    a: &mut dyn ChunkStream,
+    b: &mut dyn ChunkStream,
+    idle: Option<Duration>,
+) -> CopyOutcome {
     let mut copy = BidirectionalCopy::default();
     loop {
         let moved = copy.progress();
         let error = match idle {
-            None => copy.run(&mut a, &mut b).await,
+            None => copy.run(a, b).await,
             // The deadline restarts only when it fires and bytes have moved meanwhile: cheaper than on every byte.
             Some(idle) => tokio::select! {
-                error = copy.run(&mut a, &mut b) => error,
+                error = copy.run(a, b) => error,
                 () = sleep_until(Instant::now() + idle) => {
                     if copy.progress() != moved {
                         continue;
@@ -86,23 +86,19 @@ where
 
 /// Like [`copy_bidirectional`], and reports its progress every [`REPORT_INTERVAL`], if there is any. The copy itself reads no
 /// clock: one timer serves the reports and the idle time.
-pub(crate) async fn copy_reporting<A, B>(
-    mut a: A,
-    mut b: B,
+pub(crate) async fn copy_reporting(
+    a: &mut dyn ChunkStream,
+    b: &mut dyn ChunkStream,
     idle: Option<Duration>,
     mut report: impl FnMut(CopyProgress),
-) -> CopyOutcome
-where
-    A: AsyncRead + AsyncWrite + Unpin,
-    B: AsyncRead + AsyncWrite + Unpin,
-{
+) -> CopyOutcome {
     let mut copy = BidirectionalCopy::default();
     let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
     loop {
         let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
         let wake = deadline.map_or(report_at, |deadline| deadline.min(report_at));
         let error = tokio::select! {
-            error = copy.run(&mut a, &mut b) => error,
+            error = copy.run(a, b) => error,
             () = when_woken(sleep_until(wake)) => {
                 if copy.progress() != moved {
                     (moved, quiet_since) = (copy.progress(), Instant::now());
@@ -140,11 +136,7 @@ impl BidirectionalCopy {
     }
 
     /// Goes on until both directions ended (`None`) or one failed. Cancelling it loses nothing.
-    async fn run<A, B>(&mut self, a: &mut A, b: &mut B) -> Option<io::Error>
-    where
-        A: AsyncRead + AsyncWrite + Unpin,
-        B: AsyncRead + AsyncWrite + Unpin,
-    {
+    async fn run(&mut self, a: &mut dyn ChunkStream, b: &mut dyn ChunkStream) -> Option<io::Error> {
         poll_fn(|cx| self.poll(cx, a, b)).await
     }
 
@@ -159,11 +151,12 @@ impl BidirectionalCopy {
     }
 
     /// Ready when both directions ended (`None`) or one failed.
-    fn poll<A, B>(&mut self, cx: &mut Context<'_>, a: &mut A, b: &mut B) -> Poll<Option<io::Error>>
-    where
-        A: AsyncRead + AsyncWrite + Unpin,
-        B: AsyncRead + AsyncWrite + Unpin,
-    {
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+        a: &mut dyn ChunkStream,
+        b: &mut dyn ChunkStream,
+    ) -> Poll<Option<io::Error>> {
         let forward = self.forward.poll(cx, a, b);
         if self.forward.ended {
             self.closed_by.get_or_insert(Side::A);
@@ -197,11 +190,9 @@ enum CopyError {
 /// One direction: a buffer between a reader and a writer.
 #[derive(Default)]
 struct Direction {
-    /// Empty until the first read.
-    buffer: Box<[u8]>,
-    /// The bytes of `buffer` that are read but not written: `start..end`.
-    start: usize,
-    end: usize,
+    buffer: ChunkBuffer,
+    /// Read, and not written yet.
+    chunk: Bytes,
     /// Bytes passed to the writer.
     written: u64,
     /// The reader ended.
@@ -213,27 +204,32 @@ struct Direction {
 }
 
 impl Direction {
-    fn poll<R, W>(&mut self, cx: &mut Context<'_>, reader: &mut R, writer: &mut W) -> Poll<Result<(), CopyError>>
-    where
-        R: AsyncRead + Unpin,
-        W: AsyncWrite + Unpin,
-    {
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut dyn ChunkStream,
+        writer: &mut dyn ChunkStream,
+    ) -> Poll<Result<(), CopyError>> {
         while !self.shut {
-            if self.start < self.end {
-                let bytes = &self.buffer[self.start..self.end];
-                let count = ready!(Pin::new(&mut *writer).poll_write(cx, bytes)).map_err(CopyError::Write)?;
-                if count == 0 {
+            if !self.chunk.is_empty() {
+                let before = self.chunk.len();
+                ready!(writer.poll_write_chunk(cx, &mut self.chunk)).map_err(CopyError::Write)?;
+                if self.chunk.len() == before {
                     return Poll::Ready(Err(CopyError::Write(io::ErrorKind::WriteZero.into())));
                 }
-                self.start += count;
-                self.written += count as u64;
+                self.written += (before - self.chunk.len()) as u64;
                 self.unflushed = true;
             } else if self.ended {
                 ready!(Pin::new(&mut *writer).poll_shutdown(cx)).map_err(CopyError::Write)?;
                 self.shut = true;
             } else {
-                match self.poll_fill(cx, reader) {
-                    Poll::Ready(filled) => filled.map_err(CopyError::Read)?,
+                // An empty chunk may still hold the buffer.
+                self.chunk = Bytes::new();
+                match reader.poll_read_chunk(cx, &mut self.buffer) {
+                    Poll::Ready(chunk) => {
+                        self.chunk = chunk.map_err(CopyError::Read)?;
+                        self.ended = self.chunk.is_empty();
+                    }
                     Poll::Pending => {
                         if self.unflushed {
                             ready!(Pin::new(&mut *writer).poll_flush(cx)).map_err(CopyError::Write)?;
@@ -246,32 +242,23 @@ impl Direction {
         }
         Poll::Ready(Ok(()))
     }
-
-    fn poll_fill<R: AsyncRead + Unpin>(&mut self, cx: &mut Context<'_>, reader: &mut R) -> Poll<io::Result<()>> {
-        // The last read filled the buffer: the flow is fast, so the next read may take more.
-        if self.buffer.is_empty() || (self.end == self.buffer.len() && self.end < BUFFER_MAX) {
-            self.buffer = vec![0; (self.buffer.len() * 2).clamp(BUFFER_MIN, BUFFER_MAX)].into_boxed_slice();
-        }
-        (self.start, self.end) = (0, 0);
-        let mut buffer = ReadBuf::new(&mut self.buffer);
-        ready!(Pin::new(reader).poll_read(cx, &mut buffer))?;
-        self.end = buffer.filled().len();
-        self.ended = self.end == 0;
-        Poll::Ready(Ok(()))
-    }
 }
 
 #[cfg(test)]
 mod tests {
-    use tokio::io::{AsyncReadExt, AsyncWriteExt, duplex};
+    use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf, duplex};
 
     use super::*;
+
+    async fn copy(mut a: impl ChunkStream, mut b: impl ChunkStream, idle: Option<Duration>) -> CopyOutcome {
+        copy_bidirectional(&mut a, &mut b, idle).await
+    }
 
     #[tokio::test]
     async fn each_direction_ends_on_its_own() {
         let (mut client, a) = duplex(1024);
         let (b, mut server) = duplex(1024);
-        let copy = tokio::spawn(copy_bidirectional(a, b, None));
+        let copy = tokio::spawn(copy(a, b, None));
         client.write_all(b"question").await.unwrap();
         client.shutdown().await.unwrap();
         let mut question = String::new();
@@ -294,14 +281,15 @@ mod tests {
         let (b, server) = duplex(1024);
         drop(server);
         client.write_all(b"lost").await.unwrap();
-        let outcome = copy_bidirectional(a, tokio_test_reader(b), None).await;
+        let outcome = copy(a, tokio_test_reader(b), None).await;
         assert_eq!(outcome.closed_by, Side::B);
         assert!(outcome.error.is_some());
     }
 
     /// A stream whose reads never end, so that only its writes can fail.
-    fn tokio_test_reader<W: AsyncWrite + Unpin>(writer: W) -> impl AsyncRead + AsyncWrite + Unpin {
+    fn tokio_test_reader<W: AsyncWrite + Unpin + Send>(writer: W) -> impl ChunkStream {
         struct Endless<W>(W);
+        impl<W: AsyncWrite + Unpin + Send> ChunkStream for Endless<W> {}
         impl<W: Unpin> AsyncRead for Endless<W> {
             fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, _: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
                 Poll::Pending
@@ -325,7 +313,7 @@ mod tests {
     async fn an_idle_copy_ends_and_a_moving_one_does_not() {
         let (mut client, a) = duplex(1024);
         let (b, mut server) = duplex(1024);
-        let copy = tokio::spawn(copy_bidirectional(a, b, Some(Duration::from_secs(10))));
+        let copy = tokio::spawn(copy(a, b, Some(Duration::from_secs(10))));
         for _ in 0..5 {
             tokio::time::sleep(Duration::from_secs(8)).await;
             client.write_all(b"x").await.unwrap();
@@ -339,13 +327,14 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_long_copy_reports_its_progress_and_still_ends_when_idle() {
-        let (mut client, a) = duplex(1024);
-        let (b, mut server) = duplex(1024);
+        let (mut client, mut a) = duplex(1024);
+        let (mut b, mut server) = duplex(1024);
         let (tx, mut rx) = tokio::sync::mpsc::unbounded_channel();
         let idle = Duration::from_secs(35);
         let started = Instant::now();
-        let copy =
-            tokio::spawn(copy_reporting(a, b, Some(idle), move |moved| tx.send((Instant::now(), moved)).unwrap()));
+        let copy = tokio::spawn(async move {
+            copy_reporting(&mut a, &mut b, Some(idle), |moved| tx.send((Instant::now(), moved)).unwrap()).await
+        });
         for _ in 0..2 {
             client.write_all(b"xyz").await.unwrap();
             server.read_exact(&mut [0; 3]).await.unwrap();
@@ -367,7 +356,7 @@ mod tests {
         let sent: Vec<u8> = (0..3_000_000u32).map(|i| (i % 251) as u8).collect();
         let (mut client, a) = duplex(1 << 20);
         let (b, mut server) = duplex(1 << 20);
-        tokio::spawn(copy_bidirectional(a, b, None));
+        tokio::spawn(copy(a, b, None));
         let expected = sent.clone();
         tokio::spawn(async move {
             client.write_all(&sent).await.unwrap();

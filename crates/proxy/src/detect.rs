@@ -10,8 +10,9 @@ use mesh::request::HEAD_MAX;
 pub use mesh::request::HTTP2_PREFACE;
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 
+use crate::copy::{ChunkBuffer, ChunkStream};
 use crate::delegate::delegate_async_write;
-use crate::stream::AbortableStream;
+use crate::stream::{AbortableStream, BoxedStream};
 
 /// How long an undeclared port waits for its client before it connects to the application (design: point 4).
 pub const PROTOCOL_DETECTION_TIMEOUT: Duration = Duration::from_millis(100);
@@ -188,7 +189,20 @@ impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
 
 delegate_async_write!(Rewind);
 
-impl<T: AbortableStream> AbortableStream for Rewind<T> {
+impl ChunkStream for Rewind<BoxedStream> {
+    fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
+        match self.first.is_empty() && self.error.is_none() {
+            true => self.inner.poll_read_chunk(cx, buffer),
+            false => buffer.poll_read(cx, self),
+        }
+    }
+
+    fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
+        self.inner.poll_write_chunk(cx, chunk)
+    }
+}
+
+impl AbortableStream for Rewind<BoxedStream> {
     fn abort(&self) {
         self.inner.abort();
     }

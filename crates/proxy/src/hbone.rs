@@ -58,7 +58,7 @@ impl Default for Settings {
             stream_window: 1 << 20,
             // Many times the stream window, so that a few slow readers do not stall the others.
             connection_window: 32 << 20,
-            max_frame: 16 * 1024,
+            max_frame: LOCAL_FRAME,
             // Room for the base64 of a tunnel header and everything else.
             max_header_list: 32 * 1024,
             handshake_timeout: Duration::from_secs(5),
@@ -78,6 +78,7 @@ impl Settings {
         Self {
             stream_window: WAN_STREAM_WINDOW,
             connection_window: WAN_CONNECTION_WINDOW,
+            max_frame: WAN_FRAME,
             ping_idle: WAN_PING_INTERVAL,
             ping_in_use: WAN_PING_INTERVAL,
             ping_timeout: WAN_PING_TIMEOUT,
@@ -86,6 +87,11 @@ impl Settings {
     }
 }
 
+/// Bytes of the largest frame within a cluster. With its TLS records it fits into one buffer of the kernel (GSO), which
+/// holds 64 KiB with the headers; 64 KiB would take a second, tiny one through the whole stack.
+pub const LOCAL_FRAME: u32 = 62 * 1024;
+/// The same between clusters, the least that HTTP/2 allows: other streams wait behind a frame, 7 ms at 20 Mbit/s.
+pub const WAN_FRAME: u32 = 16 * 1024;
 /// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, four times. A window is released when half of it has
 /// been read, and behind a lost packet nothing is read for another round trip.
 pub const WAN_STREAM_WINDOW: u32 = 4 << 20;

@@ -8,10 +8,10 @@ use std::pin::Pin;
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
 use tokio::net::TcpStream;
 
-use crate::copy::abort_tcp;
+use crate::copy::{ChunkStream, abort_tcp};
 
 /// A stream that can be reset instead of ended cleanly, so that a reset on one side becomes one on the other.
-pub trait AbortableStream: Io {
+pub trait AbortableStream: Io + ChunkStream {
     /// Makes a later drop reset the stream.
     fn abort(&self);
 }
@@ -28,12 +28,6 @@ pub(crate) type BoxedIo = Box<dyn Io>;
 
 /// The future of an `async fn` is compiled in every crate that awaits it, with all that it calls. This one is not.
 pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
-
-impl AbortableStream for BoxedStream {
-    fn abort(&self) {
-        (**self).abort();
-    }
-}
 
 impl AbortableStream for TcpStream {
     fn abort(&self) {

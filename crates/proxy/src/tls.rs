@@ -20,7 +20,12 @@ pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
 pub use subject_alt_names::client_cert_header;
 
+use crate::copy::ChunkStream;
 use crate::stream::AbortableStream;
+
+impl<T: ChunkStream> ChunkStream for tokio_rustls::server::TlsStream<T> {}
+
+impl<T: ChunkStream> ChunkStream for TlsClose<T> {}
 
 impl<T: AbortableStream> AbortableStream for tokio_rustls::server::TlsStream<T> {
     fn abort(&self) {

@@ -142,7 +142,7 @@ async fn join(client: hyper::upgrade::OnUpgrade, server: hyper::upgrade::OnUpgra
         }
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
-    let copied = copy_bidirectional(TokioIo::new(client), TokioIo::new(server), None).await;
+    let copied = copy_bidirectional(&mut TokioIo::new(client), &mut TokioIo::new(server), None).await;
     let mut record = record;
     record.count_received(move || copied.a_to_b);
     let outcome = copied.error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(error.to_string()));

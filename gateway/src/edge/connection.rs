@@ -11,7 +11,7 @@ use proxy::detect::Rewind;
 use proxy::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy_enforcer::{ConnectionAdmission, DownstreamInfo};
-use proxy::stream::{AbortableStream, BoxedStream};
+use proxy::stream::BoxedStream;
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, read_client_hello};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;

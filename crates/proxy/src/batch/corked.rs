@@ -11,6 +11,13 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::spare_buffers::{self, CAPACITY};
 
+/// So many bytes are worth a write of their own, and are not copied.
+const LARGE_WRITE: usize = CAPACITY / 2;
+
+/// After reading so many bytes in a row it lets other tasks run. HTTP/2 would otherwise read a whole window before any of it
+/// is passed on, while the peer waits and the bytes leave the CPU's cache. Below TLS a pending read would not reach it.
+const TURN: usize = CAPACITY;
+
 /// A stream that puts off flushes: it wakes the task, and writes when that has nothing left to read. No timer is involved;
 /// what other tasks add in between goes out with the same write.
 ///
@@ -22,6 +29,8 @@ pub(crate) struct Corked<T> {
     /// How much of the buffer was written.
     written: usize,
     flush: Flush,
+    /// Bytes since a read was last pending.
+    read_in_turn: usize,
 }
 
 #[derive(PartialEq, Eq)]
@@ -41,7 +50,7 @@ impl<T> Corked<T> {
 
     /// Passes everything on until [`Corked::cork`].
     pub(crate) fn open(inner: T) -> Self {
-        Self { inner, is_corked: false, buffer: Vec::new(), written: 0, flush: Flush::Done }
+        Self { inner, is_corked: false, buffer: Vec::new(), written: 0, flush: Flush::Done, read_in_turn: 0 }
     }
 
     /// The connection has turned out to be HTTP/2.
@@ -67,16 +76,33 @@ impl<T: AsyncWrite + Unpin> Corked<T> {
         spare_buffers::give_back(&mut self.buffer);
         Poll::Ready(Ok(()))
     }
-}
 
-impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let read = Pin::new(&mut self.inner).poll_read(cx, buf);
-        if read.is_pending() && self.flush == Flush::Due {
+    fn poll_due_flush(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        if self.flush == Flush::Due {
             ready!(self.poll_write_buffer(cx))?;
             ready!(Pin::new(&mut self.inner).poll_flush(cx))?;
             self.flush = Flush::Done;
         }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.is_corked && self.read_in_turn >= TURN {
+            self.read_in_turn = 0;
+            // A peer that has sent all and closed refuses window updates. The rest must be read before that counts.
+            let _later = self.poll_due_flush(cx);
+            cx.waker().wake_by_ref();
+            return Poll::Pending;
+        }
+        let before = buf.filled().len();
+        let read = Pin::new(&mut self.inner).poll_read(cx, buf);
+        if read.is_pending() {
+            self.read_in_turn = 0;
+            ready!(self.poll_due_flush(cx))?;
+        }
+        self.read_in_turn = self.read_in_turn.saturating_add(buf.filled().len() - before);
         read
     }
 }
@@ -95,6 +121,11 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for Corked<T> {
         bufs: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         if !self.is_corked {
+            return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
+        }
+        if bufs.iter().map(|buf| buf.len()).sum::<usize>() >= LARGE_WRITE && self.inner.is_write_vectored() {
+            ready!(self.poll_write_buffer(cx))?;
+            self.flush = Flush::Needed;
             return Pin::new(&mut self.inner).poll_write_vectored(cx, bufs);
         }
         if self.buffer.len() == CAPACITY {
@@ -139,6 +170,7 @@ mod tests {
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use bytes::Bytes;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio_util::io::InspectWriter;
 
     use super::*;
@@ -187,6 +219,39 @@ mod tests {
         assert!(writes(1024, 1 << 20, Corked::open).await >= 32);
         let corked = writes(1024, 1 << 20, Corked::new).await;
         assert!(corked <= 3, "{corked} writes, with those of the handshake");
+    }
+
+    #[tokio::test]
+    async fn a_large_write_is_not_held_back_and_follows_what_was() {
+        let (mut corked, large) = (Corked::new(Vec::new()), vec![2; LARGE_WRITE]);
+        corked.write_all(&[1]).await.unwrap();
+        assert!(corked.inner.is_empty());
+        corked.write_all(&large).await.unwrap();
+        assert!(corked.inner == [&[1], &large[..]].concat());
+        assert_eq!(corked.buffer.capacity(), 0);
+    }
+
+    #[tokio::test]
+    async fn other_tasks_run_while_a_peer_never_stops_sending() {
+        let other = tokio::spawn(async {});
+        // Unlike a socket, a slice knows nothing of tokio's budget.
+        let sent = vec![0; 16 * TURN];
+        let (mut corked, mut received) = (Corked::new(tokio::io::join(&sent[..], Vec::new())), 0);
+        while !other.is_finished() {
+            received += corked.read(&mut [0; 4096]).await.unwrap();
+            assert!(received <= 2 * TURN, "{received} bytes");
+        }
+    }
+
+    #[tokio::test]
+    async fn all_that_a_peer_sent_before_it_closed_is_read_though_writes_fail() {
+        let (mut peer, io) = tokio::io::duplex(8 * TURN);
+        peer.write_all(&vec![0; 4 * TURN]).await.unwrap();
+        drop(peer);
+        let mut corked = Corked::new(io);
+        corked.write_all(b"a window update").await.unwrap();
+        corked.flush().await.unwrap();
+        assert_eq!(corked.read_to_end(&mut Vec::new()).await.unwrap(), 4 * TURN);
     }
 
     #[tokio::test(start_paused = true)]

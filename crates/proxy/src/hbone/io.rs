@@ -12,7 +12,11 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
 
 use super::keep_alive::StreamGuard;
+use crate::copy::{ChunkBuffer, ChunkStream};
 use crate::stream::AbortableStream;
+
+/// A frame of so many bytes is worth a write of its own. Smaller ones are copied together.
+const LARGE_FRAME: usize = 32 * 1024;
 
 /// A flow on an HTTP/2 connection, both directions.
 ///
@@ -44,6 +48,24 @@ impl H2Io {
     /// Ends the stream at once, both directions, with a reason that the peer sees.
     pub fn reset(mut self, reason: Reason) {
         self.writer.reset(reason);
+    }
+}
+
+impl ChunkStream for H2Io {
+    fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
+        let reader = &mut self.reader;
+        if reader.chunk.is_empty() {
+            reader.chunk = ready!(reader.poll_chunk(cx))?.unwrap_or_default();
+        }
+        if reader.chunk.len() < LARGE_FRAME {
+            return buffer.poll_read(cx, reader);
+        }
+        reader.release(reader.chunk.len());
+        Poll::Ready(Ok(std::mem::take(&mut reader.chunk)))
+    }
+
+    fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
+        self.writer.poll_send(cx, chunk.len(), |count| chunk.slice(..count)).map_ok(|count| chunk.advance(count))
     }
 }
 
@@ -104,6 +126,14 @@ impl H2Reader {
         Self { source: Source::Awaiting(body), chunk: Bytes::new(), _in_use: in_use }
     }
 
+    /// Lets the peer send so many more bytes.
+    fn release(&mut self, count: usize) {
+        if let Source::Open(body) = &mut self.source {
+            // Only fails on a stream that is over.
+            let _ = body.flow_control().release_capacity(count);
+        }
+    }
+
     /// The next bytes, whole as they were received; `None` at the end.
     fn poll_chunk(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Option<Bytes>>> {
         loop {
@@ -154,10 +184,7 @@ impl AsyncRead for H2Reader {
             let count = this.chunk.len().min(buffer.remaining());
             buffer.put_slice(&this.chunk[..count]);
             this.chunk.advance(count);
-            if let Source::Open(body) = &mut this.source {
-                // Only fails on a stream that is over.
-                let _ = body.flow_control().release_capacity(count);
-            }
+            this.release(count);
         }
         Poll::Ready(Ok(()))
     }
@@ -184,6 +211,41 @@ impl H2Writer {
         self.stream.send_reset(reason);
     }
 
+    /// Sends as many of `length` bytes as the peer's window allows, which `first` returns by their number.
+    fn poll_send(
+        &mut self,
+        cx: &mut Context<'_>,
+        length: usize,
+        first: impl FnOnce(usize) -> Bytes,
+    ) -> Poll<io::Result<usize>> {
+        if length == 0 {
+            return Poll::Ready(Ok(0));
+        }
+        if self.ended {
+            return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
+        }
+        if self.sent_early > 0 {
+            let count = self.sent_early.min(length);
+            self.sent_early -= count;
+            return Poll::Ready(Ok(count));
+        }
+        loop {
+            let count = self.stream.capacity().min(length);
+            if count > 0 {
+                let sent = self.stream.send_data(first(count), false);
+                return match sent {
+                    Ok(()) => Poll::Ready(Ok(count)),
+                    Err(_) => self.poll_failure(cx).map(Err),
+                };
+            }
+            self.stream.reserve_capacity(length);
+            match ready!(self.stream.poll_capacity(cx)) {
+                Some(Ok(_)) => {}
+                Some(Err(_)) | None => return self.poll_failure(cx).map(Err),
+            }
+        }
+    }
+
     /// Why the stream no longer takes bytes. Call it only when it does not.
     fn poll_failure(&mut self, cx: &mut Context<'_>) -> Poll<io::Error> {
         match ready!(self.stream.poll_reset(cx)) {
@@ -196,32 +258,7 @@ impl H2Writer {
 
 impl AsyncWrite for H2Writer {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        if bytes.is_empty() {
-            return Poll::Ready(Ok(0));
-        }
-        if self.ended {
-            return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into()));
-        }
-        if self.sent_early > 0 {
-            let count = self.sent_early.min(bytes.len());
-            self.sent_early -= count;
-            return Poll::Ready(Ok(count));
-        }
-        loop {
-            let count = self.stream.capacity().min(bytes.len());
-            if count > 0 {
-                let sent = self.stream.send_data(Bytes::copy_from_slice(&bytes[..count]), false);
-                return match sent {
-                    Ok(()) => Poll::Ready(Ok(count)),
-                    Err(_) => self.poll_failure(cx).map(Err),
-                };
-            }
-            self.stream.reserve_capacity(bytes.len());
-            match ready!(self.stream.poll_capacity(cx)) {
-                Some(Ok(_)) => {}
-                Some(Err(_)) | None => return self.poll_failure(cx).map(Err),
-            }
-        }
+        self.poll_send(cx, bytes.len(), |count| Bytes::copy_from_slice(&bytes[..count]))
     }
 
     fn poll_flush(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {

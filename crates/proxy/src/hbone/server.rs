@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
 use super::keep_alive::{StreamCounter, StreamGuard, wait_until_unresponsive};
-use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
+use super::{H2Io, H2Reader, H2Writer, HandshakeError, LOCAL_FRAME, Settings};
 use crate::batch::Corked;
 use crate::stream::BoxedIo;
 use crate::when_woken::when_woken;
@@ -43,7 +43,8 @@ where
         .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)
         .max_local_error_reset_streams(Some(HTTP2_BOUNDS.local_error_resets))
         .max_concurrent_reset_streams(HTTP2_BOUNDS.remembered_resets)
-        .max_send_buffer_size(HTTP2_BOUNDS.send_buffer);
+        // Whole frames, or bulk is cut into a small one behind every few.
+        .max_send_buffer_size(HTTP2_BOUNDS.send_buffer - HTTP2_BOUNDS.send_buffer % LOCAL_FRAME as usize);
     if settings.extended_connect {
         builder.enable_connect_protocol();
     }

@@ -70,6 +70,31 @@ async fn each_direction_ends_on_its_own() {
     assert_eq!(hbone.active_streams(), 0);
 }
 
+/// Large frames are passed on as they are and small ones copied together, also where the windows cut them.
+#[tokio::test]
+async fn a_relayed_flow_arrives_whole_whatever_the_sizes_of_its_frames() {
+    let far = connection(CancellationToken::new(), echo).await;
+    let near = connection(CancellationToken::new(), move |incoming: Incoming| {
+        let far = far.clone();
+        async move {
+            let mut upstream = far.connect("b:1", Vec::new()).await.unwrap().io;
+            crate::copy::copy_bidirectional(&mut incoming.accept(Vec::new()).unwrap(), &mut upstream, None).await;
+        }
+    })
+    .await;
+    let mut io = near.connect("a:1", Vec::new()).await.unwrap().io;
+    let sent: Vec<u8> = (0..5_000_000_u32).map(|number| (number % 251) as u8).collect();
+    let mut rest = &sent[..];
+    for size in [1_000, 70_000, 5_000, 32_768, 32_767, 300_000].into_iter().cycle() {
+        let Some(piece) = rest.split_off(..size.min(rest.len())).filter(|piece| !piece.is_empty()) else { break };
+        io.write_all(piece).await.unwrap();
+    }
+    io.shutdown().await.unwrap();
+    let mut received = Vec::new();
+    io.read_to_end(&mut received).await.unwrap();
+    assert!(received == sent);
+}
+
 #[tokio::test]
 async fn a_refusal_contains_its_headers_and_fails_reads() {
     let hbone = connection(CancellationToken::new(), |incoming: Incoming| async move {

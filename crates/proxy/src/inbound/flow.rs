@@ -166,7 +166,7 @@ impl Engine {
                 tracing::debug!(%error, "a connection failed before its first byte");
             }
             Ok(true) if !client_bytes.is_empty() => {
-                let mut io = Rewind::new(client_bytes, io);
+                let mut io: BoxedStream = Box::new(Rewind::new(client_bytes, io));
                 match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                     Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
                         // Requests use pooled connections; this one is closed unused.
@@ -181,7 +181,15 @@ impl Engine {
                 }
             }
             // The application sent first, or one of the two closed: relay it as opaque.
-            Ok(_) => self.relay(io, Box::new(Rewind::new(app_bytes.freeze(), app)), connection.record, permit).await,
+            Ok(_) => {
+                self.relay(
+                    io,
+                    Box::new(Rewind::<BoxedStream>::new(app_bytes.freeze(), Box::new(app))),
+                    connection.record,
+                    permit,
+                )
+                .await
+            }
         }
     }
 
@@ -196,7 +204,7 @@ impl Engine {
         let mut first = BytesMut::with_capacity(1024);
         let spoke = tokio::time::timeout(self.config.limits.header_timeout, io.read_buf(&mut first)).await;
         if matches!(spoke, Ok(Ok(read)) if read > 0) {
-            let mut io = Rewind::new(first.freeze(), io);
+            let mut io: BoxedStream = Box::new(Rewind::new(first.freeze(), io));
             return match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                 Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
                     self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
@@ -287,7 +295,7 @@ impl Engine {
         self.config.recorder.connection_opened(&record);
         let idle = self.idle_timeout(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
-        let outcome = copy_reporting(&mut io, &mut app, idle, report).await;
+        let outcome = copy_reporting(&mut *io, &mut *app, idle, report).await;
         if outcome.error.is_some() {
             io.abort();
             app.abort();

@@ -155,7 +155,7 @@ impl Engine {
                     tracing::debug!(%error, attempt = attempts.made, "an attempt to connect failed");
                     attempts.record_failure(&chosen, &error);
                     let repeatable = RetrySafety { idempotent: true, replayable: !early.is_in_doubt };
-                    if attempts.retry(chosen, &error, repeatable).await.is_err() || early.is_in_doubt {
+                    if attempts.retry(chosen, &error, repeatable).await.is_err() {
                         return Err(error);
                     }
                 }
@@ -175,9 +175,14 @@ impl Engine {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
-                let io =
-                    open_flow(&lease, &address.ip().to_string(), address.port(), decision, &mut EarlyData::default())
-                        .await?;
+                let io = send_connect(
+                    &lease,
+                    &address.ip().to_string(),
+                    address.port(),
+                    decision,
+                    &mut EarlyData::default(),
+                )
+                .await?;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -195,14 +200,14 @@ impl Engine {
             }
             Target::Remote { expected, .. } => {
                 let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let remote = self.remote_dialer.open_flow(&key, expected, decision.connect_timeout).await?;
+                let remote = self.remote_dialer.open_opaque(&key, expected, decision.connect_timeout).await?;
                 let host = key.service.clusterset_host();
                 let authority = format!("{host}:{}", key.port);
                 let opening = async {
                     let hbone = HboneConnection::handshake(remote.io, &Settings::default().across_clusters())
                         .await
                         .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = open_flow(&hbone, &host, key.port, decision, early).await?;
+                    let io = send_connect(&hbone, &host, key.port, decision, early).await?;
                     Ok((hbone, io))
                 };
                 let (hbone, io) = tokio::select! {
@@ -239,8 +244,8 @@ impl Engine {
     }
 }
 
-/// Opens a flow and waits until the server side is connected.
-async fn open_flow(
+/// Sends the CONNECT of a flow, and waits until the server side is connected.
+async fn send_connect(
     hbone: &HboneConnection,
     host: &str,
     port: u16,
@@ -285,5 +290,5 @@ fn abort_on_identity_expiry(
 
 /// Opaque flows share a connection, so one slow reader must not stall the others.
 fn flow_settings() -> Settings {
-    Settings { stream_window: 1 << 20, connection_window: 16 << 20, max_frame: 64 * 1024, ..Settings::default() }
+    Settings { stream_window: 1 << 20, connection_window: 16 << 20, ..Settings::default() }
 }

@@ -45,7 +45,7 @@ impl RemoteDialer {
 
     /// The same for one opaque flow. Only [`OPENING_FLOWS_MAX`] are opened to one group of servers at once; the others queue,
     /// so that thousands within a second neither fill a server's handshake slots nor starve each other there.
-    pub(super) async fn open_flow(
+    pub(super) async fn open_opaque(
         &self,
         key: &RemoteKey,
         expected: &BTreeSet<SpiffeId>,

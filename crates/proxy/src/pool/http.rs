@@ -24,7 +24,7 @@ use crate::batch::Corked;
 use crate::body::{Body, chain};
 use crate::error::UpstreamError;
 use crate::h2body;
-use crate::hbone::{WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
+use crate::hbone::{LOCAL_FRAME, WAN_FRAME, WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
 use crate::per_view::PerView;
 use crate::serve::STREAM_WINDOW;
 use crate::stream::BoxedIo;
@@ -144,14 +144,15 @@ impl HttpConnection {
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let (stream_window, connection_window) = match parts.via {
-            Some(_) => (WAN_STREAM_WINDOW, WAN_RESPONSES_WINDOW),
-            None => (STREAM_WINDOW, WINDOW),
+        let (stream_window, connection_window, max_frame) = match parts.via {
+            Some(_) => (WAN_STREAM_WINDOW, WAN_RESPONSES_WINDOW, WAN_FRAME),
+            None => (STREAM_WINDOW, WINDOW, LOCAL_FRAME),
         };
         let mut builder = h2::client::Builder::new();
         builder
             .initial_window_size(stream_window)
             .initial_connection_window_size(connection_window)
+            .max_frame_size(max_frame)
             .initial_max_send_streams(INITIAL_STREAMS)
             .max_header_list_size(64 * 1024)
             .enable_push(false);

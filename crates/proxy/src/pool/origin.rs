@@ -14,7 +14,7 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 
-use crate::copy::abort_tcp;
+use crate::copy::{ChunkStream, abort_tcp};
 use crate::error::UpstreamError;
 use crate::stream::AbortableStream;
 use crate::tls::{TlsClose, TlsOriginator};
@@ -59,6 +59,8 @@ impl OriginIo {
         }
     }
 }
+
+impl ChunkStream for OriginIo {}
 
 impl AbortableStream for OriginIo {
     fn abort(&self) {
