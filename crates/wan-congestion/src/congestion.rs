@@ -77,6 +77,8 @@ const BURST_DIVISOR: u64 = 12;
 const BURST_WINDOWS: u64 = 8;
 /// Packets that quinn sends before it reports them.
 const UNREPORTED_PACKETS: u64 = 10;
+/// Round trips after a packet has overtaken others in which these are declared lost.
+const SPURIOUS_ROUNDS: u32 = 2;
 /// Minimum RTT samples for a mean.
 const MIN_RTT_SAMPLES: u32 = 8;
 
@@ -107,6 +109,8 @@ pub struct WanCongestion {
     /// Recent RTTs: the mean of a round is too late while the window doubles.
     recent_min_rtt: RecentMinRtt,
     losses: LossModel,
+    /// Until then packets are declared lost because another has overtaken them, not because of a queue.
+    spurious_until: Instant,
     /// The state of a random number generator.
     rng_state: u64,
 }
@@ -146,6 +150,7 @@ impl WanCongestion {
             rtt: RttEstimator::new(now),
             recent_min_rtt: RecentMinRtt::new(now),
             losses: LossModel::default(),
+            spurious_until: now,
             rng_state: seed | 1,
         }
     }
@@ -210,6 +215,9 @@ impl WanCongestion {
     /// is RFC 9002's persistent congestion: nothing got through for a while.
     pub fn handle_loss(&mut self, now: Instant, sent: Instant, bytes: u64, persistent: bool) {
         self.in_flight = self.in_flight.saturating_sub(bytes);
+        if now < self.spurious_until && bytes > 0 && !persistent {
+            return;
+        }
         self.round.lost += bytes;
         self.round.marked |= bytes == 0;
         self.losses.lost(sent, bytes);
@@ -232,9 +240,12 @@ impl WanCongestion {
             self.ack_aggregation.take(now, bytes, self.rate.get());
         }
         // Packets acknowledged out of order do not measure the RTT of the path.
-        if newest >= self.delivered.newest_sent {
-            self.delivered.newest_sent = newest;
-            let rtt = now.saturating_duration_since(newest);
+        let rtt = now.saturating_duration_since(newest);
+        let is_in_order = newest >= self.delivered.newest_sent;
+        self.delivered.newest_sent = self.delivered.newest_sent.max(newest);
+        if is_in_order && self.rtt.has_overtaken(rtt) {
+            self.spurious_until = now + self.rtt.base_rtt() * SPURIOUS_ROUNDS;
+        } else if is_in_order {
             self.round.rtt.take(rtt);
             self.recent_min_rtt.take(now, rtt, self.rtt.min_rtt() / 4);
             if let Phase::Drain(low) = &mut self.phase

@@ -23,11 +23,13 @@ pub(super) struct RttEstimator {
     /// The mean while this connection had no queue.
     base_rtt: Duration,
     searched_at: Instant,
+    /// The last sample.
+    latest: Duration,
 }
 
 impl RttEstimator {
     pub(super) fn new(now: Instant) -> Self {
-        Self { min_rtt: None, base_rtt: Duration::ZERO, searched_at: now }
+        Self { min_rtt: None, base_rtt: Duration::ZERO, searched_at: now, latest: Duration::ZERO }
     }
 
     /// The minimum; zero before the first.
@@ -44,6 +46,13 @@ impl RttEstimator {
     pub(super) fn indicates_queue(&self, mean: Duration, eager: bool) -> bool {
         let share = if eager { 8 } else { 4 };
         self.min_rtt.is_some() && mean > self.base_rtt + self.base_rtt / share + QUEUE_TOLERANCE
+    }
+
+    /// Takes a sample, and returns whether its packet or acknowledgement has overtaken others: it is far below the base
+    /// and the sample before. On a path that became shorter that holds for the first one only.
+    pub(super) fn has_overtaken(&mut self, sample: Duration) -> bool {
+        let before = std::mem::replace(&mut self.latest, sample);
+        sample + QUEUE_TOLERANCE < before.min(self.base_rtt) * 3 / 4
     }
 
     /// Takes the mean of a round.

@@ -79,6 +79,8 @@ pub(super) struct Path {
     pub(super) queue: f64,
     /// Share of lost packets, in each direction.
     pub(super) loss: f64,
+    /// Share of packets that skip the latency, in each direction.
+    pub(super) reorder: f64,
     /// The latency of a packet is longer or shorter by so much at most.
     pub(super) jitter: Duration,
     /// ACKs that would arrive within this time arrive together.
@@ -98,6 +100,7 @@ impl Path {
             round_trip,
             queue: queue * mbit * 1e6 / 8.0 * round_trip.as_secs_f64(),
             loss: loss_percent / 100.0,
+            reorder: 0.0,
             jitter: Duration::ZERO,
             ack_aggregation: Duration::ZERO,
             receive_pause: Duration::ZERO,
@@ -229,6 +232,11 @@ impl Simulation {
     fn handle(&mut self, event: Event) {
         match event {
             Event::Arrive { flow, number } => {
+                let receiver = &mut self.flows[flow];
+                let is_forgotten = number + u64::from(crate::PACKET_THRESHOLD) + 1 < receiver.expected;
+                if self.path.reorder > 0.0 && (is_forgotten || !receiver.filter.admit(self.now, number)) {
+                    return;
+                }
                 self.tally(flow, |tally| tally.arrived += PACKET);
                 let receiver = &mut self.flows[flow];
                 let in_order = receiver.expected == number;
@@ -267,6 +275,15 @@ impl Simulation {
             return;
         }
         let numbers = std::mem::take(&mut self.flows[flow].unacknowledged);
+        if self.is_reordered() {
+            // It repeats the content of those that it overtakes.
+            let overtaken = self.events.iter().filter_map(|Reverse((.., event))| match event {
+                Event::Acked { flow: of, numbers } if *of == flow => Some(numbers),
+                _ => None,
+            });
+            let numbers = overtaken.flatten().copied().chain(numbers).collect();
+            return self.push(self.now, Event::Acked { flow, numbers });
+        }
         let mut at = self.now + self.path.round_trip / 2;
         if !self.path.ack_aggregation.is_zero() {
             let step = self.path.ack_aggregation.as_nanos();
@@ -447,7 +464,7 @@ impl Simulation {
             tally.waited += waits;
         });
         let jitter = self.path.jitter.mul_f64(2.0 * self.random());
-        let latency = self.path.round_trip / 2 + jitter;
+        let latency = if self.is_reordered() { Duration::ZERO } else { self.path.round_trip / 2 + jitter };
         self.push(self.busy_until + latency.saturating_sub(self.path.jitter), Event::Arrive { flow, number });
     }
 
@@ -461,6 +478,10 @@ impl Simulation {
     fn push(&mut self, at: Instant, event: Event) {
         self.order += 1;
         self.events.push(Reverse((at, self.order, event)));
+    }
+
+    fn is_reordered(&mut self) -> bool {
+        self.path.reorder > 0.0 && self.random() < self.path.reorder
     }
 
     /// 0 to 1, xorshift.

@@ -4,7 +4,7 @@ use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
 use super::{Controller, MAX_ACK_DELAY, PACKET, Tally};
-use crate::LossProbe;
+use crate::{LossProbe, OvertakingFilter};
 
 /// What a flow has to send.
 #[derive(Debug, Clone, Copy)]
@@ -43,6 +43,7 @@ pub(super) struct Flow {
     pub(super) probes: u32,
     pub(super) probe_count: u32,
     pub(super) last_sent: Option<Instant>,
+    pub(super) filter: OvertakingFilter,
     /// The next packet to arrive, in order.
     pub(super) expected: u64,
     /// Packets that have arrived and were not acknowledged yet.
@@ -74,6 +75,7 @@ impl Flow {
             probes: 0,
             probe_count: 0,
             last_sent: None,
+            filter: OvertakingFilter::default(),
             expected: 0,
             unacknowledged: Vec::new(),
             wake: None,

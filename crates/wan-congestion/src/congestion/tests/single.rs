@@ -129,6 +129,23 @@ fn a_receiver_that_takes_batches_costs_neither_rate_nor_much_delay() {
     }
 }
 
+/// Such a packet makes quinn declare those lost that it overtook. Taken for a full queue, that left a median of 54.
+#[test]
+fn packets_that_overtake_others_are_no_congestion() {
+    let rate = |seed: u64| {
+        let path = Path { reorder: 0.01, receive_pause: Duration::from_millis(4), ..Path::new(100.0, 80, 1.0, 0.0) };
+        let simulation = Simulation::new(path, seed * 7_919);
+        let controller = ours(&simulation, seed);
+        let mut simulation = simulation.flow(controller, Application::Bulk, 0, 5_000);
+        simulation.run(5_000);
+        simulation.between(0, 0, 5_000).mbit(5_000)
+    };
+    let mut rates: Vec<f64> = (1..=20).map(rate).collect();
+    println!("seeds 1 to 20: {rates:.0?} Mbit/s");
+    rates.sort_by(f64::total_cmp);
+    assert!(rates[0] > 30.0 && rates[10] > 70.0, "{rates:.0?}");
+}
+
 #[test]
 fn only_room_for_a_short_burst_is_shown_as_a_larger_window() {
     let (now, packet) = (std::time::Instant::now(), PACKET);
