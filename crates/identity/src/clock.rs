@@ -57,6 +57,7 @@ pub(crate) async fn wait_until_after(time: SystemTime) {
 }
 
 async fn wait_on(time: SystemTime, now: impl Fn() -> SystemTime, mut jumps: watch::Receiver<()>) {
+    jumps.mark_unchanged();
     let mut left = time.duration_since(now()).unwrap_or_default();
     loop {
         let jumped = async {
@@ -119,6 +120,15 @@ mod tests {
         let other = tokio::spawn(async {});
         wait_until_after(SystemTime::UNIX_EPOCH).await;
         assert!(other.is_finished());
+    }
+
+    /// Each wait has a clone of one receiver, which has seen no jump ever.
+    #[tokio::test(start_paused = true)]
+    async fn a_jump_from_before_the_wait_does_not_skip_its_pause() {
+        let ((jumps, watching), began) = (watch::channel(()), tokio::time::Instant::now());
+        jumps.send_replace(());
+        wait_on(SystemTime::UNIX_EPOCH, SystemTime::now, watching).await;
+        assert!(!began.elapsed().is_zero());
     }
 
     #[tokio::test(start_paused = true)]
