@@ -3,8 +3,6 @@
 //!
 //! An edge gateway handles them by its [`PeerHandler`].
 
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 
 use http::{Method, Request, Response};
@@ -21,16 +19,14 @@ use crate::hbone::{self, Incoming, Settings};
 use crate::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::pool::http::END_GRACE;
 use crate::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
-
-/// A boxed future.
-pub type BoxFuture<T> = Pin<Box<dyn Future<Output = T> + Send>>;
+use crate::stream::BoxFuture;
 
 /// Handles what peers send.
 pub trait PeerHandler: Send + Sync + 'static {
     /// A request, still with the mesh's internal headers.
-    fn request(self: Arc<Self>, request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<Response<Body>>;
+    fn request(self: Arc<Self>, request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<'static, Response<Body>>;
     /// A flow, to be accepted or refused.
-    fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<()>;
+    fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
 }
 
 /// Terminates mTLS and serves the peer until it closes, until its certificate expires, or, after `draining`, until all

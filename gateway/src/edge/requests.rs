@@ -13,9 +13,9 @@ use proxy::grpc_web::GrpcWeb;
 use proxy::hbone::Incoming;
 use proxy::listen::{self, AcceptedConnection, Lifecycle};
 use proxy::outbound::{PolicyVerdict, RequestContext};
-use proxy::peers::{self, BoxFuture, PeerHandler};
+use proxy::peers::{self, PeerHandler};
 use proxy::policy_enforcer::{ConnectionRefusal, Refusal};
-use proxy::stream::BoxedStream;
+use proxy::stream::{BoxFuture, BoxedStream};
 use proxy::{headers, reply, serve};
 use tokio::net::TcpListener;
 
@@ -243,7 +243,11 @@ impl MeshConnection {
 }
 
 impl PeerHandler for MeshConnection {
-    fn request(self: Arc<Self>, mut request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<Response<Body>> {
+    fn request(
+        self: Arc<Self>,
+        mut request: Request<Body>,
+        peer: Arc<PeerIdentity>,
+    ) -> BoxFuture<'static, Response<Body>> {
         Box::pin(async move {
             proxy::target::read_headers(&mut request);
             let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
@@ -259,7 +263,7 @@ impl PeerHandler for MeshConnection {
         })
     }
 
-    fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<()> {
+    fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()> {
         Box::pin(async move {
             let view = self.edge.view();
             let port = incoming.request.uri().authority().and_then(http::uri::Authority::port_u16);
