@@ -146,11 +146,6 @@ impl<T> Rewind<T> {
     pub fn unread(&mut self, bytes: Bytes) {
         self.first = if self.first.is_empty() { bytes } else { [&bytes[..], &self.first].concat().into() };
     }
-
-    /// The stream itself.
-    pub fn get_ref(&self) -> &T {
-        &self.inner
-    }
 }
 
 /// The most that [`Rewind::peek_now`] reads, in bytes.
@@ -188,6 +183,13 @@ impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
 }
 
 delegate_async_write!(Rewind);
+
+impl Rewind<BoxedStream> {
+    /// As [`Rewind::new`], for those that take any stream.
+    pub(crate) fn boxed(first: Bytes, inner: BoxedStream) -> BoxedStream {
+        Box::new(Self::new(first, inner))
+    }
+}
 
 impl ChunkStream for Rewind<BoxedStream> {
     fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {

@@ -124,7 +124,7 @@ async fn serve_connection(
 pub fn upgraded_stream(upgraded: hyper::upgrade::Upgraded) -> Option<BoxedStream> {
     let parts = auto::upgrade::downcast::<TokioIo<ClientStream<BoxedStream>>>(upgraded).ok()?;
     let (unread, io) = parts.io.into_inner().into_parts();
-    Some(Box::new(Rewind::new([parts.read_buf, unread].concat().into(), io)))
+    Some(Rewind::boxed([parts.read_buf, unread].concat().into(), io))
 }
 
 const SLOW_HEAD: &str = "slow-head";

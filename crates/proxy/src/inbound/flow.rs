@@ -126,12 +126,12 @@ impl Engine {
             protocol if protocol.is_http() => self.serve_http(io, connection).await,
             Protocol::Auto => match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                 Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
-                    self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
+                    self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                 }
                 Ok(sniffed) if sniffed.first.is_empty() && !sniffed.closed => {
                     self.serve_silent_client(io, connection).await
                 }
-                Ok(sniffed) => self.serve_opaque(Box::new(Rewind::new(sniffed.first, io)), connection).await,
+                Ok(sniffed) => self.serve_opaque(Rewind::boxed(sniffed.first, io), connection).await,
                 Err(error) => tracing::debug!(%error, "a connection failed"),
             },
             _ => self.serve_opaque(io, connection).await,
@@ -166,30 +166,21 @@ impl Engine {
                 tracing::debug!(%error, "a connection failed before its first byte");
             }
             Ok(true) if !client_bytes.is_empty() => {
-                let mut io: BoxedStream = Box::new(Rewind::new(client_bytes, io));
+                let mut io = Rewind::boxed(client_bytes, io);
                 match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                     Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
                         // Requests use pooled connections; this one is closed unused.
                         drop((app, permit));
-                        self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
+                        self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                     }
                     Ok(sniffed) => {
-                        self.relay(Box::new(Rewind::new(sniffed.first, io)), Box::new(app), connection.record, permit)
-                            .await
+                        self.relay(Rewind::boxed(sniffed.first, io), Box::new(app), connection.record, permit).await
                     }
                     Err(error) => tracing::debug!(%error, "a connection failed"),
                 }
             }
             // The application sent first, or one of the two closed: relay it as opaque.
-            Ok(_) => {
-                self.relay(
-                    io,
-                    Box::new(Rewind::<BoxedStream>::new(app_bytes.freeze(), Box::new(app))),
-                    connection.record,
-                    permit,
-                )
-                .await
-            }
+            Ok(_) => self.relay(io, Rewind::boxed(app_bytes.freeze(), Box::new(app)), connection.record, permit).await,
         }
     }
 
@@ -204,10 +195,10 @@ impl Engine {
         let mut first = BytesMut::with_capacity(1024);
         let spoke = tokio::time::timeout(self.config.limits.header_timeout, io.read_buf(&mut first)).await;
         if matches!(spoke, Ok(Ok(read)) if read > 0) {
-            let mut io: BoxedStream = Box::new(Rewind::new(first.freeze(), io));
+            let mut io = Rewind::boxed(first.freeze(), io);
             return match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                 Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
-                    self.serve_http(Box::new(Rewind::new(sniffed.first, io)), connection).await;
+                    self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                 }
                 _ => {
                     io.abort();
