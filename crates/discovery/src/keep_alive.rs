@@ -7,7 +7,7 @@ use std::io;
 use std::os::fd::AsFd;
 use std::time::Duration;
 
-/// Time without a frame until an HTTP/2 ping, as in Istio.
+/// Time without a frame until an HTTP/2 ping.
 pub const PING_INTERVAL: Duration = Duration::from_secs(30);
 /// How long its answer may take.
 pub const PING_TIMEOUT: Duration = Duration::from_secs(5);

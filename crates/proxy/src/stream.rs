@@ -1,7 +1,7 @@
 //! The byte streams that proxies relay and serve.
 //!
-//! They are boxed where they enter. HTTP/1, HTTP/2 and the engines are then compiled once, in this crate, and not for each
-//! type of stream in each program.
+//! They are boxed where they enter. HTTP/1, HTTP/2 and the engines are then not compiled for each type of stream in
+//! each program.
 
 use std::pin::Pin;
 
