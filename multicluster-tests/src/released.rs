@@ -18,9 +18,18 @@ use crate::{Scenario, binaries, eventually};
 pub struct Released {
     /// The commit, as its directory is called.
     pub commit: &'static str,
+    /// The feature level of its hub.
+    pub feature_level: u32,
 }
 
 impl Released {
+    /// The first release.
+    pub const FIRST: Self = Self { commit: "1db5370", feature_level: 1 };
+    /// The latest release. Upgrade tests start from it.
+    pub const LATEST: Self = Self { commit: "8ce4727", feature_level: 2 };
+    /// All releases, oldest first.
+    pub const ALL: [Self; 2] = [Self::FIRST, Self::LATEST];
+
     /// Unpacks the fleet and claims the addresses that its data name. Nothing runs yet.
     pub async fn open(self) -> Scenario {
         let directory = tempfile::Builder::new().prefix("isthmus-released-").tempdir().expect("a directory");
@@ -52,7 +61,8 @@ impl Released {
         serde_json::from_slice(&text).expect("JSON")
     }
 
-    fn file(self, name: &str) -> PathBuf {
+    /// A file or directory of the release's data.
+    pub fn file(self, name: &str) -> PathBuf {
         Path::new(env!("CARGO_MANIFEST_DIR")).join("data/released").join(self.commit).join(name)
     }
 }

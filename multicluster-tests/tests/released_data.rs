@@ -15,8 +15,6 @@ use rustix::process::Signal;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-const RELEASED: Released = Released { commit: "1db5370" };
-
 async fn try_admin(scenario: &Scenario, process: &str, path: &str) -> Result<Value, String> {
     let address = scenario.fleet.process(process).unwrap().address;
     let address = SocketAddr::new(address.ip(), port::ADMIN);
@@ -49,10 +47,10 @@ fn assert_holds(old: &Value, new: &Value, at: &str) {
     }
 }
 
-async fn assert_as_stored(scenario: &Scenario) {
+async fn assert_as_stored(released: Released, scenario: &Scenario) {
     for command in ["clusters", "services", "exports", "gateways"] {
         let printed = scenario.json(&[command, "-o", "json"]).await;
-        assert_holds(&RELEASED.printed(command), &printed, command);
+        assert_holds(&released.printed(command), &printed, command);
     }
 }
 
@@ -80,8 +78,17 @@ fn assert_forms_are_kept(scenario: &Scenario) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_data_of_a_released_fleet_opens_whole() {
-    let scenario = RELEASED.open().await;
+async fn the_data_of_the_first_release_opens_whole() {
+    opens_whole(Released::FIRST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_data_of_the_latest_release_opens_whole() {
+    opens_whole(Released::LATEST).await;
+}
+
+async fn opens_whole(released: Released) {
+    let scenario = released.open().await;
     assert_forms_are_kept(&scenario);
 
     step("agents alone, without a hub and without their manifests");
@@ -103,11 +110,16 @@ async fn the_data_of_a_released_fleet_opens_whole() {
     for cluster in ["east", "west"] {
         scenario.fleet.signal(&format!("{cluster}/agent"), Signal::KILL).await.unwrap();
     }
-    for process in ["east/web-1/sidecar", "east/gateway-1", "east/dns"] {
+    // A sidecar has cached only the services that it had called.
+    let is_first = released.commit == Released::FIRST.commit;
+    let of_sidecar = if is_first { "default/reviews" } else { "default/ratings" };
+    for (process, cached) in
+        [("east/web-1/sidecar", of_sidecar), ("east/gateway-1", "default/reviews"), ("east/dns", "default/reviews")]
+    {
         scenario.fleet.spawn(&scenario.fleet.process(process).unwrap()).unwrap();
         eventually("the cached view is served", Duration::from_secs(20), async || {
             let view = try_admin(&scenario, process, "/debug/view").await?;
-            let is_there = view.to_string().contains("default/reviews");
+            let is_there = view.to_string().contains(cached);
             if is_there { Ok(()) } else { Err(format!("{process}: {view}")) }
         })
         .await;
@@ -116,29 +128,37 @@ async fn the_data_of_a_released_fleet_opens_whole() {
 
     step("the whole fleet goes on");
     scenario.start(&[ProcessKind::Hub]).await;
-    assert_as_stored(&scenario).await;
+    assert_as_stored(released, &scenario).await;
 
     step("after the migration to the latest feature level, and a restart");
     let hub = hub_client::OperatorCredential::load(&scenario.fleet.layout.operator()).unwrap().client().unwrap();
-    assert_eq!(hub.status().await.unwrap().feature_level, 1, "opening the data leaves the way back open");
+    let level = hub.status().await.unwrap().feature_level;
+    assert_eq!(level, released.feature_level, "opening the data must not prevent a downgrade");
     scenario.ok(&["hub", "feature-level", "--raise"]).await;
     for node in ["hub-1", "hub-2", "hub-3"] {
         scenario.fleet.signal(node, Signal::KILL).await.unwrap();
     }
     scenario.start(&[ProcessKind::Hub]).await;
-    assert_as_stored(&scenario).await;
+    assert_as_stored(released, &scenario).await;
     eventually("the level is still raised", Duration::from_secs(20), async || match hub.status().await {
         Ok(status) if status.feature_level > 1 => Ok(()),
         other => Err(format!("{other:?}")),
     })
     .await;
     scenario.start(&[ProcessKind::Agent]).await;
+    if !is_first {
+        step("the stored backup and revocation");
+        scenario.ok(&["hub", "verify", scenario.path().join("hub.backup").to_str().unwrap()]).await;
+        let revoked = "spiffe://west.demo/ns/default/sa/secrets";
+        assert!(scenario.ok(&["trust", "revocations"]).await.contains(revoked));
+        scenario.ok(&["trust", "unrevoke", revoked]).await;
+    }
     scenario.start(&[ProcessKind::Gateway, ProcessKind::Dns, ProcessKind::Sidecar, ProcessKind::App]).await;
     let deadline = Instant::now() + Duration::from_secs(60);
     fleet::converge::wait_converged(&scenario.fleet, deadline).await.unwrap_or_else(|error| panic!("{error:#}"));
     scenario.get("9080/").await;
     for command in ["services", "gateways"] {
         let printed = scenario.json(&[command, "-o", "json"]).await;
-        assert_holds(&RELEASED.printed(command), &printed, command);
+        assert_holds(&released.printed(command), &printed, command);
     }
 }

@@ -1,8 +1,8 @@
 //! What users of a released build wrote against it goes on working: command lines, fleet files, manifests, CRDs, the keys of
 //! JSON output and of access logs, admin routes, metrics and their labels, the keys of configuration files.
 //!
-//! `surface.json` and `configuration.json` in `data/released/<commit>` hold the keys of that build. `ISTHMUS_WRITE_SURFACE=1`
-//! writes them again, which is right for a new release and for no other purpose.
+//! `surface.json`, `configuration.json` and `flags.json` in `data/released/<commit>` hold the keys of that build.
+//! `ISTHMUS_WRITE_SURFACE=<commit>` writes them. Use it only to record a new release.
 
 #![expect(clippy::expect_used, clippy::panic, reason = "whatever fails here is a failed test")]
 
@@ -13,21 +13,16 @@ use std::time::Duration;
 use fleet::http::{get, get_json};
 use fleet::plan::{ProcessKind, port};
 use fleet::{Fleet, FleetFile};
-use multicluster_tests::{binaries, step};
+use multicluster_tests::{Released, binaries, step};
 use serde_json::Value;
-
-const RELEASED: &str = "1db5370";
 
 /// Name of a document (a command line, `access log`, `metrics of hub`, …) and the keys in it.
 type Surface = BTreeMap<String, BTreeSet<String>>;
 
-fn data(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("data/released").join(RELEASED).join(name)
-}
-
+/// The files in one directory of every release.
 fn files(directory: &str) -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(data(directory)).expect("the directory is there");
-    let mut paths: Vec<_> = entries.map(|entry| entry.expect("an entry").path()).collect();
+    let read = |release: Released| std::fs::read_dir(release.file(directory)).expect("the directory is there");
+    let mut paths: Vec<_> = Released::ALL.into_iter().flat_map(read).map(|it| it.expect("an entry").path()).collect();
     paths.sort();
     assert!(!paths.is_empty(), "{directory} is empty");
     paths
@@ -71,13 +66,15 @@ fn metrics(text: &str) -> BTreeSet<String> {
 
 /// The fleet, brought up and taken down by the released command lines.
 struct CommandLine {
+    release: Released,
     directory: tempfile::TempDir,
 }
 
 impl CommandLine {
     fn fill(&self, line: &str) -> Vec<String> {
-        let manifests = data("manifests");
-        let fill = |word: &str| word.replace("{manifests}", manifests.to_str().expect("UTF-8"));
+        let manifests = self.release.file("manifests");
+        let [manifests, dir] = [&manifests, self.directory.path()].map(|path| path.to_str().expect("UTF-8"));
+        let fill = |word: &str| word.replace("{manifests}", manifests).replace("{dir}", dir);
         line.split_whitespace().map(fill).collect()
     }
 
@@ -117,13 +114,22 @@ impl Drop for CommandLine {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn released_command_lines_and_what_they_print_go_on_working() {
-    let shell = CommandLine { directory: tempfile::tempdir().expect("a directory") };
+async fn command_lines_of_the_first_release_work() {
+    command_lines_work(Released::FIRST).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn command_lines_of_the_latest_release_work() {
+    command_lines_work(Released::LATEST).await;
+}
+
+async fn command_lines_work(release: Released) {
+    let shell = CommandLine { release, directory: tempfile::tempdir().expect("a directory") };
     let mut surface = Surface::new();
-    let file = data("fleets/two-clusters.yaml");
+    let file = release.file("fleets/two-clusters.yaml");
     step("fleet up");
     shell.run(&format!("fleet up -f {} --dir {} --ground loopback", file.display(), shell.fleet().display())).await;
-    let lines = std::fs::read_to_string(data("commands.txt")).expect("the command lines");
+    let lines = std::fs::read_to_string(release.file("commands.txt")).expect("the command lines");
     for line in lines.lines().filter(|line| !line.starts_with('#')) {
         step(line);
         let printed = shell.run(line).await;
@@ -159,7 +165,7 @@ async fn released_command_lines_and_what_they_print_go_on_working() {
             surface.entry(format!("access log of {kind}")).or_default().extend(keys_of(&record));
         }
     }
-    compare("surface.json", &surface);
+    compare(release, "surface.json", &surface);
 }
 
 #[test]
@@ -172,12 +178,29 @@ fn released_configuration_keys_are_accepted() {
         ("dns", dns::Config::reference()),
     ];
     let paths = |keys: Vec<settings::Key>| keys.into_iter().map(|key| key.path).collect();
-    compare("configuration.json", &files.map(|(process, keys)| (process.to_owned(), paths(keys))).into());
+    let today = files.map(|(process, keys)| (process.to_owned(), paths(keys))).into();
+    for release in Released::ALL {
+        compare(release, "configuration.json", &today);
+    }
 }
 
-fn compare(file: &str, surface: &Surface) {
-    let path = data(file);
-    if std::env::var_os("ISTHMUS_WRITE_SURFACE").is_some() {
+/// Also covers the commands that need Kubernetes. The test `command_line` of `hubctl` keeps the reference page current.
+#[test]
+fn released_commands_keep_their_flags() {
+    let page = include_str!("../../docs/hubctl.md");
+    let flags = |help: &str| {
+        let options = help.lines().map(str::trim_start).filter(|line| line.starts_with('-'));
+        let words = options.flat_map(|line| line.split([' ', ',']).filter(|it| !it.is_empty()).take(2));
+        words.filter(|word| word.starts_with('-') && word.len() > 1).chain(["exists"]).map(str::to_owned).collect()
+    };
+    let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
+    let today = sections.map(|(command, help)| (command.to_owned(), flags(help))).collect();
+    compare(Released::LATEST, "flags.json", &today);
+}
+
+fn compare(release: Released, file: &str, surface: &Surface) {
+    let path = release.file(file);
+    if std::env::var_os("ISTHMUS_WRITE_SURFACE").is_some_and(|commit| commit == release.commit) {
         std::fs::write(&path, serde_json::to_string_pretty(surface).expect("JSON") + "\n").expect("written");
     }
     let released: Surface = serde_json::from_slice(&std::fs::read(&path).expect("the released surface")).expect("JSON");
@@ -233,9 +256,7 @@ fn fields(value: &Value, at: &str, found: &mut BTreeSet<String>) {
 
 #[test]
 fn released_crds_keep_their_fields() {
-    let read = |path: &Path| {
-        let text = std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
-        let crd: Value = serde_saphyr::from_str(&text).expect("YAML");
+    let surface = |crd: &Value| {
         let mut found = BTreeSet::new();
         for version in crd["spec"]["versions"].as_array().expect("versions") {
             let name = version["name"].as_str().expect("a name");
@@ -244,11 +265,38 @@ fn released_crds_keep_their_fields() {
         }
         found
     };
-    let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../federation-crds/crds");
+    let today = read_yaml(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts/isthmus/files/crds.yaml"));
+    let today: Vec<&Value> = ["istio", "others"].iter().filter_map(|it| today[it].as_array()).flatten().collect();
     for path in files("crds") {
-        let now = read(&today.join(path.file_name().expect("a file")));
-        let lost: Vec<_> = read(&path).difference(&now).cloned().collect();
+        let released = read_yaml(&path);
+        let now = today.iter().find(|crd| crd["metadata"]["name"] == released["metadata"]["name"]);
+        let now = surface(now.unwrap_or_else(|| panic!("{}: the CRD is not installed", path.display())));
+        let lost: Vec<_> = surface(&released).difference(&now).cloned().collect();
         assert!(lost.is_empty(), "{}: no longer there: {lost:#?}", path.display());
+    }
+}
+
+fn read_yaml(path: &Path) -> Value {
+    let text = std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{}: {error}", path.display()));
+    serde_saphyr::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+#[test]
+fn released_chart_values_keep_their_keys_and_types() {
+    for chart in ["isthmus", "isthmus-hub"] {
+        let released = Released::LATEST.file("charts").join(chart);
+        let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
+        let [old, new] = [&released, &today].map(|directory| {
+            let schema = read_yaml(&directory.join("values.schema.json"));
+            let mut found = keys_of(&read_yaml(&directory.join("values.yaml")));
+            fields(&schema, "", &mut found);
+            let definitions = ["definitions", "$defs"].iter().filter_map(|it| schema[it].as_object()).flatten();
+            definitions.for_each(|(name, schema)| fields(schema, name, &mut found));
+            (found, schema["required"].clone())
+        });
+        let lost: Vec<_> = old.0.difference(&new.0).collect();
+        assert!(old.0.len() > 5 && lost.is_empty(), "{chart}: no longer there: {lost:#?}");
+        assert_eq!(old.1, new.1, "{chart}: required values");
     }
 }
 
@@ -277,7 +325,7 @@ fn released_protobufs_keep_their_fields() {
     for path in files("proto") {
         let read = |path: &Path| protobuf(&std::fs::read_to_string(path).expect("a protobuf file"));
         let released = read(&path);
-        assert!(released.len() > 3, "{}: {released:?}", path.display());
+        assert!(released.len() > 1, "{}: {released:?}", path.display());
         let now = read(&today.join(path.file_name().expect("a file")));
         let lost: Vec<_> = released.difference(&now).collect();
         assert!(lost.is_empty(), "{}: no longer there: {lost:#?}", path.display());

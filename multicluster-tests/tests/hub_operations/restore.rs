@@ -84,7 +84,7 @@ async fn join(scenario: &Scenario, cluster: &str) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
-    let scenario = Released { commit: "1db5370" }.open().await;
+    let scenario = Released::FIRST.open().await;
     scenario.start(&[ProcessKind::Hub]).await;
     let file = scenario.path().join("hub.backup").display().to_string();
     assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], 1);

@@ -2,14 +2,14 @@
 
 use fleet::kind::{KindOptions, base_image, deploy};
 use multicluster_tests::every_ground::load;
-use multicluster_tests::{KindScenario, REVIEWS, step};
+use multicluster_tests::{KindScenario, REVIEWS, Released, step};
 
 use crate::support::{
     FROM_WEST, RATE, SMALL, assert_none_failed, curl, exported_service, shell_blocks, until_rolled_out,
 };
 
-/// The first build with today's objects: the hub in a namespace of its own, two agents, a Service for each gateway.
-const EARLIER: &str = "473285f";
+const EARLIER: &str = Released::LATEST.commit;
+const EARLIER_VERSION: &str = "0.1.0";
 const CURRENT_IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
 
 /// What is replaced in one go.
@@ -58,7 +58,7 @@ async fn a_mesh_is_upgraded_and_taken_back_without_a_failed_request() {
         for (index, part) in parts.into_iter().enumerate() {
             step(&format!("{name}: {part:?}"));
             replace(&scenario, part, build).await;
-            if index == 1 {
+            if index == 1 && EARLIER_VERSION != env!("CARGO_PKG_VERSION") {
                 scenario.until("hubctl check 2>&1", "version skew").await;
             }
         }

@@ -4,11 +4,16 @@ use api::hub::{CreateTokenRequest, StatusResponse};
 use hub_client::{HubClient, OperatorCredential};
 use multicluster_tests::{eventually, step};
 
-use crate::mixed::{Build, MixedFleet, PATIENCE, holds};
+use crate::mixed::{Build, MixedFleet, PATIENCE, holds, release};
 
 const NODES: [&str; 3] = ["hub-1", "hub-2", "hub-3"];
 const SNAPSHOT_EVERY: usize = 10;
 const RAISE: [&str; 3] = ["hub", "feature-level", "--raise"];
+
+/// Whether this build has a higher feature level than the release.
+fn can_be_raised() -> bool {
+    release().feature_level < hub_state::FeatureLevel::LATEST.get()
+}
 
 pub(crate) struct HubNodes<'a> {
     fleet: &'a MixedFleet,
@@ -76,8 +81,10 @@ impl<'a> HubNodes<'a> {
                 self.catch_up_by_snapshot(follower, term).await
             })
             .await;
-            let refusal = self.fleet.scenario.fails(&RAISE).await;
-            assert!(refusal.contains("upgrade"), "{refusal}");
+            if can_be_raised() {
+                let refusal = self.fleet.scenario.fails(&RAISE).await;
+                assert!(refusal.contains("upgrade"), "{refusal}");
+            }
         }
     }
 
@@ -110,9 +117,12 @@ impl<'a> HubNodes<'a> {
 
     /// Raises the level; the released program then refuses a node's data, with which this one goes on.
     pub(crate) async fn close_the_way_back(&mut self) {
-        assert_eq!(self.agree().await.feature_level, 1, "nothing raises it but the command");
+        assert_eq!(self.agree().await.feature_level, release().feature_level, "nothing raises it but the command");
+        if !can_be_raised() {
+            return;
+        }
         self.fleet.scenario.ok(&RAISE).await;
-        assert!(self.agree().await.feature_level > 1);
+        assert!(self.agree().await.feature_level > release().feature_level);
         // With the raise in the log only, and then in a snapshot.
         for writes in [0, 2 * SNAPSHOT_EVERY] {
             self.write(writes).await;
@@ -131,7 +141,7 @@ impl<'a> HubNodes<'a> {
                 let fleet = self.fleet.with(Build::Current);
                 fleet.spawn(&fleet.process(node).unwrap()).unwrap();
             }
-            assert!(self.agree().await.feature_level > 1);
+            assert!(self.agree().await.feature_level > release().feature_level);
         }
     }
 }

@@ -1,0 +1,389 @@
+# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  labels:
+    multicluster.x-k8s.io/crd-schema-revision: "0"
+    multicluster.x-k8s.io/release-version: v0.5.2
+  name: serviceimports.multicluster.x-k8s.io
+spec:
+  group: multicluster.x-k8s.io
+  names:
+    kind: ServiceImport
+    plural: serviceimports
+    shortNames:
+    - svcim
+    - svcimport
+    singular: serviceimport
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - description: The type of this ServiceImport
+      jsonPath: .spec.type
+      name: Type
+      type: string
+    - description: The VIP for this ServiceImport
+      jsonPath: .spec.ips
+      name: IP
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: ServiceImport describes a service imported from clusters in a ClusterSet.
+        properties:
+          spec:
+            description: "A service of the cluster set: what all exports of one namespace and name amount to."
+            properties:
+              internalTrafficPolicy:
+                description: "`Cluster` or `Local`."
+                nullable: true
+                type: string
+              ipFamilies:
+                description: The families of the addresses, in their order.
+                items:
+                  description: A family of addresses.
+                  enum:
+                  - IPv4
+                  - IPv6
+                  type: string
+                maxItems: 2
+                type: array
+              ips:
+                description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                items:
+                  type: string
+                maxItems: 2
+                type: array
+              ports:
+                description: The ports of the service.
+                items:
+                  description: A port of an import.
+                  properties:
+                    appProtocol:
+                      description: The application protocol, such as `http` or `kubernetes.io/h2c`.
+                      nullable: true
+                      type: string
+                    name:
+                      description: Its name; optional if it is the only one.
+                      nullable: true
+                      type: string
+                    port:
+                      description: Its number.
+                      format: int32
+                      type: integer
+                    protocol:
+                      description: "`TCP` (the default), `UDP` or `SCTP`."
+                      nullable: true
+                      type: string
+                  required:
+                  - port
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              sessionAffinity:
+                description: "`ClientIP` or `None`; ignored when the type is Headless."
+                nullable: true
+                type: string
+              sessionAffinityConfig:
+                description: How long an affinity lasts.
+                nullable: true
+                properties:
+                  clientIP:
+                    description: For affinity by client address.
+                    nullable: true
+                    properties:
+                      timeoutSeconds:
+                        description: 1 to 86400; 10800 if absent.
+                        format: int32
+                        nullable: true
+                        type: integer
+                    type: object
+                type: object
+              trafficDistribution:
+                description: Which endpoints to prefer, such as `PreferClose`.
+                nullable: true
+                type: string
+              type:
+                description: Whether it has an address of its own.
+                enum:
+                - ClusterSetIP
+                - Headless
+                type: string
+            required:
+            - ports
+            - type
+            type: object
+          status:
+            description: Where an import comes from and whether it works.
+            nullable: true
+            properties:
+              clusters:
+                description: The exporting clusters.
+                items:
+                  description: One exporting cluster.
+                  properties:
+                    cluster:
+                      description: Its name.
+                      type: string
+                  required:
+                  - cluster
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - cluster
+                x-kubernetes-list-type: map
+              conditions:
+                description: "`Ready`."
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: >-
+                        lastTransitionTime is the last time the condition transitioned from one status
+                        to another. This should be when the underlying condition changed.  If that is not
+                        known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: >-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      type: string
+                    observedGeneration:
+                      description: >-
+                        observedGeneration represents the .metadata.generation that the condition was
+                        set based upon. For instance, if .metadata.generation is currently 12, but the
+                        .status.conditions[x].observedGeneration is 9, the condition is out of date with
+                        respect to the current state of the instance.
+                      format: int64
+                      type: integer
+                    reason:
+                      description: >-
+                        reason contains a programmatic identifier indicating the reason for the
+                        condition's last transition. Producers of specific condition types may define expected
+                        values and meanings for this field, and whether the values are considered a
+                        guaranteed API. The value should be a CamelCase string. This field may not be empty.
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              endpointSliceObjects:
+                description: Whether an import has EndpointSlices.
+                enum:
+                - Present
+                - Absent
+                nullable: true
+                type: string
+            type: object
+        required:
+        - spec
+        title: ServiceImport
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}
+  - additionalPrinterColumns:
+    - description: The type of this ServiceImport
+      jsonPath: .spec.type
+      name: Type
+      type: string
+    - description: The VIP for this ServiceImport
+      jsonPath: .spec.ips
+      name: IP
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: ServiceImport describes a service imported from clusters in a ClusterSet.
+        properties:
+          spec:
+            description: "A service of the cluster set: what all exports of one namespace and name amount to."
+            properties:
+              internalTrafficPolicy:
+                description: "`Cluster` or `Local`."
+                nullable: true
+                type: string
+              ipFamilies:
+                description: The families of the addresses, in their order.
+                items:
+                  description: A family of addresses.
+                  enum:
+                  - IPv4
+                  - IPv6
+                  type: string
+                maxItems: 2
+                type: array
+              ips:
+                description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                items:
+                  type: string
+                maxItems: 2
+                type: array
+              ports:
+                description: The ports of the service.
+                items:
+                  description: A port of an import.
+                  properties:
+                    appProtocol:
+                      description: The application protocol, such as `http` or `kubernetes.io/h2c`.
+                      nullable: true
+                      type: string
+                    name:
+                      description: Its name; optional if it is the only one.
+                      nullable: true
+                      type: string
+                    port:
+                      description: Its number.
+                      format: int32
+                      type: integer
+                    protocol:
+                      description: "`TCP` (the default), `UDP` or `SCTP`."
+                      nullable: true
+                      type: string
+                  required:
+                  - port
+                  type: object
+                type: array
+                x-kubernetes-list-type: atomic
+              sessionAffinity:
+                description: "`ClientIP` or `None`; ignored when the type is Headless."
+                nullable: true
+                type: string
+              sessionAffinityConfig:
+                description: How long an affinity lasts.
+                nullable: true
+                properties:
+                  clientIP:
+                    description: For affinity by client address.
+                    nullable: true
+                    properties:
+                      timeoutSeconds:
+                        description: 1 to 86400; 10800 if absent.
+                        format: int32
+                        nullable: true
+                        type: integer
+                    type: object
+                type: object
+              trafficDistribution:
+                description: Which endpoints to prefer, such as `PreferClose`.
+                nullable: true
+                type: string
+              type:
+                description: Whether it has an address of its own.
+                enum:
+                - ClusterSetIP
+                - Headless
+                type: string
+            required:
+            - ports
+            - type
+            type: object
+          status:
+            description: Where an import comes from and whether it works.
+            nullable: true
+            properties:
+              clusters:
+                description: The exporting clusters.
+                items:
+                  description: One exporting cluster.
+                  properties:
+                    cluster:
+                      description: Its name.
+                      type: string
+                  required:
+                  - cluster
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - cluster
+                x-kubernetes-list-type: map
+              conditions:
+                description: "`Ready`."
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: >-
+                        lastTransitionTime is the last time the condition transitioned from one status
+                        to another. This should be when the underlying condition changed.  If that is not
+                        known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: >-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      type: string
+                    observedGeneration:
+                      description: >-
+                        observedGeneration represents the .metadata.generation that the condition was
+                        set based upon. For instance, if .metadata.generation is currently 12, but the
+                        .status.conditions[x].observedGeneration is 9, the condition is out of date with
+                        respect to the current state of the instance.
+                      format: int64
+                      type: integer
+                    reason:
+                      description: >-
+                        reason contains a programmatic identifier indicating the reason for the
+                        condition's last transition. Producers of specific condition types may define expected
+                        values and meanings for this field, and whether the values are considered a
+                        guaranteed API. The value should be a CamelCase string. This field may not be empty.
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              endpointSliceObjects:
+                description: Whether an import has EndpointSlices.
+                enum:
+                - Present
+                - Absent
+                nullable: true
+                type: string
+            type: object
+        required:
+        - spec
+        title: ServiceImport
+        type: object
+    served: true
+    storage: true
+    subresources:
+      status: {}
