@@ -54,7 +54,10 @@ impl PolicyScope {
             return Self::Labels { namespace, labels };
         }
         let origin = object::reference(selection.kind, selection.metadata);
-        let pods = targets.iter().flat_map(|(path, target)| pods(&origin, path, target, input, findings)).collect();
+        let pods = targets.iter().flat_map(|(path, target)| pods(&origin, path, target, input, findings));
+        let is_in_reach =
+            |key: &String| namespace == mesh_config.root_namespace || key.split('/').next() == Some(namespace);
+        let pods = pods.filter(is_in_reach).collect();
         Self::Pods(pods)
     }
 
@@ -119,7 +122,9 @@ fn pods_of_gateway(namespace: &str, name: &str, input: &Input<'_>) -> Option<Vec
         }
         _ => None,
     })?;
-    Some(labelled(input, &gateway.spec.selector, None))
+    let workloads = input.local.workloads.iter();
+    let running = workloads.filter(|(_, workload)| crate::gateways::selects(&gateway.spec.selector, workload));
+    Some(running.map(|(key, _)| key.clone()).collect())
 }
 
 fn labelled(input: &Input<'_>, labels: &Labels, namespace: Option<&str>) -> Vec<String> {

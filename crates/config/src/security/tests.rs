@@ -246,6 +246,28 @@ fn policies_are_for_workloads_namespaces_the_mesh_or_targets() {
     }
 }
 
+#[test]
+fn a_policy_for_a_gateway_applies_only_to_pods_of_its_own_namespace() {
+    let cases = [
+        ("shop", "backend", vec![]),
+        ("default", "backend", vec!["default/backend-0"]),
+        ("istio-system", "backend", vec!["default/backend-0"]),
+        ("shop", "", vec![]),
+        ("default", "", vec![]),
+    ];
+    for (namespace, app, expected) in cases {
+        let selector = if app.is_empty() { String::new() } else { format!("app: {app}") };
+        let gateway = format!(
+            "apiVersion: networking.istio.io/v1\nkind: Gateway\nmetadata: {{name: g, namespace: {namespace}}}\nspec: \
+             {{selector: {{{selector}}}, servers: [{{port: {{number: 80, name: http, protocol: HTTP}}, hosts: ['*']}}]}}\n"
+        );
+        let spec = "{targetRefs: [{group: networking.istio.io, kind: Gateway, name: g}], rules: [{}]}";
+        let compiled = compile(&(gateway + &policy(namespace, "", spec)));
+        let with_policy = compiled.workloads.iter().filter(|(_, config)| !config.inbound.authorization.is_empty());
+        assert_eq!(with_policy.map(|(key, _)| key).collect::<Vec<_>>(), expected, "{namespace} {selector}");
+    }
+}
+
 /// A source, in a mesh whose trust domain east.demo has the alias old.demo → principals, accounts and trust domains.
 #[test]
 fn principals_have_every_name_of_the_own_trust_domain() {
