@@ -13,6 +13,7 @@ mod trust;
 mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::IpAddr;
 
 use config::incremental::compile_workloads;
 use config::{Compiled, Finding, ImportedService, LocalCluster};
@@ -101,6 +102,7 @@ impl Compiler {
         let configs = std::mem::take(&mut self.configured.workloads);
         workloads::put(&mut self.snapshot, &self.sources, &mut self.local, configs, &keys);
         add_configured(&mut self.snapshot, &self.configured);
+        self.addresses.touch(addresses_of(&self.sources, &keys));
         lost::hold(&mut self.snapshot, &self.sources.content.inventory);
         self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect());
     }
@@ -112,6 +114,9 @@ impl Compiler {
             return None;
         }
         let before = self.configure(&workloads)?;
+        self.addresses
+            .touch(sources.content.local.pod_addresses.changed_since(&self.sources.content.local.pod_addresses));
+        self.addresses.touch(addresses_of(sources, &workloads));
         self.sources = sources.clone();
         let touched = services.iter().filter_map(|name| sources.content.local.services.get_key_value(name));
         self.local.services.extend(touched.map(|(name, service)| (name.clone(), service.clone())));
@@ -155,8 +160,13 @@ impl Compiler {
             services::put(&mut self.snapshot, &inputs, &service);
             self.addresses.set(&service);
         }
-        self.addresses.put_changed(&mut self.snapshot);
+        self.addresses.put_changed(&mut self.snapshot, &inputs);
     }
+}
+
+/// The addresses of those workloads that are pods.
+fn addresses_of<'a>(sources: &'a Sources, keys: &'a BTreeSet<String>) -> impl Iterator<Item = IpAddr> {
+    keys.iter().filter_map(|key| sources.content.inventory.pods.get(key)).flat_map(|pod| pod.own_addresses()).copied()
 }
 
 /// Hosts that configuration adds, and the TLS material that it names.

@@ -50,7 +50,7 @@ pub fn plan_exports(
         let Some(requested) = &service.export else { continue };
         let previous = signed.get(name);
         let created_at = requested.created_at.or(previous.map(|previous| previous.created_at)).unwrap_or(now);
-        let groups = groups(&service.endpoints, labels);
+        let groups = groups(service.endpoints.iter().filter(|it| it.belongs_to(name.namespace())), labels);
         let network = local.network.as_ref().filter(|_| service.headless && requested.unmeshed != Unmeshed::Deny);
         let export = Export {
             cluster: cluster.to_string(),
@@ -58,7 +58,7 @@ pub fn plan_exports(
             namespace: name.namespace().to_string(),
             name: name.name().to_owned(),
             ports: service.ports.iter().map(Port::from).collect(),
-            pods: pods(service, &groups),
+            pods: pods(name, service, &groups),
             groups,
             to_clusters: requested.to_clusters.iter().map(ToString::to_string).collect(),
             created_at,
@@ -98,7 +98,7 @@ fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName,
 
 /// Endpoints, grouped by what remote sidecars choose between. A group without a healthy endpoint is listed with 0, so
 /// that its recovery changes a number only.
-fn groups(endpoints: &[Endpoint], labels: &BTreeSet<String>) -> Vec<Group> {
+fn groups<'a>(endpoints: impl IntoIterator<Item = &'a Endpoint>, labels: &BTreeSet<String>) -> Vec<Group> {
     let mut counts: BTreeMap<(String, BTreeMap<String, String>, String, bool), u32> = BTreeMap::new();
     for endpoint in endpoints {
         // Without an authenticated identity there is no account to expect.
@@ -120,7 +120,7 @@ fn groups(endpoints: &[Endpoint], labels: &BTreeSet<String>) -> Vec<Group> {
 }
 
 /// The pods of a headless service that remote clients may address: ready, meshed, each with its group.
-fn pods(service: &LocalService, groups: &[Group]) -> Vec<Pod> {
+fn pods(name: &ServiceName, service: &LocalService, groups: &[Group]) -> Vec<Pod> {
     if !service.headless {
         return Vec::new();
     }
@@ -135,7 +135,7 @@ fn pods(service: &LocalService, groups: &[Group]) -> Vec<Pod> {
         let hostname = names.and_then(|names| names.hostname.clone()).unwrap_or_default();
         Some(Pod { name: endpoint.name.clone(), hostname, group: u32::try_from(group).ok()? })
     };
-    let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready);
+    let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready && endpoint.belongs_to(name.namespace()));
     ready.filter_map(pod).take(MAX_PODS).collect()
 }
 

@@ -5,7 +5,9 @@ use std::net::IpAddr;
 
 use discovery::Kind;
 use discovery::server::Snapshot;
-use mesh::model::{AddressEntry, Pod, Service, ServiceName};
+use mesh::model::{AddressEntry, PlainPorts, Pod, Service, ServiceName, SpiffeId};
+
+use super::sources::Inputs;
 
 /// What each service says of each address, so that one service can be replaced.
 #[derive(Debug, Default)]
@@ -27,8 +29,10 @@ impl AddressIndex {
         }
         let remote = service.imports.values().flat_map(|import| &import.pods).flat_map(|pod| &pod.addresses);
         let own = service.cluster_addresses.iter().chain(&service.clusterset_addresses).chain(remote);
-        let pods = service.endpoints.iter().flat_map(|endpoint| {
-            let pod = Pod { name: endpoint.name.clone(), identity: endpoint.identity.clone() };
+        let endpoints = service.endpoints.iter().filter(|endpoint| endpoint.belongs_to(service.name.namespace()));
+        let pods = endpoints.flat_map(|endpoint| {
+            let (name, identity) = (endpoint.name.clone(), endpoint.identity.clone());
+            let pod = Pod { name, identity, plain_ports: PlainPorts::default() };
             endpoint.addresses().map(move |address| (address, Some(pod.clone())))
         });
         for (address, pod) in own.map(|address| (*address, None)).chain(pods) {
@@ -39,18 +43,40 @@ impl AddressIndex {
         }
     }
 
-    /// Brings the snapshot up to date. Where services name different pods for an address, the first by name counts.
-    pub(super) fn put_changed(&mut self, snapshot: &mut Snapshot) {
+    /// Notes addresses whose pod may have changed.
+    pub(super) fn touch(&mut self, addresses: impl IntoIterator<Item = IpAddr>) {
+        self.changed.extend(addresses);
+    }
+
+    /// Brings the snapshot up to date. A meshed pod speaks for its address. Otherwise, where services name different
+    /// endpoints for an address, the first service by name counts.
+    pub(super) fn put_changed(&mut self, snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
         for address in std::mem::take(&mut self.changed) {
-            let Some(owners) = self.owners.get_mut(&address).filter(|owners| !owners.is_empty()) else {
-                self.owners.remove(&address);
+            let mut owners = self.owners.remove(&address).unwrap_or_default();
+            owners.sort_by(|(one, _), (other, _)| one.cmp(other));
+            let services: BTreeSet<_> = owners.iter().map(|(name, _)| name.clone()).collect();
+            let pod = meshed_pod(inputs, address).or_else(|| owners.iter().find_map(|(_, pod)| pod.clone()));
+            // Sidecars of earlier releases do not read `plain_ports`, and would use mTLS if they knew the pod.
+            let needs_mtls = |pod: &Pod| !pod.plain_ports.by_default || !pod.plain_ports.exceptions.is_empty();
+            if services.is_empty() && !pod.as_ref().is_some_and(needs_mtls) {
                 snapshot.remove(Kind::Address, &address.to_string());
                 continue;
-            };
-            owners.sort_by(|(one, _), (other, _)| one.cmp(other));
-            let services = owners.iter().map(|(name, _)| name.clone()).collect();
-            let entry = AddressEntry { address, services, pod: owners.iter().find_map(|(_, pod)| pod.clone()) };
+            }
+            let entry = AddressEntry { address, services, pod };
             snapshot.insert(Kind::Address, address.to_string(), &api::discovery::Address::from(&entry));
+            self.owners.extend((!owners.is_empty()).then_some((address, owners)));
         }
     }
+}
+
+fn meshed_pod(inputs: &Inputs<'_>, address: IpAddr) -> Option<Pod> {
+    let local = &inputs.sources.content.local;
+    let key = local.pod_addresses.meshed_pod(address)?;
+    let workload = local.workloads.get(key)?;
+    let (trust_domain, namespace) = (inputs.sources.mesh.trust_domain.clone(), workload.namespace.clone());
+    Some(Pod {
+        name: workload.name.clone(),
+        identity: Some(SpiffeId::new(trust_domain, namespace, workload.service_account.as_str()).ok()?),
+        plain_ports: inputs.configured.plain_ports.get(key).cloned().unwrap_or_default(),
+    })
 }

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use config::LocalService;
+use config::resolve::addresses::workload_key;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use mesh::model::{ClusterExport, ClusterName, ExportPolicy, Service, ServiceName, ServicePort, merge_exports};
@@ -48,8 +49,11 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
     let shared = local.is_some_and(is_exported) || !imports.is_empty();
     let mut endpoints = local.map(|local| local.endpoints.clone()).unwrap_or_default();
     for endpoint in &mut endpoints {
-        let plain = inputs.configured.plain_ports.get(&format!("{}/{}", name.namespace(), endpoint.name));
-        endpoint.plain_ports = plain.cloned().unwrap_or_default();
+        let Some(plain) = inputs.configured.plain_ports.get(&workload_key(name.namespace(), endpoint)) else {
+            continue;
+        };
+        let ports = endpoint.ports.values().chain(&plain.exceptions).copied();
+        endpoint.plain_ports = ports.filter(|port| plain.contains(*port)).collect();
     }
     let headless = headless.or(merged.as_ref().map(|merged| merged.headless)).unwrap_or(false);
     let mut config = inputs.configured.services.get(name).cloned().unwrap_or_default();

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use config::resolve::addresses::own_workload_key;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
 use discovery::server::Snapshot;
@@ -68,8 +69,11 @@ pub(super) fn put(
 /// The services of which a workload is an endpoint.
 pub(super) fn services_of<'a>(local: &'a LocalCluster, key: &'a str) -> impl Iterator<Item = &'a ServiceName> {
     let (namespace, pod) = key.split_once('/').unwrap_or_default();
-    let near = local.services.iter().filter(move |(name, _)| name.namespace().as_str() == namespace);
-    near.filter(move |(_, service)| service.endpoints.iter().any(|endpoint| endpoint.name == pod)).map(|(name, _)| name)
+    let has = move |(name, service): &(&ServiceName, &LocalService)| {
+        let wanted = if name.namespace().as_str() == namespace { pod } else { key };
+        service.endpoints.iter().any(|endpoint| endpoint.name == wanted)
+    };
+    local.services.iter().filter(has).map(|(name, _)| name)
 }
 
 fn only<'a, T: Clone>(all: &OrdMap<String, T>, keys: impl Iterator<Item = &'a String>) -> OrdMap<String, T> {
@@ -106,7 +110,7 @@ fn add_exported_ports(workloads: &mut OrdMap<String, Workload>, services: &OrdMa
     for (name, service) in services {
         let Some(policy) = export_policy(service) else { continue };
         for endpoint in &service.endpoints {
-            let key = format!("{}/{}", name.namespace(), endpoint.name);
+            let Some(key) = own_workload_key(name.namespace(), endpoint) else { continue };
             // A gateway must not serve an export that does not let it act for the pod.
             if endpoint.identity.is_none() && endpoint.unmeshed_identity.is_none() {
                 continue;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use mesh::model::{HostEntry, Secret, Service, ServiceConfig, ServiceName, WorkloadConfig};
+use mesh::model::{HostEntry, PlainPorts, Secret, Service, ServiceConfig, ServiceName, WorkloadConfig};
 
 use crate::finding::Finding;
 
@@ -20,8 +20,8 @@ pub struct Compiled {
     pub workloads: BTreeMap<String, WorkloadConfig>,
     /// Referenced TLS material, by `<namespace>/<name>`.
     pub secrets: BTreeMap<String, SharedSecret>,
-    /// Endpoints whose sidecars accept no mTLS, by `<namespace>/<pod>`: ports of the pod (PeerAuthentication DISABLE).
-    pub plain_ports: BTreeMap<String, BTreeSet<u16>>,
+    /// The ports at which sidecars accept no mTLS (PeerAuthentication DISABLE), by `<namespace>/<pod>`.
+    pub plain_ports: BTreeMap<String, PlainPorts>,
     /// The findings of compilation, sorted.
     pub findings: Vec<Finding>,
 }

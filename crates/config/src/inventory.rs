@@ -1,6 +1,7 @@
 //! What a cluster consists of, as a source hands it over.
 
 mod annotations;
+mod kubernetes;
 mod lost;
 
 use std::net::IpAddr;
@@ -34,8 +35,14 @@ pub struct Pod {
     pub labels: Labels,
     /// Its addresses, the preferred one first.
     pub addresses: Vec<IpAddr>,
-    /// Whether it has a sidecar.
+    /// Whether it uses the network of its node. Its addresses are then the node's.
+    pub host_network: bool,
+    /// Unix seconds of its creation; 0 if unknown.
+    pub created_at: i64,
+    /// Whether it has a proxy of the mesh: a sidecar, or an ingress or egress gateway.
     pub meshed: bool,
+    /// Whether that proxy is known to be a sidecar. Only Kubernetes tells.
+    pub has_sidecar: bool,
     /// What its sidecar accepts, unless a PeerAuthentication decides.
     pub mtls: MtlsMode,
     /// `region/zone/subzone` of its node; empty if unknown.
@@ -64,6 +71,13 @@ impl Inventory {
     }
 }
 
+impl Pod {
+    /// The addresses that belong to this pod alone.
+    pub fn own_addresses(&self) -> &[IpAddr] {
+        if self.host_network { &[] } else { &self.addresses }
+    }
+}
+
 impl Default for Pod {
     /// A pod of which nothing is known.
     fn default() -> Self {
@@ -71,7 +85,10 @@ impl Default for Pod {
             service_account: "default".to_owned(),
             labels: Labels::new(),
             addresses: Vec::new(),
+            host_network: false,
+            created_at: 0,
             meshed: false,
+            has_sidecar: false,
             mtls: MtlsMode::Permissive,
             locality: String::new(),
         }

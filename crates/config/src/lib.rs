@@ -27,6 +27,7 @@ mod inventory;
 pub mod local;
 pub mod mesh_config;
 mod object;
+pub mod resolve;
 pub mod security;
 pub mod support;
 pub mod traffic;

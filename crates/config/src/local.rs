@@ -27,6 +27,7 @@ use crate::auto_addresses::{AddressRange, allocate};
 use crate::inventory::Inventory;
 use crate::mesh_config::MeshConfig;
 use crate::object::service_name;
+use crate::resolve::addresses::PodAddresses;
 use distribution::TrafficDistribution;
 use pods::Pods;
 use protocol::{is_supported_protocol, protocol_of};
@@ -39,6 +40,13 @@ const AFFINITY_SECONDS: u32 = 10_800;
 
 /// Compiles an inventory. Unusable objects (a slice without a service, an invalid name) are left out and reported.
 pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster {
+    let pod_addresses = PodAddresses::of(&inventory.pods);
+    let local = build_part(inventory, &Pods::new(&inventory.pods, &pod_addresses, trust_domain));
+    LocalCluster { pod_addresses, ..local }
+}
+
+/// Compiles some objects and pods of a cluster. Their endpoints may refer to any of `pods`.
+fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
     let mut local = LocalCluster { problems: inventory.problems.clone(), ..LocalCluster::default() };
     let manifests = || inventory.manifests.iter().filter(|manifest| !is_derived(manifest.metadata()));
     let mut services = Vec::new();
@@ -48,7 +56,7 @@ pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster 
             services.push(object.as_ref());
         }
     }
-    let pods = Pods::read(&mut local, &inventory.pods, trust_domain);
+    pods.add_workloads(&mut local, &inventory.pods);
     let MeshConfig { unmeshed_servers, network, .. } = MeshConfig::read(&inventory.manifests, &mut Vec::new());
     local.network = network;
     let mut slices = Vec::new();
@@ -56,13 +64,13 @@ pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster 
         match manifest {
             Manifest::EndpointSlice(slice) => slices.push(slice.as_ref()),
             Manifest::ServiceExport(export) => add_export(&mut local, export, unmeshed_servers),
-            Manifest::WorkloadEntry(entry) => workload_entries::add(&mut local, &services, entry, trust_domain),
+            Manifest::WorkloadEntry(entry) => workload_entries::add(&mut local, &services, entry, pods),
             // Exports of remote clusters come from the hub; Services were read above.
             _ => {}
         }
     }
-    slices::add(&mut local, &slices, &pods);
-    unmeshed_workloads::retain_allowed(&mut local, trust_domain);
+    slices::add(&mut local, &slices, pods);
+    unmeshed_workloads::retain_allowed(&mut local, pods.trust_domain);
     let sorted = |(name, mut service): (ServiceName, LocalService)| {
         service.endpoints.sort_by(|a, b| a.name.cmp(&b.name));
         service.endpoints.iter_mut().for_each(|endpoint| endpoint.other_addresses.sort());
@@ -81,9 +89,14 @@ pub fn update(
     inventory: &Inventory,
     trust_domain: &TrustDomain,
 ) -> LocalCluster {
-    let updated = Touched::between(before, inventory).and_then(|touched| {
-        let [old, new] = [before, inventory].map(|whole| build(&touched.part_of(whole), trust_domain));
-        (old.problems == new.problems).then(|| touched.replace(previous.clone(), new))
+    let addresses = previous.pod_addresses.updated(&before.pods, &inventory.pods);
+    let versions = [(before, &previous.pod_addresses), (inventory, &addresses)];
+    let updated = Touched::between(versions).and_then(|touched| {
+        let [old, new] = versions.map(|(whole, addresses)| {
+            build_part(&touched.part_of(whole), &Pods::new(&whole.pods, addresses, trust_domain))
+        });
+        let whole = LocalCluster { pod_addresses: addresses.clone(), ..previous.clone() };
+        (old.problems == new.problems).then(|| touched.replace(whole, new))
     });
     updated.unwrap_or_else(|| build(inventory, trust_domain))
 }

@@ -25,7 +25,7 @@ pub fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compi
     let limits = rate_limits::read(input, mesh_config, &mut compiled.findings);
     for (key, workload) in &input.local.workloads {
         let (mtls, port_mtls) = peers.of(workload);
-        let plain_ports = peer_authentication::plain_ports(workload, mtls.as_ref(), &port_mtls);
+        let plain_ports = peer_authentication::plain_ports(mtls.as_ref(), &port_mtls);
         if !plain_ports.is_empty() {
             compiled.plain_ports.insert(key.clone(), plain_ports);
         }

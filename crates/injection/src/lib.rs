@@ -34,7 +34,7 @@ pub use names::{
 };
 pub use object::{ObjectOutcome, inject_object};
 pub use options::{Capture, Options, PROXY_USER};
-pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason};
+pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason, has_sidecar};
 pub use refusal::Refusal;
 pub use resources::{Resources, ResourcesError};
 pub use revision::{Revision, RevisionError, agent_host, agent_name, is_agent_label};

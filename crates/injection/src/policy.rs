@@ -101,6 +101,12 @@ pub(crate) fn skip_reason(pod: &Pod, namespace: Namespace<'_>) -> Option<SkipRea
     })
 }
 
+/// Whether a pod has our sidecar. A label cannot tell: `kubectl debug --copy-to` copies the containers without the labels.
+pub fn has_sidecar(pod: &Pod) -> bool {
+    let mut containers = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
+    containers.any(|container| container.name == SIDECAR_CONTAINER)
+}
+
 /// Pods for which a sidecar cannot work, whoever wants it.
 fn unsuitable(pod: &Pod) -> Option<SkipReason> {
     let spec = pod.spec.as_ref()?;

@@ -27,7 +27,7 @@ pub use difference::{changed_keys, changed_shared_keys};
 pub use document::{DocumentError, read_document};
 pub use export::{ClusterExport, Conflict, MergedExport, merge_exports};
 pub use host::{CLUSTER_ZONE, CLUSTERSET_ZONE, Host};
-pub use hosts::{AddressEntry, ClusterLocalHost, HostEntry, HostPod, HostPort, Pod, PortTransport};
+pub use hosts::{AddressEntry, ClusterLocalHost, HostEntry, HostPod, HostPort, PlainPorts, Pod, PortTransport};
 pub use level_1::{Document, document_for_level_1};
 pub use names::*;
 pub(crate) use policy::optional_millis;

@@ -31,6 +31,8 @@ static START: LazyLock<Sources> = LazyLock::new(|| {
 enum Change {
     /// The label `app` of a pod, and whether it has a sidecar.
     Pod(usize, Option<(u8, bool)>),
+    /// The last byte of a pod's address. Pods may share one.
+    PodAddress(usize, u8),
     /// A pod in a slice: the last byte of its address, and its condition. Slice `n` is of service `n % 5`, and there is no
     /// fifth service. The pod [`PODS`] is a bare address.
     Endpoint(usize, usize, Option<(u8, usize)>),
@@ -50,6 +52,7 @@ fn change() -> impl Strategy<Value = Change> {
     let endpoint = (0..8_usize, 0..=PODS, option::weighted(0.8, (1..9_u8, 0..3_usize)));
     prop_oneof![
         10 => (0..PODS, option::weighted(0.9, (0..7_u8, weighted(0.8)))).prop_map(|(pod, is)| Change::Pod(pod, is)),
+        8 => (0..PODS, 1..9_u8).prop_map(|(pod, last)| Change::PodAddress(pod, last)),
         16 => endpoint.prop_map(|(slice, pod, is)| Change::Endpoint(slice, pod, is)),
         1 => Just(Change::ReverseSlices),
         2 => (0..PODS, option::of(0..7_u8)).prop_map(|(pod, app)| Change::Registration(pod, app)),
@@ -111,6 +114,10 @@ impl Cluster {
                 let described = is.map(|(app, meshed)| Pod { labels: labels(app), meshed, ..Pod::default() });
                 set(&mut self.pods, format!("{}/p{pod}", namespace(pod == PODS - 1)), described);
             }
+            Change::PodAddress(pod, last) => {
+                let pod = self.pods.get_mut(&format!("{}/p{pod}", namespace(pod == PODS - 1)));
+                pod.into_iter().for_each(|pod| pod.addresses = vec![[10, 0, 0, last].into()]);
+            }
             Change::Endpoint(slice, pod, is) => {
                 set(self.slices.entry(slice).or_default(), pod, is);
                 self.slices.retain(|_, endpoints| !endpoints.is_empty());
@@ -160,7 +167,8 @@ fn slice(number: usize, endpoints: &BTreeMap<usize, (u8, usize)>) -> Manifest {
         let target = (*pod < PODS).then(|| json!({"kind": "Pod", "name": format!("p{pod}")}));
         json!({"addresses": [format!("10.0.0.{address}")], "conditions": conditions, "targetRef": target})
     });
-    let labels = json!({"kubernetes.io/service-name": format!("s{}", number % 5)});
+    let labels = json!({"kubernetes.io/service-name": format!("s{}", number % 5),
+        "endpointslice.kubernetes.io/managed-by": if number == 1 { "endpointslice-controller.k8s.io" } else { "user" }});
     let slice = json!({
         "metadata": {"name": format!("slice-{number}"), "namespace": namespace(number == 3), "labels": labels},
         "addressType": "IPv4",
@@ -186,6 +194,7 @@ fn the_life_of_a_pod_compiles_only_the_pod_and_its_service() {
     assert_eq!(cluster.check(start), Recompiled::Everything);
     let life = [
         (Change::Pod(2, Some((0, true))), 0, 1),
+        (Change::PodAddress(2, 2), 0, 0),
         (Change::Endpoint(0, 2, Some((2, 1))), 1, 1),
         (Change::Endpoint(0, 2, Some((2, 0))), 1, 0),
         (Change::Endpoint(0, 2, Some((2, 2))), 1, 0),
@@ -197,6 +206,22 @@ fn the_life_of_a_pod_compiles_only_the_pod_and_its_service() {
     for (change, services, workloads) in life {
         assert_eq!(cluster.check([change.clone()]), Recompiled::Touched { services, workloads }, "{change:?}");
     }
+}
+
+#[test]
+fn a_meshed_pod_of_no_service_is_known_by_its_address() {
+    let mut cluster = Cluster::new(vec![false; OBJECTS.len()]);
+    let identity = |cluster: &Cluster| {
+        let resource = cluster.compiler.snapshot().get(discovery::Kind::Address, "10.0.0.5")?;
+        Some(<api::discovery::Address as prost::Message>::decode(&resource.bytes[..]).unwrap().identity)
+    };
+    cluster.check([Change::Pod(1, Some((0, true))), Change::PodAddress(1, 5)]);
+    assert_eq!(identity(&cluster).as_deref(), Some("spiffe://east.demo/ns/default/sa/default"));
+    // A slice of the namespace `other` lists the address.
+    cluster.check([Change::Endpoint(3, PODS, Some((5, 0)))]);
+    assert_eq!(identity(&cluster).as_deref(), Some("spiffe://east.demo/ns/default/sa/default"));
+    cluster.check([Change::Endpoint(3, PODS, None), Change::Pod(1, None)]);
+    assert_eq!(identity(&cluster), None);
 }
 
 proptest! {

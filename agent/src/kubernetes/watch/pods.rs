@@ -1,15 +1,11 @@
 //! Pods, reduced to what the mesh needs of them.
 
-use std::net::IpAddr;
-
-use k8s_openapi::api::core::v1::{Pod as ApiPod, PodStatus};
+use k8s_openapi::api::core::v1::Pod as ApiPod;
 use kube::ResourceExt as _;
 use mesh::model::{Labels, SYSTEM_NAMESPACE};
 
 use super::gateways::{self, GatewayPod};
 
-/// The label of pods with a sidecar; the injector sets it.
-const MESHED_LABEL: &str = "isthmus.dev/meshed";
 /// Istio's label with which a pod replaces the locality of its node, as `region.zone.subzone`.
 const LOCALITY_LABEL: &str = "istio-locality";
 /// The topology labels of a node, as `region/zone/subzone`.
@@ -19,10 +15,8 @@ const TOPOLOGY: [&str; 3] =
 /// A pod that has not ended.
 #[derive(Debug, Clone, PartialEq)]
 pub(super) struct PodRecord {
-    service_account: String,
-    labels: Labels,
-    /// With `hostNetwork`, those of its node, which other pods may have too.
-    addresses: Vec<IpAddr>,
+    /// Without its locality.
+    pod: config::Pod,
     node: Option<String>,
     /// Set if it is an east-west gateway.
     pub(super) gateway: Option<GatewayPod>,
@@ -40,39 +34,16 @@ impl PodRecord {
         }
         let is_gateway = pod.namespace().as_deref() == Some(SYSTEM_NAMESPACE) && gateways::is_gateway(pod.labels());
         let gateway = is_gateway.then(|| GatewayPod::read(&pod));
-        let addresses = status.map(addresses).unwrap_or_default();
-        let spec = pod.spec.unwrap_or_default();
-        Some(Self {
-            service_account: spec.service_account_name.unwrap_or_else(|| "default".to_owned()),
-            labels: pod.metadata.labels.unwrap_or_default(),
-            addresses,
-            node: spec.node_name,
-            gateway,
-        })
+        let described = config::Pod::of_kubernetes(&pod, injection::has_sidecar(&pod));
+        Some(Self { pod: described, node: pod.spec.and_then(|spec| spec.node_name), gateway })
     }
 
     /// The pod for the compiler; `locality_of` knows the nodes.
     pub(super) fn describe(&self, locality_of: impl Fn(&str) -> Option<String>) -> config::Pod {
-        let own_locality = self.labels.get(LOCALITY_LABEL).map(|label| label.replace('.', "/"));
-        config::Pod {
-            service_account: self.service_account.clone(),
-            labels: self.labels.clone(),
-            addresses: self.addresses.clone(),
-            meshed: self.labels.get(MESHED_LABEL).is_some_and(|value| value == "true"),
-            locality: own_locality.or_else(|| self.node.as_deref().and_then(locality_of)).unwrap_or_default(),
-            ..config::Pod::default()
-        }
+        let own = self.pod.labels.get(LOCALITY_LABEL).map(|label| label.replace('.', "/"));
+        let locality = own.or_else(|| self.node.as_deref().and_then(locality_of)).unwrap_or_default();
+        config::Pod { locality, ..self.pod.clone() }
     }
-}
-
-/// The primary address first, as the API server lists them.
-fn addresses(status: &PodStatus) -> Vec<IpAddr> {
-    let all = status.pod_ips.iter().flatten().map(|address| address.ip.as_str());
-    let mut addresses: Vec<IpAddr> = all.filter_map(|address| address.parse().ok()).collect();
-    if addresses.is_empty() {
-        addresses.extend(status.pod_ip.as_ref().and_then(|address| address.parse::<IpAddr>().ok()));
-    }
-    addresses
 }
 
 /// `region/zone/subzone` of a node, as far as its labels say.
@@ -112,6 +83,12 @@ mod tests {
             ..config::Pod::default()
         };
         assert_eq!(read(pod), Some(expected));
+    }
+
+    #[test]
+    fn a_pod_with_a_sidecar_is_meshed_without_our_label() {
+        let spec = json!({"containers": [], "initContainers": [{"name": "isthmus-sidecar"}]});
+        assert!(read(json!({"metadata": {"name": "copy"}, "spec": spec})).expect("a pod").meshed);
     }
 
     #[test]

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{
-    AddressEntry, ExportPolicy, LocalGateway, MeshId, MeshInfo, MtlsMode, Pod, RemoteCluster, RemoteGateway, Secret,
-    TrustDomain, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
+    AddressEntry, ExportPolicy, LocalGateway, MeshId, MeshInfo, MtlsMode, PlainPorts, Pod, RemoteCluster,
+    RemoteGateway, Secret, TrustDomain, UnmeshedWorkload, Workload, WorkloadConfig, WorkloadPort,
 };
 
 use super::{WireError, document, error, parse, parse_all, port_number, protocol, to_document};
@@ -190,10 +190,13 @@ impl TryFrom<&discovery::Address> for AddressEntry {
     type Error = WireError;
     fn try_from(entry: &discovery::Address) -> Result<Self, WireError> {
         let identity = (!entry.identity.is_empty()).then(|| parse("identity", &entry.identity)).transpose()?;
+        let exceptions = entry.plain_exceptions.iter().map(|number| port_number("plain_exceptions", *number));
+        let plain_ports =
+            PlainPorts { by_default: entry.plain_by_default, exceptions: exceptions.collect::<Result<_, _>>()? };
         Ok(Self {
             address: parse("address", &entry.address)?,
             services: parse_all("services", &entry.services)?.into_iter().collect(),
-            pod: (!entry.pod.is_empty()).then(|| Pod { name: entry.pod.clone(), identity }),
+            pod: (!entry.pod.is_empty()).then(|| Pod { name: entry.pod.clone(), identity, plain_ports }),
         })
     }
 }
@@ -201,11 +204,14 @@ impl TryFrom<&discovery::Address> for AddressEntry {
 impl From<&AddressEntry> for discovery::Address {
     fn from(entry: &AddressEntry) -> Self {
         let identity = entry.pod.as_ref().and_then(|pod| pod.identity.as_ref());
+        let plain = entry.pod.as_ref().map(|pod| &pod.plain_ports);
         Self {
             address: entry.address.to_string(),
             services: entry.services.iter().map(ToString::to_string).collect(),
             pod: entry.pod.as_ref().map(|pod| pod.name.clone()).unwrap_or_default(),
             identity: identity.map(ToString::to_string).unwrap_or_default(),
+            plain_by_default: plain.is_some_and(|plain| plain.by_default),
+            plain_exceptions: plain.iter().flat_map(|plain| &plain.exceptions).map(|port| (*port).into()).collect(),
         }
     }
 }

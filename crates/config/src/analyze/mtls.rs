@@ -8,6 +8,7 @@ use super::codes;
 use super::findings::{FindingDetails, Findings};
 use crate::compiled::Compiled;
 use crate::input::Input;
+use crate::resolve::addresses::workload_key;
 
 pub(super) fn check(input: &Input<'_>, compiled: &Compiled, findings: &mut Findings) {
     for (name, config) in &compiled.services {
@@ -86,7 +87,7 @@ impl ServiceRules<'_> {
             return (*tls == ClientTls::Mutual)
                 .then(|| format!("mTLS is demanded of {}, but its pods have no sidecar", self.name));
         }
-        let pod = format!("{}/{}", self.name.namespace(), endpoint.name);
+        let pod = workload_key(self.name.namespace(), endpoint);
         let inbound = self.compiled.workloads.get(&pod).map(|config| &config.inbound);
         let rule = inbound.and_then(|inbound| inbound.port_mtls.get(&port).or(inbound.mtls.as_ref()))?;
         let accepts = match (tls, rule.mode) {

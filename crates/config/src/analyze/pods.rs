@@ -59,7 +59,7 @@ fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
 /// A pod that runs shows whether it has a proxy, Istio's or ours. One that is yet to be made gets one unless it opts out.
 fn is_meshed(pod: &Value) -> bool {
     let says = |key: &str, value: &str| ["labels", "annotations"].iter().any(|map| pod["metadata"][map][key] == value);
-    containers(pod).any(|container| container["name"] == "istio-proxy")
+    containers(pod).any(|container| container["name"] == "istio-proxy" || container["name"] == "isthmus-sidecar")
         || says(MESHED_ANNOTATION, "true")
         || says("ambient.istio.io/redirection", "enabled")
         || (pod["status"]["phase"].is_null() && !says("sidecar.istio.io/inject", "false"))

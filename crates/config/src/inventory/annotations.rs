@@ -64,8 +64,22 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
             }
         }
     }
+    remove_aliases(&mut pods);
     let pods = pods.into_iter().map(|(key, description)| (key, Pod::from(description))).collect();
     Inventory { manifests, pods, problems, lost: Vec::new() }
+}
+
+/// Removes the unmeshed pods that only repeat the address of a meshed pod, so that their endpoints resolve to that pod.
+/// Only the pod's own namespace may declare an unmeshed server at the same address.
+fn remove_aliases(pods: &mut BTreeMap<String, Description>) {
+    let namespace = |key: &str| key.split('/').next().unwrap_or_default().to_owned();
+    let meshed = pods.iter().filter(|(_, pod)| pod.meshed == Some(true));
+    let meshed: BTreeMap<IpAddr, String> =
+        meshed.flat_map(|(key, pod)| pod.addresses.iter().map(move |address| (*address, namespace(key)))).collect();
+    pods.retain(|key, pod| {
+        let mut owners = pod.addresses.iter().filter_map(|address| meshed.get(address));
+        pod.meshed == Some(true) || owners.all(|owner| pod.meshed.is_some() && *owner == namespace(key))
+    });
 }
 
 fn key(slice: &EndpointSlice) -> (&str, Option<&str>) {
@@ -134,7 +148,8 @@ impl From<Description> for Pod {
             addresses,
             meshed: description.meshed.unwrap_or(unknown.meshed),
             mtls: description.mtls.unwrap_or(unknown.mtls),
-            locality: description.locality.unwrap_or(unknown.locality),
+            locality: description.locality.unwrap_or_default(),
+            ..unknown
         }
     }
 }

@@ -36,6 +36,7 @@ fn slices_complete_each_others_description_of_a_pod() {
         meshed: true,
         mtls: MtlsMode::Strict,
         locality: "eu/a".into(),
+        ..Pod::default()
     };
     assert_eq!(found.pods, OrdMap::unit("default/web-0".to_owned(), expected));
 }

@@ -7,6 +7,7 @@ use imbl::OrdMap;
 use mesh::model::{ClusterName, Endpoint, ServiceName, ServicePort, UnmeshedWorkload, Visibility, Workload};
 
 use super::names::DnsNames;
+use crate::resolve::addresses::PodAddresses;
 
 /// The services, workloads and exports of the local cluster. Clones share the large maps.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -19,6 +20,8 @@ pub struct LocalCluster {
     pub invalid_exports: BTreeMap<ServiceName, InvalidExport>,
     /// Unmeshed pods of exported services that gateways serve to remote clusters, by `<namespace>/<pod>`.
     pub unmeshed_workloads: OrdMap<String, UnmeshedWorkload>,
+    /// The pod that has each address.
+    pub pod_addresses: PodAddresses,
     /// MeshConfig's `isthmus.network`.
     pub network: Option<String>,
     /// Objects that were left out, with the reason; part of `/debug/source`.

@@ -1,18 +1,20 @@
 //! The pods behind endpoints, and the workloads of those that have a sidecar.
 
-use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use imbl::OrdMap;
-use mesh::model::{Namespace, SpiffeId, TrustDomain, Workload};
+use mesh::model::{NameError, Namespace, SpiffeId, TrustDomain, Workload};
 
 use super::cluster::LocalCluster;
 use crate::inventory::Pod;
+use crate::resolve::addresses::PodAddresses;
 
-/// The pods of the cluster with the identities of their service accounts.
+/// All pods of the cluster.
 pub(super) struct Pods<'a> {
-    trust_domain: &'a TrustDomain,
-    /// By `<namespace>/<name>`. `None`: it cannot have an identity, and was reported.
-    known: BTreeMap<&'a str, Option<PodIdentity<'a>>>,
+    pub(super) trust_domain: &'a TrustDomain,
+    /// By `<namespace>/<name>`.
+    pub(super) by_key: &'a OrdMap<String, Pod>,
+    pub(super) by_address: &'a PodAddresses,
     unknown: Pod,
 }
 
@@ -24,39 +26,46 @@ pub(super) struct PodIdentity<'a> {
 }
 
 impl<'a> Pods<'a> {
-    /// Reads the pods. Those with a sidecar become workloads, whether they serve a service or not.
-    pub(super) fn read(local: &mut LocalCluster, pods: &'a OrdMap<String, Pod>, trust_domain: &'a TrustDomain) -> Self {
-        let mut known = BTreeMap::new();
-        for (key, pod) in pods {
-            let (namespace, name) = key.split_once('/').unwrap_or(("", key));
-            let identity = Namespace::new(namespace)
-                .and_then(|namespace| SpiffeId::new(trust_domain.clone(), namespace, pod.service_account.as_str()));
-            let identity = match identity {
-                Ok(account) => Some(PodIdentity { pod, account }),
-                Err(error) => {
-                    local.problems.push(format!("Pod {key}: it is left out: {error}"));
-                    None
-                }
-            };
-            if let Some(identity) = identity.as_ref().filter(|_| pod.meshed) {
-                local.workloads.insert(key.clone(), identity.workload(name));
-            }
-            known.insert(key.as_str(), identity);
-        }
-        Self { trust_domain, known, unknown: Pod::default() }
+    pub(super) fn new(
+        by_key: &'a OrdMap<String, Pod>,
+        by_address: &'a PodAddresses,
+        trust_domain: &'a TrustDomain,
+    ) -> Self {
+        Self { trust_domain, by_key, by_address, unknown: Pod::default() }
     }
 
-    /// The pod that an endpoint names. An endpoint without one, or whose pod is not known yet, is a plain address.
-    /// `None`: the pod cannot have an identity.
-    pub(super) fn behind(&self, namespace: &Namespace, pod: Option<&str>) -> Option<PodIdentity<'_>> {
-        match pod.and_then(|pod| self.known.get(format!("{namespace}/{pod}").as_str())) {
-            Some(known) => known.clone(),
-            None => {
-                let account = self.unknown.service_account.as_str();
-                let account = SpiffeId::new(self.trust_domain.clone(), namespace.clone(), account).ok()?;
-                Some(PodIdentity { pod: &self.unknown, account })
+    /// Adds a workload for each of `pods` that has a sidecar, whether it serves a service or not.
+    pub(super) fn add_workloads(&self, local: &mut LocalCluster, pods: &OrdMap<String, Pod>) {
+        for (key, pod) in pods {
+            let (namespace, name) = key.split_once('/').unwrap_or(("", key));
+            match self.identify(namespace, pod) {
+                Ok(identity) if pod.meshed => drop(local.workloads.insert(key.clone(), identity.workload(name))),
+                Ok(_) => {}
+                Err(error) => local.problems.push(format!("Pod {key}: it is left out: {error}")),
             }
         }
+    }
+
+    /// A pod by `<namespace>/<name>`. `None` if it is unknown or cannot have an identity.
+    pub(super) fn get(&self, key: &str) -> Option<PodIdentity<'_>> {
+        self.identify(key.split_once('/')?.0, self.by_key.get(key)?).ok()
+    }
+
+    /// The meshed pod that has an address, with its `<namespace>/<name>`.
+    pub(super) fn meshed_at(&self, address: IpAddr) -> Option<(&str, PodIdentity<'_>)> {
+        let key = self.by_address.meshed_pod(address)?;
+        Some((key, self.get(key)?))
+    }
+
+    /// What stands for the server at an address that no pod has.
+    pub(super) fn unknown(&self, namespace: &Namespace) -> Option<PodIdentity<'_>> {
+        self.identify(namespace.as_str(), &self.unknown).ok()
+    }
+
+    fn identify<'p>(&self, namespace: &str, pod: &'p Pod) -> Result<PodIdentity<'p>, NameError> {
+        let account =
+            SpiffeId::new(self.trust_domain.clone(), Namespace::new(namespace)?, pod.service_account.as_str())?;
+        Ok(PodIdentity { pod, account })
     }
 }
 

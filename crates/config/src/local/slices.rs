@@ -1,10 +1,8 @@
 //! EndpointSlices: the endpoints of services, and the ports of their workloads.
 
 use std::collections::BTreeMap;
-use std::net::IpAddr;
 
 use federation_crds::{EndpointSlice, SERVICE_NAME_LABEL};
-use k8s_openapi::api::discovery::v1::Endpoint as SliceEndpoint;
 use mesh::model::{ServiceName, UnmeshedWorkload};
 
 use super::cluster::LocalCluster;
@@ -12,6 +10,7 @@ use super::endpoints::GatheredEndpoint;
 use super::pods::Pods;
 use super::ports::{add_ports, conflicting_target_port, target_ports};
 use crate::object::service_name;
+use crate::resolve::addresses::{EndpointTarget, address_of, endpoint_name, named_pod};
 
 /// The endpoints of each service, by name.
 type Gathered = BTreeMap<ServiceName, BTreeMap<String, GatheredEndpoint>>;
@@ -51,19 +50,29 @@ fn gather(
     let ports = target_ports(&service.ports, slice_ports);
     let endpoints = gathered.entry(name.clone()).or_default();
     for (index, endpoint) in slice.endpoints.iter().flatten().enumerate() {
-        let Some(address) = endpoint.addresses.first().and_then(|address| address.parse::<IpAddr>().ok()) else {
+        let Some(address) = address_of(endpoint) else {
             local.problems.push(format!("EndpointSlice {slice_name}: endpoint {index} has no IP address"));
             continue;
         };
-        let target = pod_name(endpoint, name.namespace().as_str());
-        let Some(pod) = pods.behind(name.namespace(), target) else { continue };
-        let own_name = target.map_or_else(|| address.to_string(), str::to_owned);
+        let namespace = name.namespace();
+        let (own_name, pod) = match pods.by_address.target_of(pods.by_key, slice, (endpoint, address)) {
+            EndpointTarget::Pod(key) => (endpoint_name(key, namespace.as_str()).to_owned(), pods.get(key)),
+            EndpointTarget::Address => {
+                let named = named_pod(endpoint, namespace.as_str());
+                (named.map_or_else(|| address.to_string(), str::to_owned), pods.unknown(namespace))
+            }
+            EndpointTarget::Stale => continue,
+        };
+        let Some(pod) = pod else { continue };
         service.names.add(&own_name, endpoint, slice_ports);
         endpoints
             .entry(own_name.clone())
             .or_insert_with(|| GatheredEndpoint::new(&own_name, address, &pod, endpoint))
             .add(address, endpoint, &ports);
-        let key = format!("{}/{own_name}", name.namespace());
+        if pod.account.namespace() != namespace {
+            continue;
+        }
+        let key = format!("{namespace}/{own_name}");
         let workload = if pod.pod.meshed {
             local.workloads.entry(key).or_insert_with(|| pod.workload(&own_name))
         } else {
@@ -78,11 +87,4 @@ fn gather(
         ));
     }
     Ok(())
-}
-
-/// The pod behind an endpoint, if it names one of its own namespace.
-pub(super) fn pod_name<'a>(endpoint: &'a SliceEndpoint, namespace: &str) -> Option<&'a str> {
-    let target = endpoint.target_ref.as_ref()?;
-    let own = target.namespace.as_deref().is_none_or(|other| other == namespace);
-    target.name.as_deref().filter(|_| own && target.kind.as_deref() == Some("Pod"))
 }

@@ -8,9 +8,9 @@ use federation_crds::{EndpointSlice, Manifest, SERVICE_NAME_LABEL};
 use mesh::model::{changed_keys, changed_shared_keys};
 
 use super::cluster::{LocalCluster, LocalService};
-use super::slices::pod_name;
 use crate::inventory::Inventory;
 use crate::object::namespace;
+use crate::resolve::addresses::{PodAddresses, address_of, endpoint_name, named_pod};
 
 /// Namespace and name of a service.
 type ServiceKey<'a> = (&'a str, &'a str);
@@ -27,7 +27,8 @@ pub(super) struct Touched<'a> {
 
 impl<'a> Touched<'a> {
     /// `None` if more than pods and EndpointSlices changed.
-    pub(super) fn between(before: &'a Inventory, after: &'a Inventory) -> Option<Self> {
+    pub(super) fn between(versions: [(&'a Inventory, &'a PodAddresses); 2]) -> Option<Self> {
+        let ([before, after], owners) = (versions.map(|it| it.0), versions.map(|it| it.1));
         if !before.is_configured_like(after) || before.problems != after.problems {
             return None;
         }
@@ -38,13 +39,16 @@ impl<'a> Touched<'a> {
         if !order(before).eq(order(after)) {
             return None;
         }
-        let pods = changed_shared_keys(&before.pods, &after.pods).into_iter().map(|key| key.split_once('/'));
+        let pods = changed_shared_keys(&before.pods, &after.pods);
+        let changed = pods.iter().flat_map(|key| before.pods.get(*key).into_iter().chain(after.pods.get(*key)));
+        services.extend(listing(&changed.flat_map(|pod| pod.own_addresses()).copied().collect(), after)?);
+        let pods = pods.into_iter().map(|key| key.split_once('/'));
         let mut workloads =
             pods.map(|key| key.map(|(namespace, name)| (namespace, name.into()))).collect::<Option<BTreeSet<_>>>()?;
-        services.extend(served_by(&workloads, after));
+        services.extend(served_by(&workloads, after, owners));
         let own = services.iter().flat_map(|service| old.get(service).into_iter().chain(new.get(service))).flatten();
-        workloads.extend(own.copied().filter_map(as_slice).flat_map(workloads_of));
-        let needed = &services | &served_by(&workloads, after);
+        workloads.extend(own.copied().filter_map(as_slice).flat_map(|slice| workloads_of(slice, owners)));
+        let needed = &services | &served_by(&workloads, after, owners);
         Some(Self { services, workloads, needed })
     }
 
@@ -68,7 +72,7 @@ impl<'a> Touched<'a> {
             manifests: whole.manifests.iter().filter(is_needed).cloned().collect(),
             ..Inventory::default()
         };
-        let keys = slices(&part).flat_map(workloads_of).map(|key| text(&key)).chain(self.workloads.iter().map(text));
+        let keys = self.workloads.iter().map(text);
         let pods = keys.filter_map(|key| whole.pods.get(&key).map(|pod| (key, pod.clone()))).collect();
         Inventory { pods, ..part }
     }
@@ -114,10 +118,30 @@ fn slices_by_service(inventory: &Inventory) -> BTreeMap<ServiceKey<'_>, Vec<&Man
 }
 
 /// The services with one of these workloads among their endpoints.
-fn served_by<'a>(workloads: &BTreeSet<WorkloadKey<'a>>, inventory: &'a Inventory) -> BTreeSet<ServiceKey<'a>> {
+fn served_by<'a>(
+    workloads: &BTreeSet<WorkloadKey<'a>>,
+    inventory: &'a Inventory,
+    owners: [&'a PodAddresses; 2],
+) -> BTreeSet<ServiceKey<'a>> {
     let namespaces: BTreeSet<&str> = workloads.iter().map(|key| key.0).collect();
     let near = slices(inventory).filter(|slice| namespaces.contains(namespace(&slice.metadata)));
-    near.filter(|slice| workloads_of(slice).any(|key| workloads.contains(&key))).map(service_of).collect()
+    near.filter(|slice| workloads_of(slice, owners).any(|key| workloads.contains(&key))).map(service_of).collect()
+}
+
+/// The services of any namespace whose slices list one of these addresses. `None` if a WorkloadEntry has one.
+fn listing<'a>(addresses: &BTreeSet<IpAddr>, inventory: &'a Inventory) -> Option<Vec<ServiceKey<'a>>> {
+    let mut services = Vec::new();
+    let is_listed = |address: Option<IpAddr>| address.is_some_and(|address| addresses.contains(&address));
+    for manifest in inventory.manifests.iter().take_while(|_| !addresses.is_empty()) {
+        match manifest {
+            Manifest::WorkloadEntry(entry) if is_listed(entry.spec.address.parse().ok()) => return None,
+            Manifest::EndpointSlice(slice) if slice.endpoints.iter().flatten().map(address_of).any(is_listed) => {
+                services.push(service_of(slice));
+            }
+            _ => {}
+        }
+    }
+    Some(services)
 }
 
 fn service_of(slice: &EndpointSlice) -> ServiceKey<'_> {
@@ -125,11 +149,15 @@ fn service_of(slice: &EndpointSlice) -> ServiceKey<'_> {
     (namespace(&slice.metadata), name.map_or("", String::as_str))
 }
 
-fn workloads_of(slice: &EndpointSlice) -> impl Iterator<Item = WorkloadKey<'_>> {
+/// The workloads that a slice may give ports to, before or after the change.
+fn workloads_of<'a>(slice: &'a EndpointSlice, owners: [&'a PodAddresses; 2]) -> impl Iterator<Item = WorkloadKey<'a>> {
     let namespace = namespace(&slice.metadata);
-    slice.endpoints.iter().flatten().filter_map(move |endpoint| {
-        let address = || Some(endpoint.addresses.first()?.parse::<IpAddr>().ok()?.to_string().into());
-        Some((namespace, pod_name(endpoint, namespace).map(Cow::from).or_else(address)?))
+    slice.endpoints.iter().flatten().flat_map(move |endpoint| {
+        let address = address_of(endpoint);
+        let named = named_pod(endpoint, namespace).map(Cow::from).or_else(|| Some(address?.to_string().into()));
+        let owners = owners.into_iter().filter_map(move |owners| owners.meshed_pod(address?));
+        let owners = owners.map(move |key| Cow::from(endpoint_name(key, namespace)));
+        named.into_iter().chain(owners).map(move |name| (namespace, name))
     })
 }
 

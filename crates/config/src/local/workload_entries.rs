@@ -13,6 +13,7 @@ use mesh::model::{
 
 use super::cluster::LocalCluster;
 use super::names::PodNames;
+use super::pods::Pods;
 use super::protocol::is_supported_protocol;
 use crate::object::service_name;
 
@@ -20,7 +21,8 @@ use crate::object::service_name;
 const TLS_MODE: &str = "security.istio.io/tlsMode";
 
 /// Adds a WorkloadEntry to the services of its namespace whose selector matches its labels.
-pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &WorkloadEntry, trust_domain: &TrustDomain) {
+pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &WorkloadEntry, pods: &Pods<'_>) {
+    let trust_domain = pods.trust_domain;
     let Ok(namespace) = Namespace::new(entry.metadata.namespace.as_deref().unwrap_or("default")) else { return };
     let own_name = entry.metadata.name.clone().unwrap_or_default();
     for service in services {
@@ -35,9 +37,18 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
                 format!("WorkloadEntry {own_name}: {:?} is no IP address, so no Service has it", entry.spec.address);
             return local.problems.push(text);
         };
+        let (ports, identity) = (ports(service, &entry.spec), identity(&entry.spec, &namespace, trust_domain));
+        // An entry may describe a meshed machine of its own namespace. Of any other meshed pod it only lists the address.
+        let pod =
+            pods.meshed_at(address).filter(|(_, pod)| identity.is_none() || *pod.account.namespace() != namespace);
+        let is_of_pod = pod.is_some();
+        let (own_name, identity) = match pod {
+            Some((key, pod)) if *pod.account.namespace() != namespace => (key.to_owned(), Some(pod.account)),
+            Some((_, pod)) => (own_name.clone(), Some(pod.account)),
+            None => (own_name.clone(), identity),
+        };
         let names = PodNames { hostname: None, addresses: vec![address], ports: Vec::new(), ready: true };
         known.names.pods.insert(own_name.clone(), names);
-        let (ports, identity) = (ports(service, &entry.spec), identity(&entry.spec, &namespace, trust_domain));
         known.endpoints.push(Endpoint {
             name: own_name.clone(),
             address,
@@ -55,6 +66,9 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
                 .flatten(),
             weight: weight(&entry.spec),
         });
+        if is_of_pod {
+            continue;
+        }
         let key = format!("{namespace}/{own_name}");
         let fresh = || workload(&entry.spec, namespace.clone(), own_name.clone());
         let workload = if identity.is_some() {

@@ -1,11 +1,11 @@
 //! PeerAuthentication: the mTLS mode of a workload, by port, workload, namespace and mesh.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use federation_crds::istio::PeerAuthentication;
 use federation_crds::istio::peer_authentication::{MutualTls, MutualTlsMode};
 use federation_crds::{Kind, Manifest};
-use mesh::model::{MtlsMode, PeerPolicyRule, Workload};
+use mesh::model::{MtlsMode, PeerPolicyRule, PlainPorts, Workload};
 
 use super::scope::has_labels;
 use crate::analyze::codes;
@@ -85,17 +85,11 @@ impl<'a> PeerAuthentications<'a> {
 }
 
 /// Ports of the pod on which its sidecar accepts no mTLS.
-pub(super) fn plain_ports(
-    workload: &Workload,
-    mtls: Option<&PeerPolicyRule>,
-    port_mtls: &BTreeMap<u16, PeerPolicyRule>,
-) -> BTreeSet<u16> {
-    let ports = workload.ports.iter().map(|port| port.number).chain(port_mtls.keys().copied());
-    let disabled = |port: &u16| {
-        let rule = port_mtls.get(port).or(mtls);
-        rule.is_some_and(|rule| rule.mode == MtlsMode::Disable)
-    };
-    ports.filter(disabled).collect()
+pub(super) fn plain_ports(mtls: Option<&PeerPolicyRule>, port_mtls: &BTreeMap<u16, PeerPolicyRule>) -> PlainPorts {
+    let is_disabled = |rule: &PeerPolicyRule| rule.mode == MtlsMode::Disable;
+    let by_default = mtls.is_some_and(is_disabled);
+    let exceptions = port_mtls.iter().filter(|(_, rule)| is_disabled(rule) != by_default).map(|(port, _)| *port);
+    PlainPorts { by_default, exceptions: exceptions.collect() }
 }
 
 /// Whether it has no selector.

@@ -13,6 +13,7 @@ use crate::finding::Finding;
 use crate::input::Input;
 use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::addresses::own_workload_key;
 
 /// Istio's label for pods of a Gateway of the Gateway API.
 const GATEWAY_NAME_LABEL: &str = "gateway.networking.k8s.io/gateway-name";
@@ -110,7 +111,7 @@ fn pods(
 fn pods_of_service(namespace: &str, name: &str, input: &Input<'_>) -> Option<Vec<String>> {
     let name = ServiceName::new(Namespace::new(namespace).ok()?, name).ok()?;
     let service = input.local.services.get(&name)?;
-    Some(service.endpoints.iter().map(|endpoint| format!("{namespace}/{}", endpoint.name)).collect())
+    Some(service.endpoints.iter().filter_map(|endpoint| own_workload_key(name.namespace(), endpoint)).collect())
 }
 
 fn pods_of_gateway(namespace: &str, name: &str, input: &Input<'_>) -> Option<Vec<String>> {

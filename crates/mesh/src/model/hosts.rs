@@ -137,4 +137,28 @@ pub struct Pod {
     pub name: String,
     /// The identity of its sidecar; `None` when it is unmeshed.
     pub identity: Option<SpiffeId>,
+    /// The ports at which its sidecar accepts no mTLS.
+    #[serde(skip_serializing_if = "PlainPorts::is_empty")]
+    pub plain_ports: PlainPorts,
+}
+
+/// The ports of a pod for which a PeerAuthentication disables mTLS.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct PlainPorts {
+    /// Whether mTLS is disabled at every port except the exceptions.
+    pub by_default: bool,
+    /// The ports at which the opposite of the default holds.
+    pub exceptions: BTreeSet<u16>,
+}
+
+impl PlainPorts {
+    /// Whether mTLS is disabled at a port.
+    pub fn contains(&self, port: u16) -> bool {
+        self.by_default != self.exceptions.contains(&port)
+    }
+
+    /// Whether mTLS is disabled at no port.
+    pub fn is_empty(&self) -> bool {
+        !self.by_default && self.exceptions.is_empty()
+    }
 }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::Labels;
-use crate::model::{ClusterName, ServiceConfig, ServiceName, SpiffeId};
+use crate::model::{ClusterName, Namespace, ServiceConfig, ServiceName, SpiffeId};
 
 /// The protocol of a port.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -206,6 +206,12 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
+    /// Whether a Service of `namespace` owns this endpoint. A hand-written EndpointSlice can also list a meshed pod of
+    /// another namespace.
+    pub fn belongs_to(&self, namespace: &Namespace) -> bool {
+        self.identity.as_ref().is_none_or(|identity| identity.namespace() == namespace)
+    }
+
     /// All its addresses, [`Self::address`] first.
     pub fn addresses(&self) -> impl Iterator<Item = IpAddr> {
         std::iter::once(self.address).chain(self.other_addresses.iter().copied())

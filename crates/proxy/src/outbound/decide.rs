@@ -181,7 +181,7 @@ impl Engine {
             *view = self.view();
         }
         if let (Host::Address(address), EntryPoint::Workload) = (host, entry)
-            && !mesh::request::has_address(view, *address)
+            && !mesh::request::has_address(view, *address, *port)
         {
             self.config.directory.demand_address(*address).await;
             *view = self.view();

@@ -103,15 +103,7 @@ fn workload(pod: &Pod) -> String {
 
 /// A pod for the compiler, with its `<namespace>/<name>`.
 pub(super) fn describe(pod: &Pod) -> (String, config::Pod) {
-    let account = pod.spec.as_ref().and_then(|spec| spec.service_account_name.clone());
-    let addresses = pod.status.iter().flat_map(|status| status.pod_ips.iter().flatten());
-    let described = config::Pod {
-        service_account: account.unwrap_or_else(|| "default".to_owned()),
-        labels: pod.metadata.labels.clone().unwrap_or_default(),
-        addresses: addresses.filter_map(|address| address.ip.parse().ok()).collect(),
-        meshed: MESHED.split_once('=').is_some_and(|(key, value)| label(pod, key) == Some(value)),
-        ..config::Pod::default()
-    };
+    let described = config::Pod::of_kubernetes(pod, injection::has_sidecar(pod));
     (format!("{}/{}", pod.metadata.namespace.as_deref().unwrap_or_default(), name(pod)), described)
 }
 

@@ -186,12 +186,67 @@ metadata: {name: db, namespace: shop, annotations: {isthmus.dev/unmeshed: allow}
 }
 
 #[test]
-fn pods_that_serve_nothing_are_workloads_and_unknown_ones_are_plain_addresses() {
+fn pods_that_serve_nothing_are_workloads_and_an_endpoint_waits_for_its_pod() {
     let text = SERVICE.to_owned() + &slice("x2x4q", HTTP, &[("new", "10.1.0.9", READY)]);
     let local = cluster(&text, &[("job", pod("batch", "v1", true)), ("plain", pod("batch", "v1", false))]);
     assert_eq!(local.workloads.keys().collect::<Vec<_>>(), ["shop/job"]);
-    let [endpoint] = endpoints(&local, "shop/reviews") else { panic!("{:?}", local.services) };
-    assert_eq!((endpoint.name.as_str(), &endpoint.identity, endpoint.ready), ("new", &None, true));
+    assert_eq!(endpoints(&local, "shop/reviews"), [], "it is not known yet whether the pod needs mTLS");
+}
+
+/// A Service `watched` without a selector, and a hand-written slice with this endpoint.
+fn watched(namespace: &str, labels: &str, endpoint: &str) -> String {
+    format!(
+        "apiVersion: v1\nkind: Service\nmetadata: {{name: watched, namespace: {namespace}}}\nspec: {{ports: [{{port: 80}}]}}\n\
+         ---\napiVersion: discovery.k8s.io/v1\nkind: EndpointSlice\nmetadata: {{name: watched, namespace: {namespace}, \
+         labels: {{kubernetes.io/service-name: watched, {labels}}}}}\naddressType: IPv4\nports: [{{port: 9080}}]\n\
+         endpoints: [{{addresses: [10.1.0.5], {endpoint}}}]\n"
+    )
+}
+
+#[test]
+fn the_pod_that_has_an_address_decides_the_identity_of_its_endpoint() {
+    let at = |address: &str, pod| Pod { addresses: vec![address.parse().unwrap()], ..pod };
+    let pods = [("pay", at("10.1.0.5", pod("pay", "v1", true))), ("plain", at("10.1.0.6", pod("plain", "v1", false)))];
+    let controller = "endpointslice.kubernetes.io/managed-by: endpointslice-controller.k8s.io";
+    let cases = [
+        ("shop", "", "", Some("pay")),
+        ("shop", "", "targetRef: {kind: Pod, name: gone}", Some("pay")),
+        ("shop", "", "targetRef: {kind: Pod, name: plain}", Some("pay")),
+        ("audit", "", "", Some("shop/pay")),
+        ("audit", "", "targetRef: {kind: Pod, name: pay, namespace: shop}", Some("shop/pay")),
+        // The address was reused, and Kubernetes has not updated its slice yet.
+        ("shop", controller, "targetRef: {kind: Pod, name: gone}", None),
+        ("shop", controller, "targetRef: {kind: Pod, name: plain}", None),
+    ];
+    for (namespace, labels, endpoint, expected) in cases {
+        let local = cluster(&watched(namespace, labels, endpoint), &pods);
+        let found = endpoints(&local, &format!("{namespace}/watched"));
+        let found: Vec<_> =
+            found.iter().map(|it| (it.name.as_str(), it.identity.as_ref().map(|id| id.to_string()))).collect();
+        let identity = Some("spiffe://east.demo/ns/shop/sa/pay".to_owned());
+        assert_eq!(found, Vec::from_iter(expected.map(|name| (name, identity))), "{namespace} {labels} {endpoint}");
+        let has_port = !local.workloads["shop/pay"].ports.is_empty();
+        assert_eq!(has_port, expected == Some("pay"), "only its own namespace gives a pod ports");
+    }
+}
+
+#[test]
+fn a_workload_entry_with_the_address_of_a_pod_has_the_identity_of_the_pod() {
+    let text = "
+apiVersion: v1
+kind: Service
+metadata: {name: watched, namespace: audit}
+spec: {selector: {app: vm}, ports: [{port: 80}]}
+---
+apiVersion: networking.istio.io/v1
+kind: WorkloadEntry
+metadata: {name: vm, namespace: audit}
+spec: {address: 10.1.0.5, labels: {app: vm}}
+";
+    let pay = Pod { addresses: vec!["10.1.0.5".parse().unwrap()], ..pod("pay", "v1", true) };
+    let local = cluster(text, &[("pay", pay)]);
+    let [endpoint] = endpoints(&local, "audit/watched") else { panic!("{:?}", local.services) };
+    assert_eq!(endpoint.identity.as_ref().map(|id| id.account()), Some("pay"));
 }
 
 #[test]

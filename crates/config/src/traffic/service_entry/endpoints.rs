@@ -104,7 +104,10 @@ impl EndpointCollector<'_> {
         }
         let services = self.input.local.services.iter();
         let pods = services.filter(|(name, _)| *name.namespace() == self.object.namespace);
-        for pod in pods.flat_map(|(_, service)| &service.endpoints).filter(|pod| fits(&pod.labels)) {
+        for pod in pods
+            .flat_map(|(_, service)| &service.endpoints)
+            .filter(|pod| pod.belongs_to(&self.object.namespace) && fits(&pod.labels))
+        {
             if findings.endpoints.iter().any(|known| known.address == pod.address) {
                 continue;
             }

@@ -8,7 +8,7 @@ use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
 
 use super::decision::{CrossClusterRouting, Tier};
-use crate::model::{Labels, Reason, Service, TrafficPolicy, View};
+use crate::model::{Endpoint, Labels, Reason, Service, TrafficPolicy, View};
 
 /// The most combinations of port, subset and policy whose targets are kept for one service; others are computed each time.
 const VARIANTS_MAX: usize = 256;
@@ -24,12 +24,19 @@ struct ViewIndex {
     targets: OnceLock<Vec<(usize, Variants)>>,
 }
 
-/// Whether a service of the view has the address, or a local pod behind one.
-pub fn has_address(view: &View, address: IpAddr) -> bool {
+/// Whether a service of the view has the address, or a local pod that serves the service at this port.
+pub fn has_address(view: &View, address: IpAddr, port: u16) -> bool {
     services_at(view, address).any(|service| {
         let own = service.cluster_addresses.contains(&address) || service.clusterset_addresses.contains(&address);
-        own || service.endpoints.iter().any(|endpoint| endpoint.has_address(address))
+        let mut pods = service.endpoints.iter().filter(|endpoint| is_own_pod_at(service, endpoint, address));
+        own || pods.any(|endpoint| endpoint.ports.values().any(|own| *own == port))
     })
+}
+
+/// Whether an endpoint of a service has the address and is in the service's namespace. The rules of a service that only
+/// lists a pod of another namespace must not apply to clients that dial the pod.
+pub(super) fn is_own_pod_at(service: &Service, endpoint: &Endpoint, address: IpAddr) -> bool {
+    endpoint.has_address(address) && endpoint.belongs_to(service.name.namespace())
 }
 
 /// The services that have the address themselves or at a pod in any cluster, in the order of their names.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::context::Context;
 use super::index;
-use crate::model::{ClusterName, Endpoint, Host, ImportPod, Service, ServiceEntryConfig, ServiceName};
+use crate::model::{ClusterName, Endpoint, Host, ImportPod, Service, ServiceEntryConfig, ServiceName, SpiffeId};
 use crate::request::ip_to_label;
 
 /// The result of a lookup.
@@ -83,7 +83,7 @@ fn find_host<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
             None => entry_named(context, name),
         },
         Host::External(host) => entry(context, host),
-        Host::Address(address) => by_address(context, *address).or_else(|| by_sni(context)),
+        Host::Address(address) => by_address(context, *address),
     };
     resolved.map_or(LookupResult::NotInMesh, LookupResult::Service)
 }
@@ -197,14 +197,37 @@ fn by_address<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedServ
         found.then(|| ResolvedService { clusterset, ..ResolvedService::of(service) })
     });
     let pod = || of_pod(context, address).or_else(|| of_remote_pod(context, address));
-    of_service.or_else(pod).or_else(|| entry_at(context, address))
+    let entry = || entry_at(context, address).or_else(|| by_sni(context));
+    of_service.or_else(pod).or_else(|| entry().filter(|entry| may_claim(context, entry.service, address)))
+}
+
+/// Whether a ServiceEntry may take connections to an address. A third namespace must not redirect the connections between
+/// a client and a meshed pod, or remove their mTLS.
+fn may_claim(context: &Context<'_>, entry: &Service, address: IpAddr) -> bool {
+    let namespace = entry.name.namespace();
+    context.is_in(namespace) || meshed_pod(context, address).is_none_or(|(_, pod, _)| pod.namespace() == namespace)
+}
+
+/// Name and identity of the meshed pod that has an address, and whether mTLS is disabled at the dialled port. If the agent
+/// has not reported the address, the endpoints of the known services tell.
+pub(super) fn meshed_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<(&'a str, &'a SpiffeId, bool)> {
+    let port = context.request.port;
+    let endpoints = || {
+        let all = index::services_at(context.view, address).flat_map(|service| &service.endpoints);
+        all.filter(move |endpoint| endpoint.has_address(address))
+    };
+    let is_plain = endpoints().any(|endpoint| endpoint.plain_ports.contains(&port));
+    match context.view.addresses.get(&address).and_then(|entry| entry.pod.as_ref()) {
+        Some(pod) => Some((&pod.name, pod.identity.as_ref()?, is_plain || pod.plain_ports.contains(port))),
+        None => endpoints().find_map(|endpoint| Some((endpoint.name.as_str(), endpoint.identity.as_ref()?, is_plain))),
+    }
 }
 
 /// A pod by its own address, at a port that a service maps to. Of several services a headless one wins: its clients
 /// dial pods.
 fn of_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
     let resolve = |service: &'a Service| {
-        let dialled = service.endpoints.iter().filter(|endpoint| endpoint.has_address(address));
+        let dialled = service.endpoints.iter().filter(|endpoint| index::is_own_pod_at(service, endpoint, address));
         let mut ports = dialled.flat_map(|endpoint| &endpoint.ports);
         let (dialled_port, udp) = (context.request.port, context.request.connection.udp);
         let leads =

@@ -5,7 +5,7 @@ use std::net::SocketAddr;
 use super::context::Context;
 use super::decision::{RouteDecision, RouteOutcome, Target, Tier};
 use super::destination;
-use super::lookup::ResolvedService;
+use super::lookup::{ResolvedService, meshed_pod};
 use crate::model::{Denial, EgressHost, Host, HostPattern, HostRoutes, OutboundPolicy, Reason, UnknownHosts};
 
 /// Whether the client's Sidecar lists the host. Without a list everything that is visible can be reached.
@@ -46,25 +46,14 @@ pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDeci
 /// maps to, unless it is known to take plain text there.
 fn passthrough(context: &Context<'_>, decision: &mut RouteDecision) -> RouteOutcome {
     let Host::Address(address) = context.request.host else { return RouteOutcome::Passthrough };
-    let pod = context.view.addresses.get(address).and_then(|entry| entry.pod.as_ref());
-    let Some((pod, identity)) = pod.and_then(|pod| Some((pod, pod.identity.clone()?))) else {
-        return RouteOutcome::Passthrough;
-    };
-    decision.reasons.push(Reason::Note { text: format!("the address is that of the pod {}", pod.name) });
-    if is_plain_port(context, *address) {
+    let Some((pod, identity, is_plain)) = meshed_pod(context, *address) else { return RouteOutcome::Passthrough };
+    decision.reasons.push(Reason::Note { text: format!("the address is that of the pod {pod}") });
+    if is_plain {
         return RouteOutcome::Passthrough;
     }
     let address = SocketAddr::new(*address, context.request.port);
-    let target = Target::Local { endpoint: pod.name.clone(), address, expected: Some(identity), weight: 1 };
+    let target = Target::Local { endpoint: pod.to_owned(), address, expected: Some(identity.clone()), weight: 1 };
     RouteOutcome::Forward { tiers: [Tier { targets: vec![target] }].into() }
-}
-
-/// Whether a PeerAuthentication disables mTLS at the dialled port of a pod. Its endpoints in any service say so.
-fn is_plain_port(context: &Context<'_>, pod: std::net::IpAddr) -> bool {
-    let names = context.view.addresses.get(&pod).into_iter().flat_map(|entry| &entry.services);
-    let mut endpoints =
-        names.filter_map(|name| context.view.services.get(name)).flat_map(|service| service.endpoints.iter());
-    endpoints.any(|endpoint| endpoint.has_address(pod) && endpoint.plain_ports.contains(&context.request.port))
 }
 
 /// The message that the Sidecar does not list the host.

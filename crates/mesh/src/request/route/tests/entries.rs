@@ -309,7 +309,7 @@ fn a_service_is_seen_where_it_is_exported_to() {
             ("by its name", "GET far.other/", "pass"),
             ("by its clusterset name", "GET far.other.svc.clusterset.local/", "refuse not-exported"),
             ("by its address", "GET 10.0.0.1/", "pass"),
-            ("by its pod's", "tcp 10.1.0.2:1080", "pass"),
+            ("its pod still gets mTLS", "tcp 10.1.0.2:1080", " v2-1"),
             ("by another name", "GET hidden/", "refuse not-exported"),
             ("where it is exported to", "GET near.other/", "near:80 v1-1"),
         ],

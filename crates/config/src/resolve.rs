@@ -1,0 +1,3 @@
+//! Resolves the references between the objects of a cluster.
+
+pub mod addresses;

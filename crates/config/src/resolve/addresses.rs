@@ -1,0 +1,139 @@
+//! Address to pod. Anyone can write any address into an EndpointSlice or a WorkloadEntry, so whether an endpoint needs
+//! mTLS, and its identity, come from the pod that has the address.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+use std::net::IpAddr;
+
+use imbl::OrdMap;
+use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
+use mesh::model::{Namespace, changed_shared_keys};
+
+use crate::inventory::Pod;
+use crate::object::namespace;
+
+/// The label of the slices that Kubernetes writes for a Service with a selector.
+const OF_CONTROLLER: (&str, &str) = ("endpointslice.kubernetes.io/managed-by", "endpointslice-controller.k8s.io");
+
+/// The pod that has each address. Clones share the map.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct PodAddresses(OrdMap<IpAddr, Vec<Claim>>);
+
+/// A pod that reports an address. A pod that is being removed may still report an address that a new pod has, so the
+/// newest pod sorts first and owns the address.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+struct Claim {
+    created_at: Reverse<i64>,
+    meshed: Reverse<bool>,
+    pod: String,
+}
+
+/// What an endpoint of a slice refers to.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum EndpointTarget<'a> {
+    /// A pod, by `<namespace>/<name>`. It may be in another namespace than the slice.
+    Pod(&'a str),
+    /// An address that no meshed pod has.
+    Address,
+    /// Kubernetes wrote the endpoint for a pod that is not known yet, or that no longer has the address.
+    Stale,
+}
+
+impl PodAddresses {
+    /// Indexes pods, given by `<namespace>/<name>`.
+    pub(crate) fn of(pods: &OrdMap<String, Pod>) -> Self {
+        let mut index = Self::default();
+        pods.iter().for_each(|(key, pod)| index.insert(key, pod));
+        index
+    }
+
+    /// The index of `after`, if this is the index of `before`.
+    pub(crate) fn updated(&self, before: &OrdMap<String, Pod>, after: &OrdMap<String, Pod>) -> Self {
+        let mut index = self.clone();
+        for key in changed_shared_keys(before, after) {
+            before.get(key).into_iter().for_each(|pod| index.remove(key, pod));
+            after.get(key).into_iter().for_each(|pod| index.insert(key, pod));
+        }
+        index
+    }
+
+    /// `<namespace>/<name>` of the pod that has an address, if the pod is meshed.
+    pub fn meshed_pod(&self, address: IpAddr) -> Option<&str> {
+        let owner = self.0.get(&address)?.first()?;
+        owner.meshed.0.then_some(&owner.pod)
+    }
+
+    /// The addresses whose pods differ between two indexes.
+    pub fn changed_since(&self, before: &Self) -> BTreeSet<IpAddr> {
+        changed_shared_keys(&before.0, &self.0).into_iter().copied().collect()
+    }
+
+    /// Resolves an endpoint of a slice. `targetRef` is believed unless another meshed pod has the address.
+    pub(crate) fn target_of<'a>(
+        &'a self,
+        pods: &'a OrdMap<String, Pod>,
+        slice: &EndpointSlice,
+        (endpoint, address): (&Endpoint, IpAddr),
+    ) -> EndpointTarget<'a> {
+        let namespace = namespace(&slice.metadata);
+        let name = named_pod(endpoint, namespace);
+        let named = name.and_then(|name| pods.get_key_value(&format!("{namespace}/{name}")));
+        let label = slice.metadata.labels.as_ref().and_then(|labels| labels.get(OF_CONTROLLER.0));
+        match (named, self.meshed_pod(address)) {
+            (Some((key, pod)), owner) if owner.is_none() || pod.addresses.contains(&address) => {
+                EndpointTarget::Pod(key)
+            }
+            _ if name.is_some() && label.is_some_and(|label| label == OF_CONTROLLER.1) => EndpointTarget::Stale,
+            (_, Some(owner)) => EndpointTarget::Pod(owner),
+            (_, None) => EndpointTarget::Address,
+        }
+    }
+
+    fn insert(&mut self, key: &str, pod: &Pod) {
+        for address in pod.own_addresses() {
+            let claims = self.0.entry(*address).or_insert_with(|| Vec::with_capacity(1));
+            claims.push(Claim {
+                created_at: Reverse(pod.created_at),
+                meshed: Reverse(pod.meshed),
+                pod: key.to_owned(),
+            });
+            claims.sort();
+        }
+    }
+
+    fn remove(&mut self, key: &str, pod: &Pod) {
+        for address in pod.own_addresses() {
+            let mut claims = self.0.remove(address).unwrap_or_default();
+            claims.retain(|claim| claim.pod != key);
+            self.0.extend((!claims.is_empty()).then_some((*address, claims)));
+        }
+    }
+}
+
+/// The name in an endpoint's `targetRef`, if that is a pod of the slice's namespace.
+pub(crate) fn named_pod<'a>(endpoint: &'a Endpoint, namespace: &str) -> Option<&'a str> {
+    let target = endpoint.target_ref.as_ref()?;
+    let own = target.namespace.as_deref().is_none_or(|other| other == namespace);
+    target.name.as_deref().filter(|_| own && target.kind.as_deref() == Some("Pod"))
+}
+
+/// The address that proxies use of an endpoint.
+pub(crate) fn address_of(endpoint: &Endpoint) -> Option<IpAddr> {
+    endpoint.addresses.first()?.parse().ok()
+}
+
+/// The name of a pod (`<namespace>/<name>`) as an endpoint of a Service in `namespace`. A pod of another namespace keeps
+/// its prefix, so that it is never mistaken for a local pod of the same name.
+pub(crate) fn endpoint_name<'a>(pod: &'a str, namespace: &str) -> &'a str {
+    pod.strip_prefix(namespace).and_then(|rest| rest.strip_prefix('/')).unwrap_or(pod)
+}
+
+/// `<namespace>/<name>` of the workload behind an endpoint of a Service in `namespace`, wherever the workload is.
+pub fn workload_key(namespace: &Namespace, endpoint: &mesh::model::Endpoint) -> String {
+    own_workload_key(namespace, endpoint).unwrap_or_else(|| endpoint.name.clone())
+}
+
+/// The same, but only for a workload of the Service's namespace. A Service configures and exports no other workload.
+pub fn own_workload_key(namespace: &Namespace, endpoint: &mesh::model::Endpoint) -> Option<String> {
+    endpoint.belongs_to(namespace).then(|| format!("{namespace}/{}", endpoint.name))
+}
