@@ -4,26 +4,16 @@ use std::collections::BTreeSet;
 
 use serde_json::Value;
 
+use crate::descriptor::StatusShape;
 use crate::manifest::Kind;
-use crate::{cluster_traffic_policy, istio, rate_limit_policy, schema};
 
 /// The paths of all fields below `spec`, sorted: `spec.http[].match[].uri`; `{}` stands for the keys of a map. A string
 /// match (`exact`, `prefix`, `regex`) is one field. Empty for kinds of Kubernetes itself.
 pub fn fields(kind: Kind) -> BTreeSet<String> {
-    let schema = match kind {
-        Kind::VirtualService => schema::of::<istio::VirtualService>(),
-        Kind::DestinationRule => schema::of::<istio::DestinationRule>(),
-        Kind::Gateway => schema::of::<istio::Gateway>(),
-        Kind::ServiceEntry => schema::of::<istio::ServiceEntry>(),
-        Kind::WorkloadEntry => schema::of::<istio::WorkloadEntry>(),
-        Kind::Sidecar => schema::of::<istio::Sidecar>(),
-        Kind::PeerAuthentication => schema::of::<istio::PeerAuthentication>(),
-        Kind::RequestAuthentication => schema::of::<istio::RequestAuthentication>(),
-        Kind::AuthorizationPolicy => schema::of::<istio::AuthorizationPolicy>(),
-        Kind::RateLimitPolicy => schema::of::<rate_limit_policy::RateLimitPolicy>(),
-        Kind::ClusterTrafficPolicy => schema::of::<cluster_traffic_policy::ClusterTrafficPolicy>(),
-        _ => return BTreeSet::new(),
-    };
+    if kind.descriptor().status != StatusShape::Programmed {
+        return BTreeSet::new();
+    }
+    let schema = kind.schema();
     let mut fields = BTreeSet::new();
     if let Some(spec) = schema.pointer("/properties/spec") {
         walk(spec, "spec", &mut fields);

@@ -15,6 +15,7 @@
 pub mod about;
 pub mod cluster_traffic_policy;
 pub mod crds;
+pub mod descriptor;
 mod error;
 mod fields;
 pub mod istio;
@@ -43,7 +44,7 @@ pub use suggest::nearest;
 pub use validate::{validate, validate_manifest_set};
 
 /// `core/v1` kinds.
-pub use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+pub use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Secret, Service};
 /// `discovery.k8s.io/v1 EndpointSlice`.
 pub use k8s_openapi::api::discovery::v1::EndpointSlice;
 

@@ -3,13 +3,14 @@
 use std::fmt;
 use std::sync::{Arc, LazyLock};
 
-use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Secret, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use serde_json::Value;
 
 use crate::cluster_traffic_policy::ClusterTrafficPolicy;
+use crate::descriptor::{self, Descriptor, Scope, StatusShape};
 use crate::error::FieldErrors;
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
@@ -18,10 +19,9 @@ use crate::istio::{
 use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
 
-/// One line per kind: its name (also that of its Rust type), the values allowed after `apiVersion:` (all have one schema),
-/// and its description.
+/// One line per kind: its Rust type, its name, plural, API, scope and status, and its description.
 macro_rules! kinds {
-    ($($kind:ident: [$($version:literal),+], $doc:literal;)+) => {
+    ($($kind:ident: $name:literal, $plural:literal, $api:ident, $scope:ident, $status:ident, $doc:literal;)+) => {
         /// The kinds that are implemented.
         #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
         pub enum Kind {
@@ -32,22 +32,31 @@ macro_rules! kinds {
             /// All of them.
             pub const ALL: &'static [Self] = &[$(Self::$kind),+];
 
-            /// As written after `kind:`.
-            pub fn as_str(self) -> &'static str {
+            /// The facts about it.
+            pub fn descriptor(self) -> &'static Descriptor {
                 match self {
-                    $(Self::$kind => stringify!($kind),)+
+                    $(Self::$kind => &Descriptor {
+                        name: $name,
+                        plural: $plural,
+                        api: descriptor::$api,
+                        scope: Scope::$scope,
+                        status: StatusShape::$status,
+                    },)+
                 }
             }
 
-            /// The values allowed after `apiVersion:`; the first one is recommended.
-            pub fn api_versions(self) -> &'static [&'static str] {
+            /// The schema of its objects. It is made once: an API server's first lists have thousands of objects.
+            pub(crate) fn schema(self) -> &'static Value {
                 match self {
-                    $(Self::$kind => &[$($version),+],)+
+                    $(Self::$kind => {
+                        static SCHEMA: LazyLock<Value> = LazyLock::new(crate::schema::of::<$kind>);
+                        &SCHEMA
+                    })+
                 }
             }
         }
 
-        /// A validated object. Its namespace is set (`default` if the text named none). Clones share it.
+        /// A validated object. If its kind is namespaced, its namespace is set (`default` if the text named none). Clones share it.
         #[derive(Debug, Clone)]
         pub enum Manifest {
             $(#[doc = $doc] $kind(Arc<$kind>),)+
@@ -95,9 +104,7 @@ macro_rules! kinds {
             pub(crate) fn read(kind: Kind, value: &Value, errors: &mut FieldErrors) -> Option<Self> {
                 match kind {
                     $(Kind::$kind => {
-                        // Made once: an API server's first lists have thousands of objects.
-                        static SCHEMA: LazyLock<Value> = LazyLock::new(crate::schema::of::<$kind>);
-                        crate::parse::typed::<$kind>(&SCHEMA, value, errors).map(|object| Self::$kind(object.into()))
+                        crate::parse::typed::<$kind>(kind.schema(), value, errors).map(|it| Self::$kind(it.into()))
                     })+
                 }
             }
@@ -106,65 +113,114 @@ macro_rules! kinds {
 }
 
 kinds! {
-    Service: ["v1"], "A Kubernetes Service.";
-    EndpointSlice: ["discovery.k8s.io/v1"], "Endpoints of a Service.";
-    Secret: ["v1"], "TLS material.";
-    ConfigMap: ["v1"], "MeshConfig: the ConfigMap `istio` of the root namespace.";
-    ServiceExport: ["multicluster.x-k8s.io/v1beta1", "multicluster.x-k8s.io/v1alpha1"],
-        "Exports a Service to other clusters.";
-    ServiceImport: ["multicluster.x-k8s.io/v1beta1", "multicluster.x-k8s.io/v1alpha1"],
-        "A Service that other clusters export.";
-    VirtualService: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
-        "The routes of hosts.";
-    DestinationRule: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
+    Service: "Service", "services", CORE, Namespaced, None, "A Kubernetes Service.";
+    EndpointSlice: "EndpointSlice", "endpointslices", DISCOVERY, Namespaced, None, "Endpoints of a Service.";
+    Secret: "Secret", "secrets", CORE, Namespaced, None, "TLS material.";
+    ConfigMap: "ConfigMap", "configmaps", CORE, Namespaced, None,
+        "MeshConfig: the ConfigMap `istio` of the root namespace.";
+    Namespace: "Namespace", "namespaces", CORE, Cluster, None, "The labels of a namespace.";
+    ServiceExport: "ServiceExport", "serviceexports", MCS, Namespaced, Export, "Exports a Service to other clusters.";
+    ServiceImport: "ServiceImport", "serviceimports", MCS, Namespaced, Import, "A Service that other clusters export.";
+    VirtualService: "VirtualService", "virtualservices", NETWORKING, Namespaced, Programmed, "The routes of hosts.";
+    DestinationRule: "DestinationRule", "destinationrules", NETWORKING, Namespaced, Programmed,
         "How clients connect to a host.";
-    Gateway: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
+    Gateway: "Gateway", "gateways", NETWORKING, Namespaced, Programmed,
         "The listeners of an ingress or egress gateway.";
-    ServiceEntry: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
+    ServiceEntry: "ServiceEntry", "serviceentries", NETWORKING, Namespaced, Programmed,
         "Hosts that are added to the registry.";
-    WorkloadEntry: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
+    WorkloadEntry: "WorkloadEntry", "workloadentries", NETWORKING, Namespaced, Programmed,
         "One workload outside of Kubernetes.";
-    Sidecar: ["networking.istio.io/v1", "networking.istio.io/v1beta1", "networking.istio.io/v1alpha3"],
-        "The hosts and ports of a sidecar.";
-    PeerAuthentication: ["security.istio.io/v1", "security.istio.io/v1beta1"], "Which transport workloads accept.";
-    RequestAuthentication: ["security.istio.io/v1", "security.istio.io/v1beta1"], "Which tokens are verified.";
-    AuthorizationPolicy: ["security.istio.io/v1", "security.istio.io/v1beta1"], "Who may do what.";
-    RateLimitPolicy: ["isthmus.dev/v1alpha1"], "Rate limits of workloads and gateways.";
-    ClusterTrafficPolicy: ["isthmus.dev/v1alpha1"], "How requests are divided between clusters.";
+    Sidecar: "Sidecar", "sidecars", NETWORKING, Namespaced, Programmed, "The hosts and ports of a sidecar.";
+    PeerAuthentication: "PeerAuthentication", "peerauthentications", SECURITY, Namespaced, Programmed,
+        "Which transport workloads accept.";
+    RequestAuthentication: "RequestAuthentication", "requestauthentications", SECURITY, Namespaced, Programmed,
+        "Which tokens are verified.";
+    AuthorizationPolicy: "AuthorizationPolicy", "authorizationpolicies", SECURITY, Namespaced, Programmed,
+        "Who may do what.";
+    RateLimitPolicy: "RateLimitPolicy", "ratelimitpolicies", ISTHMUS, Namespaced, Programmed,
+        "Rate limits of workloads and gateways.";
+    ClusterTrafficPolicy: "ClusterTrafficPolicy", "clustertrafficpolicies", ISTHMUS, Namespaced, Programmed,
+        "How requests are divided between clusters.";
+}
+
+impl Kind {
+    /// The kind of an API group with this name.
+    pub fn find(group: &str, name: &str) -> Option<Self> {
+        Self::ALL.iter().copied().find(|kind| kind.descriptor().api.group == group && kind.as_str() == name)
+    }
+
+    /// The kinds that users write to configure the mesh.
+    pub fn of_configuration() -> impl Iterator<Item = Self> {
+        Self::ALL.iter().copied().filter(|kind| kind.descriptor().is_configuration())
+    }
+
+    /// As written after `kind:`. Use `to_string` for a name that no other kind has.
+    pub fn as_str(self) -> &'static str {
+        self.descriptor().name
+    }
+
+    /// The values allowed after `apiVersion:`; the first one is recommended.
+    pub fn api_versions(self) -> &'static [&'static str] {
+        self.descriptor().api.versions
+    }
 }
 
 impl Manifest {
     /// Its kind, namespace and name.
     pub fn key(&self) -> ManifestKey {
-        let metadata = self.metadata();
-        ManifestKey {
-            kind: self.kind(),
-            namespace: metadata.namespace.clone().unwrap_or_else(|| "default".to_owned()),
-            name: metadata.name.clone().unwrap_or_default(),
-        }
+        ManifestKey::of(self.kind(), self.metadata())
+    }
+
+    /// Its namespace; empty if its kind has none.
+    pub fn namespace(&self) -> &str {
+        namespace(self.kind(), self.metadata())
     }
 }
 
+fn namespace(kind: Kind, metadata: &ObjectMeta) -> &str {
+    match kind.descriptor().scope {
+        Scope::Namespaced => metadata.namespace.as_deref().unwrap_or("default"),
+        Scope::Cluster => "",
+    }
+}
+
+/// A name that no other kind has.
 impl fmt::Display for Kind {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(self.as_str())
+        f.write_str(&self.descriptor().unique_name(Self::ALL.iter().map(|kind| kind.descriptor())))
     }
 }
 
 /// The identity of an object: applying an object with the same key replaces it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ManifestKey {
-    /// Its kind, whatever the version.
+    /// Its API group and kind, whatever the version.
     pub kind: Kind,
-    /// Its namespace; all implemented kinds have one.
+    /// Its namespace; empty if its kind has none.
     pub namespace: String,
     /// Its name.
     pub name: String,
 }
 
-/// `Service default/web`.
+impl ManifestKey {
+    /// The key of an object of a kind.
+    pub fn of(kind: Kind, metadata: &ObjectMeta) -> Self {
+        Self { kind, namespace: namespace(kind, metadata).to_owned(), name: metadata.name.clone().unwrap_or_default() }
+    }
+
+    /// The key with a kind as it is displayed; `None` if there is no such kind.
+    pub fn parse(kind: &str, namespace: &str, name: &str) -> Option<Self> {
+        let kind = Kind::ALL.iter().copied().find(|it| kind.starts_with(it.as_str()) && it.to_string() == kind)?;
+        Some(Self { kind, namespace: namespace.to_owned(), name: name.to_owned() })
+    }
+}
+
+/// `Service default/web`, or `Namespace shop`.
 impl fmt::Display for ManifestKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} {}/{}", self.kind, self.namespace, self.name)
+        match self.kind.descriptor().scope {
+            Scope::Namespaced => write!(f, "{} {}/{}", self.kind, self.namespace, self.name),
+            Scope::Cluster => write!(f, "{} {}", self.kind, self.name),
+        }
     }
 }

@@ -105,6 +105,10 @@ impl ManifestParser<'_> {
         if is_of_other_kind(&value) || (self.purpose == Purpose::Analyze && other_kinds::is_for_kubernetes(&value)) {
             return self.reading.others.push(value);
         }
+        if let Some(namespace) = other_kinds::namespace(&value) {
+            let is_first = self.seen.insert(namespace.key(), document.number).is_none();
+            return self.reading.manifests.extend(is_first.then_some(namespace));
+        }
         let value = schema::without_nulls(value);
         let mut errors = FieldErrors::default();
         if let Some(manifest) = read(&value, &mut errors).filter(|_| errors.is_usable()) {
@@ -180,8 +184,9 @@ fn find_kind(value: &Value, errors: &mut FieldErrors) -> Option<Kind> {
         errors.add("kind", format!("{kind} ({api_version}) is not implemented and has no effect"), advice);
         return None;
     }
-    let by_name = Kind::ALL.iter().copied().find(|candidate| candidate.as_str() == kind);
-    match by_name {
+    let group = api_version.rsplit_once('/').map_or("", |(group, _)| group);
+    let by_name = || Kind::ALL.iter().copied().find(|candidate| candidate.as_str() == kind);
+    match Kind::find(group, kind).or_else(by_name) {
         Some(found) if found.api_versions().contains(&api_version) => Some(found),
         Some(found) => {
             let hint = format!("write apiVersion: {}", found.api_versions()[0]);

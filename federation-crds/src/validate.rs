@@ -24,7 +24,9 @@ mod workload_entry;
 use std::collections::BTreeMap;
 
 use crate::error::{FieldErrors, ManifestError, ManifestErrors};
-use crate::manifest::Manifest;
+use crate::manifest::{Kind, Manifest};
+
+pub(crate) use rules::is_label;
 
 /// Checks an object that [`parse_manifests`](crate::parse_manifests) did not return. `origin` is part of the errors.
 pub fn validate(manifest: &Manifest, origin: &str) -> Result<(), ManifestErrors> {
@@ -44,7 +46,8 @@ pub fn validate_manifest_set<'a>(
     let mut seen = BTreeMap::new();
     let mut errors = Vec::new();
     for (origin, manifests) in texts {
-        for manifest in manifests {
+        // Several charts may declare the same namespace.
+        for manifest in manifests.iter().filter(|manifest| manifest.kind() != Kind::Namespace) {
             let key = manifest.key();
             let Some(first) = seen.insert(key.clone(), origin) else { continue };
             errors.push(ManifestError {
@@ -70,7 +73,7 @@ pub(crate) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::ServiceImport(import) => mcs::check_import(import, errors),
         Manifest::Secret(secret) => tls_secret::check(secret, errors),
         // ConfigMaps belong to users, except MeshConfig, which is checked when it is compiled.
-        Manifest::ConfigMap(_) => {}
+        Manifest::ConfigMap(_) | Manifest::Namespace(_) => {}
         Manifest::VirtualService(object) => virtual_service::check(object, errors),
         Manifest::DestinationRule(object) => destination_rule::check(object, errors),
         Manifest::Gateway(object) => gateway::check(object, errors),

@@ -310,3 +310,18 @@ fn an_object_of_an_api_server_is_read_without_what_the_server_adds() {
     assert!(errors.starts_with("kubernetes: VirtualService shop/reviews: spec.hots: unknown field"), "{errors}");
     assert!(errors.contains("hint: "), "{errors}");
 }
+
+#[test]
+fn a_namespace_is_read_for_its_labels_and_is_never_an_error() {
+    let namespace = |rest: &str| format!("---\napiVersion: v1\nkind: Namespace\nmetadata: {rest}\n");
+    let text = [
+        namespace("{name: shop, labels: {isthmus.dev/injection: enabled}, colour: red}\nspec: {unknown: 1}"),
+        namespace("{name: shop}"),
+        namespace("{name: Not A Name}"),
+        namespace("{name: numbers, labels: {a: 1}}"),
+    ];
+    let manifests = parse_manifests(&text.concat(), "a.yaml").unwrap();
+    assert_eq!(manifests.iter().map(|it| it.key().to_string()).collect::<Vec<_>>(), ["Namespace shop"]);
+    assert_eq!(manifests[0].metadata().labels.as_ref().map(|labels| labels.len()), Some(1));
+    assert_eq!(validate_manifest_set([("a.yaml", &manifests[..]), ("b.yaml", &manifests[..])]), Ok(()));
+}

@@ -32,7 +32,7 @@ use crate::kubernetes::watch::Objects;
 use crate::source::FileStatus;
 pub(crate) use conditions::dated;
 pub(crate) use plan::InForce;
-use plan::{Inputs, has_status, plan};
+use plan::{Inputs, plan};
 use warnings::{Warning, warnings};
 use writer::{Conditions, Writer};
 
@@ -146,7 +146,8 @@ impl Reporter {
         let Some(known) = &mut self.known else { return later };
         let refused = refused(&self.sources.objects.borrow_and_update().status);
         // An object that was deleted and made again has no conditions, although name and generation are the same.
-        let objects = in_force.inventory.manifests.iter().filter(|manifest| has_status(manifest.kind()));
+        let objects =
+            in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
         let objects = objects.map(|manifest| (manifest.key(), manifest.metadata().uid.clone()));
         let uids = refused.keys().map(|key| (key.clone(), None)).chain(objects).collect();
         for (key, uid) in std::mem::replace(&mut self.uids, uids) {
@@ -203,8 +204,7 @@ fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
     let key = |line: &FileStatus| {
         let (plural, object) = line.file.split_once('/')?;
         let (namespace, name) = object.split_once('/')?;
-        let kind =
-            Kind::ALL.iter().copied().find(|kind| writer::resource(*kind, kind.api_versions()[0]).plural == plural)?;
+        let kind = Kind::ALL.iter().copied().find(|kind| kind.descriptor().plural == plural)?;
         Some(ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() })
     };
     lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect()

@@ -152,7 +152,7 @@ impl Source {
 
     /// The watches that the agent needs, each with the version in which its objects are read.
     fn wanted(&self, observed: &Observed) -> BTreeMap<Watch, &'static str> {
-        let built_in = [Kind::Service, Kind::EndpointSlice, Kind::ConfigMap].map(Watch::Manifests);
+        let built_in = [Kind::Service, Kind::EndpointSlice, Kind::ConfigMap, Kind::Namespace].map(Watch::Manifests);
         let built_in = [Watch::Definitions, Watch::Nodes, Watch::Pods].into_iter().chain(built_in);
         let custom = observed.contents(&Watch::Definitions).filter_map(|(_, content)| match content {
             Content::Definition(kind, version) => Some((Watch::Manifests(*kind), *version)),
@@ -231,8 +231,11 @@ fn start(watch: &Watch, version: &str, client: &Client, reports: Reports) -> Joi
             let config = config.fields("metadata.name=istio");
             tokio::spawn(follow(Api::namespaced(owned, ROOT_NAMESPACE), config, reports, at_once(read::config_map)))
         }
+        Watch::Manifests(Kind::Namespace) => {
+            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read::namespace)))
+        }
         Watch::Manifests(kind) => {
-            let (kind, resource) = (*kind, definitions::resource(*kind, version));
+            let (kind, resource) = (*kind, kind.descriptor().resource(version));
             let read = at_once(move |object: DynamicObject| read::custom(kind, object));
             tokio::spawn(follow(Api::all_with(owned, &resource), config, reports, read))
         }

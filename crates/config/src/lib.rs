@@ -38,3 +38,4 @@ pub use finding::{Code, Finding, Severity};
 pub use input::{ImportedGroup, ImportedService, Input};
 pub use inventory::{Inventory, LostObject, Pod, Scope};
 pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};
+pub use object::{key_of, reference_of};

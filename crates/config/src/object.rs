@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use federation_crds::Kind;
+use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::{Namespace, ObjectRef, ServiceName, Visibility};
 
@@ -11,11 +11,17 @@ use crate::finding::{Code, Finding, Severity};
 
 /// The reference to an object in findings and origins.
 pub(crate) fn reference(kind: Kind, metadata: &ObjectMeta) -> ObjectRef {
-    ObjectRef {
-        kind: kind.as_str().to_owned(),
-        namespace: namespace(metadata).to_owned(),
-        name: metadata.name.clone().unwrap_or_default(),
-    }
+    reference_of(ManifestKey::of(kind, metadata))
+}
+
+/// The reference to the object with a key.
+pub fn reference_of(key: ManifestKey) -> ObjectRef {
+    ObjectRef { kind: key.kind.to_string(), namespace: key.namespace, name: key.name }
+}
+
+/// The key of the object that a finding or a rule refers to.
+pub fn key_of(reference: &ObjectRef) -> Option<ManifestKey> {
+    ManifestKey::parse(&reference.kind, &reference.namespace, &reference.name)
 }
 
 /// Its namespace.

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::describe;
+use super::{describe, other_kinds};
 use crate::error::{FieldErrors, ManifestErrors};
 use crate::manifest::{Kind, Manifest};
 use crate::{schema, validate};
@@ -17,6 +17,9 @@ pub fn parse_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest,
         // All versions of a kind have one schema.
         members.insert("apiVersion".to_owned(), json!(kind.api_versions()[0]));
         members.insert("kind".to_owned(), json!(kind.as_str()));
+    }
+    if let Some(namespace) = other_kinds::namespace(&object) {
+        return Ok(namespace);
     }
     let mut errors = FieldErrors::default();
     let manifest = Manifest::read(kind, &object, &mut errors);

@@ -5,7 +5,7 @@ use std::net::Ipv6Addr;
 use serde_json::Value;
 use serde_saphyr::budget::BudgetBreach;
 
-use super::other_kinds::is_of_other_kind;
+use super::other_kinds::{is_namespace, is_of_other_kind};
 use super::text::FILE_MAX;
 use crate::error::ValidationError;
 
@@ -38,7 +38,10 @@ pub(super) fn objects(text: &str) -> Result<Vec<Value>, (usize, ValidationError)
         let mut lenient = yaml_options();
         lenient.duplicate_keys = serde_saphyr::DuplicateKeyPolicy::LastWins;
         lenient.non_finite_float_policy = serde_saphyr::NonFiniteFloatPolicy::AsString;
-        parse(text, lenient).ok().filter(|objects| objects.iter().all(is_of_other_kind)).ok_or(error)
+        parse(text, lenient)
+            .ok()
+            .filter(|objects| objects.iter().all(|it| is_of_other_kind(it) || is_namespace(it)))
+            .ok_or(error)
     })
 }
 

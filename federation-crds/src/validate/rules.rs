@@ -28,7 +28,7 @@ pub(super) fn label(value: &str) -> ValidationResult {
     )
 }
 
-fn is_label(value: &str) -> bool {
+pub(crate) fn is_label(value: &str) -> bool {
     value.len() <= 63 && is_subdomain_part(value)
 }
 

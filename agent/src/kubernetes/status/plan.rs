@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use api::trust::Export;
 use config::{Finding, Inventory, LocalCluster, LostObject};
-use federation_crds::{Kind, ManifestKey};
+use federation_crds::ManifestKey;
+use federation_crds::descriptor::StatusShape;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use mesh::model::ServiceName;
@@ -55,12 +56,6 @@ pub(crate) struct StatusChange {
     pub(crate) events: Vec<StatusEvent>,
 }
 
-/// The kinds whose objects have a status of the agent. Its imports write that of ServiceImports, and Kubernetes that of its
-/// own kinds.
-pub(crate) fn has_status(kind: Kind) -> bool {
-    !matches!(kind, Kind::Service | Kind::EndpointSlice | Kind::Secret | Kind::ConfigMap | Kind::ServiceImport)
-}
-
 /// The changes to the conditions that are `known`.
 pub(crate) fn plan(
     inputs: &Inputs<'_>,
@@ -69,7 +64,8 @@ pub(crate) fn plan(
 ) -> Vec<StatusChange> {
     let exports = inputs.signed_exports.exports();
     let findings = findings(&inputs.in_force.findings);
-    let in_force = inputs.in_force.inventory.manifests.iter().filter(|manifest| has_status(manifest.kind()));
+    let in_force =
+        inputs.in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
     let in_force = in_force.map(|manifest| (manifest.key(), manifest.metadata().generation));
     // Which generation is refused is not known, and perhaps an earlier one is in force.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));
@@ -78,17 +74,17 @@ pub(crate) fn plan(
     held.extend(inputs.in_force.inventory.scopes_of_lost(LostObject::routed));
     let change = |(key, generation): (ManifestKey, Option<i64>)| {
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
-        let states = match (inputs.refused.get(&key), key.kind) {
-            (Some(why), Kind::ServiceExport) => vec![ConditionState::new("Valid", false, "Invalid", why)],
+        let states = match (inputs.refused.get(&key), key.kind.descriptor().status) {
+            (Some(why), StatusShape::Export) => vec![ConditionState::new("Valid", false, "Invalid", why)],
             (Some(why), _) => vec![ConditionState::new("Programmed", false, "Invalid", why)],
-            (None, Kind::ServiceExport) => export_states(inputs, &exports, &key),
+            (None, StatusShape::Export) => export_states(inputs, &exports, &key),
             (None, _) => {
                 let revision = format!("since revision {}", inputs.in_force.revision);
                 let programmed = match held.iter().find(|(_, scope)| scope.contains(&key.namespace)) {
                     Some((lost, _)) if !is_programmed(previous, generation) => held_state(lost),
                     _ => ConditionState::new("Programmed", true, "Programmed", &revision),
                 };
-                vec![programmed, findings_state(findings.get(&key.to_string()).map_or(&[], Vec::as_slice))]
+                vec![programmed, findings_state(findings.get(&key).map_or(&[], Vec::as_slice))]
             }
         };
         let mut conditions = dated(&states, previous, generation, now);
@@ -96,7 +92,7 @@ pub(crate) fn plan(
         let is_new = conditions.iter().any(|condition| !previous.contains(condition));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
-    generations.into_iter().filter(|(key, _)| has_status(key.kind)).filter_map(change).collect()
+    generations.into_iter().filter(|(key, _)| key.kind.descriptor().is_configuration()).filter_map(change).collect()
 }
 
 fn is_programmed(conditions: &[Condition], generation: Option<i64>) -> bool {
@@ -149,11 +145,12 @@ fn export_states(
     }
 }
 
-/// The findings by object, such as `VirtualService default/reviews`.
-fn findings(all: &[Finding]) -> BTreeMap<String, Vec<&Finding>> {
-    let mut by_object: BTreeMap<String, Vec<&Finding>> = BTreeMap::new();
+/// The findings by object.
+fn findings(all: &[Finding]) -> BTreeMap<ManifestKey, Vec<&Finding>> {
+    let mut by_object: BTreeMap<ManifestKey, Vec<&Finding>> = BTreeMap::new();
     for finding in all {
-        by_object.entry(finding.object.to_string()).or_default().push(finding);
+        let Some(key) = config::key_of(&finding.object) else { continue };
+        by_object.entry(key).or_default().push(finding);
     }
     by_object
 }

@@ -3,13 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use config::Finding;
+use federation_crds::descriptor::StatusShape;
 use federation_crds::{Kind, ManifestKey};
 use mesh::model::SYSTEM_NAMESPACE;
 
 use crate::facts::RefusedFact;
-
-/// The kinds whose status belongs to Kubernetes, or that have none.
-const KINDS: [Kind; 4] = [Kind::Service, Kind::EndpointSlice, Kind::ConfigMap, Kind::Secret];
 
 /// What is wrong with an object.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,13 +25,13 @@ pub(crate) fn warnings(
     refused: &BTreeMap<ManifestKey, String>,
     facts: &[RefusedFact],
 ) -> BTreeSet<Warning> {
+    let has_no_status = |key: &ManifestKey| key.kind.descriptor().status == StatusShape::None;
     let found = findings.iter().filter_map(|Finding { object, code, message, hint, .. }| {
-        let kind = KINDS.into_iter().find(|kind| kind.as_str() == object.kind)?;
-        let key = ManifestKey { kind, namespace: object.namespace.clone(), name: object.name.clone() };
+        let key = config::key_of(object).filter(has_no_status)?;
         let note = if hint.is_empty() { message.clone() } else { format!("{message}; hint: {hint}") };
         Some(Warning { key, reason: code.0, note })
     });
-    let invalid = refused.iter().filter(|(key, _)| KINDS.contains(&key.kind));
+    let invalid = refused.iter().filter(|(key, _)| has_no_status(key));
     let invalid = invalid.map(|(key, why)| Warning { key: key.clone(), reason: "Invalid", note: why.clone() });
     let agent = ManifestKey { kind: Kind::Service, namespace: SYSTEM_NAMESPACE.to_owned(), name: "agent".to_owned() };
     // Bundles come first, and one that is refused explains all exports of its cluster.

@@ -2,16 +2,17 @@
 
 use std::collections::BTreeMap;
 
+use federation_crds::descriptor::StatusShape;
 use federation_crds::{Kind, ManifestKey};
 use futures_util::StreamExt;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::runtime::events::{Event, EventType, Recorder, Reporter};
 use kube::{Client, Resource};
 use serde_json::json;
 
 use super::conditions::StatusEvent;
-use super::plan::{StatusChange, has_status};
+use super::plan::StatusChange;
 use super::warnings::Warning;
 use crate::kubernetes::imports::FIELD_MANAGER;
 
@@ -31,12 +32,6 @@ pub(crate) struct Writer {
     recorder: Recorder,
     /// The kinds that the cluster has, each in a version that it serves.
     served: BTreeMap<Kind, ApiResource>,
-}
-
-/// How the API server names a kind in one of its versions.
-pub(crate) fn resource(kind: Kind, api_version: &str) -> ApiResource {
-    let (group, version) = api_version.split_once('/').unwrap_or(("", api_version));
-    ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind.as_str()))
 }
 
 impl Writer {
@@ -88,7 +83,8 @@ impl Writer {
         let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), &key.namespace, resource);
         let mut status = json!({"conditions": change.conditions});
         // The MCS API has it in the conditions only.
-        if let Some(generation) = change.generation.filter(|_| key.kind != Kind::ServiceExport) {
+        if let Some(generation) = change.generation.filter(|_| key.kind.descriptor().status == StatusShape::Programmed)
+        {
             status["observedGeneration"] = generation.into();
         }
         let fields = json!({
@@ -112,7 +108,7 @@ impl Writer {
 
     /// Records a warning. The object is read for its UID, by which `kubectl describe` finds events.
     pub(crate) async fn warn(&self, Warning { key, reason, note }: &Warning) {
-        let resource = resource(key.kind, key.kind.api_versions()[0]);
+        let resource = key.kind.descriptor().resource(key.kind.api_versions()[0]);
         let api = Api::<DynamicObject>::namespaced_with(self.client.clone(), &key.namespace, &resource);
         let named = |_| DynamicObject::new(&key.name, &resource).within(&key.namespace);
         let object = api.get(&key.name).await.unwrap_or_else(named);
@@ -143,7 +139,7 @@ impl Writer {
 async fn served(client: &Client) -> Result<BTreeMap<Kind, ApiResource>, kube::Error> {
     let mut lists: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut served = BTreeMap::new();
-    for kind in Kind::ALL.iter().copied().filter(|kind| has_status(*kind)) {
+    for kind in Kind::of_configuration() {
         for version in kind.api_versions() {
             if !lists.contains_key(version) {
                 let kinds = match client.list_api_group_resources(version).await {
@@ -154,7 +150,7 @@ async fn served(client: &Client) -> Result<BTreeMap<Kind, ApiResource>, kube::Er
                 lists.insert(version, kinds);
             }
             if lists.get(version).is_some_and(|kinds| kinds.iter().any(|served| served == kind.as_str())) {
-                served.insert(kind, resource(kind, version));
+                served.insert(kind, kind.descriptor().resource(version));
                 break;
             }
         }

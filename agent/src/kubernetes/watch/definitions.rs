@@ -2,39 +2,11 @@
 
 use federation_crds::Kind;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::core::{ApiResource, GroupVersionKind, TypeMeta, Version};
+use kube::core::Version;
 
-/// The kinds that a CRD defines. ServiceImports are not among them: the agent writes them itself.
-const CUSTOM: &[Kind] = &[
-    Kind::ServiceExport,
-    Kind::VirtualService,
-    Kind::DestinationRule,
-    Kind::Gateway,
-    Kind::ServiceEntry,
-    Kind::WorkloadEntry,
-    Kind::Sidecar,
-    Kind::PeerAuthentication,
-    Kind::RequestAuthentication,
-    Kind::AuthorizationPolicy,
-    Kind::RateLimitPolicy,
-    Kind::ClusterTrafficPolicy,
-];
-
-/// The kind that a CRD (`<plural>.<group>`) defines, if the mesh reads it.
+/// The kind that a CRD (`<plural>.<group>`) defines, if the mesh reads it. The agent writes ServiceImports itself.
 pub(super) fn kind_of(definition: &str) -> Option<Kind> {
-    CUSTOM.iter().copied().find(|kind| {
-        let resource = resource(*kind, kind.api_versions()[0]);
-        definition.strip_prefix(&resource.plural).and_then(|rest| rest.strip_prefix('.')) == Some(&resource.group)
-    })
-}
-
-/// How the API server names a kind.
-pub(super) fn resource(kind: Kind, api_version: &str) -> ApiResource {
-    let types = TypeMeta { api_version: api_version.to_owned(), kind: kind.as_str().to_owned() };
-    // A version without a group is one of the core group's.
-    let name =
-        GroupVersionKind::try_from(types).unwrap_or_else(|_| GroupVersionKind::gvk("", api_version, kind.as_str()));
-    ApiResource::from_gvk(&name)
+    Kind::of_configuration().find(|kind| kind.descriptor().definition_name() == definition)
 }
 
 /// The version in which a kind is read: of those that exist here, the one that the server prefers. `None` while the CRD is
@@ -86,13 +58,12 @@ mod tests {
         assert_eq!(found("serviceentries.networking.istio.io"), Some("ServiceEntry"));
         assert_eq!(found("authorizationpolicies.security.istio.io"), Some("AuthorizationPolicy"));
         assert_eq!(found("gateways.gateway.networking.k8s.io"), None);
-        for (_, definition) in federation_crds::crds::crds() {
+        let own = federation_crds::crds::crds().into_iter().map(|(_, definition)| definition);
+        for definition in own.chain(federation_crds::crds::istio_crds()) {
             let name = definition.metadata.name.expect("a name");
             let written_here = name == "serviceimports.multicluster.x-k8s.io";
             assert_eq!(found(&name).is_none(), written_here, "{name}");
         }
-        let built_in = [Kind::Service, Kind::EndpointSlice, Kind::Secret, Kind::ConfigMap, Kind::ServiceImport];
-        assert_eq!(CUSTOM.len() + built_in.len(), Kind::ALL.len(), "a kind is not read");
     }
 
     #[test]

@@ -59,7 +59,7 @@ fn lost(observed: &Observed) -> Vec<LostObject> {
         let Watch::Manifests(kind) = watch else { continue };
         lost.extend(watched.objects.iter().filter_map(|(key, object)| {
             let (error, (namespace, name)) = (object.lost()?.to_owned(), key.split_once('/')?);
-            let object = ObjectRef { kind: kind.as_str().into(), namespace: namespace.into(), name: name.into() };
+            let object = ObjectRef { kind: kind.to_string(), namespace: namespace.into(), name: name.into() };
             Some(LostObject { object: Some(object), error, is_of_tenant: true })
         }));
     }

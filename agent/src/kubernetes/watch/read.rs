@@ -1,8 +1,8 @@
 //! From an object of the API server to what the mesh reads of it.
 
-use federation_crds::{ConfigMap, EndpointSlice, Kind, Manifest, Secret, Service, parse_served, validate};
+use federation_crds::{ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Secret, Service, parse_served, validate};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use kube::core::DynamicObject;
+use kube::core::{DynamicObject, PartialObjectMeta};
 use kube::{Resource, ResourceExt as _};
 use serde_json::Value;
 
@@ -45,6 +45,12 @@ pub(super) fn config_map(mut map: ConfigMap) -> Read {
 pub(super) fn secret(mut secret: Secret) -> Read {
     secret.metadata = metadata(secret.metadata);
     checked(Manifest::Secret(secret.into()))
+}
+
+pub(super) fn namespace(namespace: PartialObjectMeta<Namespace>) -> Read {
+    let ObjectMeta { name, labels, .. } = namespace.metadata;
+    let metadata = ObjectMeta { name, labels, ..ObjectMeta::default() };
+    Ok(Some(Content::Manifest(Manifest::Namespace(Namespace { metadata, ..Namespace::default() }.into()))))
 }
 
 pub(super) fn node(node: &impl Resource) -> Content {

@@ -4,8 +4,6 @@ use std::fmt;
 
 use federation_crds::Kind;
 
-use super::definitions;
-
 /// A watch of the API server.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Watch {
@@ -29,7 +27,7 @@ impl fmt::Display for Watch {
             Self::Definitions => f.write_str("customresourcedefinitions"),
             Self::Nodes => f.write_str("nodes"),
             Self::Pods => f.write_str("pods"),
-            Self::Manifests(kind) => f.write_str(&definitions::resource(*kind, kind.api_versions()[0]).plural),
+            Self::Manifests(kind) => f.write_str(kind.descriptor().plural),
             Self::Secret { namespace, name } => write!(f, "secrets/{namespace}/{name}"),
         }
     }

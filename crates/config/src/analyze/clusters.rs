@@ -7,7 +7,7 @@ use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, ServiceName
 
 use super::codes;
 use super::excerpt::{self, Gaps};
-use super::findings::{FindingDetails, Findings, object_ref};
+use super::findings::{FindingDetails, Findings};
 use super::{checks, registry};
 use crate::finding::Finding;
 use crate::input::Input;
@@ -171,7 +171,11 @@ fn differences(own: &ClusterManifests, other: &ClusterManifests, findings: &mut 
         let Some(service) = shared(manifest, own, other).filter(|_| differs) else { continue };
         let message = format!("{} has another one of that name, and both clusters use {service}", other.mesh.cluster);
         let hint = "apply the same object to both clusters, if clients are to be treated alike";
-        findings.add(object_ref(&key), codes::DIFFERENT_ACROSS_CLUSTERS, FindingDetails { path, message, hint });
+        findings.add(
+            crate::reference_of(key),
+            codes::DIFFERENT_ACROSS_CLUSTERS,
+            FindingDetails { path, message, hint },
+        );
     }
 }
 

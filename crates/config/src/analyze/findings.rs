@@ -1,10 +1,11 @@
 //! Collects findings about objects, with the severity of their codes.
 
-use federation_crds::{Manifest, ManifestKey};
+use federation_crds::Manifest;
 use mesh::model::ObjectRef;
 
 use super::codes;
 use crate::finding::{Code, Finding, Severity};
+use crate::object::reference_of;
 
 /// All findings so far.
 #[derive(Debug, Default)]
@@ -28,11 +29,6 @@ impl Findings {
     }
 
     pub(super) fn add_for(&mut self, manifest: &Manifest, code: Code, details: FindingDetails<'_>) {
-        self.add(object_ref(&manifest.key()), code, details);
+        self.add(reference_of(manifest.key()), code, details);
     }
-}
-
-/// The reference to an object in decisions and findings.
-pub(super) fn object_ref(key: &ManifestKey) -> ObjectRef {
-    ObjectRef { kind: key.kind.to_string(), namespace: key.namespace.clone(), name: key.name.clone() }
 }

@@ -62,8 +62,7 @@ impl LostObject {
     }
 
     fn kind(&self) -> Option<Kind> {
-        let object = self.object.as_ref()?;
-        Kind::ALL.iter().copied().find(|kind| kind.as_str() == object.kind)
+        Some(crate::key_of(self.object.as_ref()?)?.kind)
     }
 
     fn own_scope(&self, root: &str) -> Scope<'_> {

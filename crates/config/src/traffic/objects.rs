@@ -24,11 +24,7 @@ impl Object {
     /// `None` if the namespace is invalid, which validation rejects.
     pub(super) fn of(kind: Kind, metadata: &ObjectMeta) -> Option<Self> {
         let namespace = Namespace::new(metadata.namespace.as_deref().unwrap_or("default")).ok()?;
-        let reference = Arc::new(ObjectRef {
-            kind: kind.as_str().to_owned(),
-            namespace: namespace.to_string(),
-            name: metadata.name.clone().unwrap_or_default(),
-        });
+        let reference = Arc::new(crate::object::reference(kind, metadata));
         let created = metadata.creation_timestamp.as_ref().map_or(i64::MAX, |time| time.0.as_second());
         Some(Self { reference, namespace, created })
     }
@@ -46,7 +42,9 @@ pub(super) fn in_order<'a, T>(
 ) -> Vec<(Object, &'a T)> {
     let mut found: Vec<_> = manifests
         .iter()
-        .filter_map(|manifest| Some((Object::of(manifest.kind(), manifest.metadata())?, pick(manifest)?)))
+        .filter_map(|manifest| {
+            pick(manifest).and_then(|it| Some((Object::of(manifest.kind(), manifest.metadata())?, it)))
+        })
         .collect();
     found.sort_by(|(a, _), (b, _)| a.age().cmp(&b.age()));
     found

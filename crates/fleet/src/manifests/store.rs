@@ -59,9 +59,12 @@ pub fn apply(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
 
 /// Removes objects from a directory source; nothing is removed if one of them does not exist.
 pub fn delete(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
+    // Another file may have declared the same namespace and removed it already.
+    let is_gone = |object: &Value| file_name(object).is_ok_and(|name| !directory.join(name).exists());
+    let objects: Vec<&Value> = objects.iter().filter(|it| !(it["kind"] == "Namespace" && is_gone(it))).collect();
     let paths: Vec<_> =
         objects.iter().map(|object| Ok(directory.join(file_name(object)?))).collect::<Result<Vec<_>>>()?;
-    let absent = paths.iter().zip(objects).find(|(path, _)| !path.exists());
+    let absent = paths.iter().zip(&objects).find(|(path, _)| !path.exists());
     if let Some((_, object)) = absent {
         let hint = format!("see what is there with `ls {}`", directory.display());
         return Err(Hint::error(format!("{} is not there", describe(object)), hint));

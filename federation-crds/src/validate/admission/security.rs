@@ -1,5 +1,6 @@
 //! Admission rules of AuthorizationPolicy and RequestAuthentication.
 
+use crate::descriptor::ApiOwner;
 use crate::error::FieldErrors;
 use crate::istio::authorization_policy::{Action, AuthorizationPolicySpec, DRY_RUN_ANNOTATION, PolicyRule};
 use crate::istio::request_authentication::RequestAuthenticationSpec;
@@ -13,7 +14,7 @@ const ACCOUNTS_MAX: usize = 16;
 pub(super) fn dry_run(manifest: &Manifest, errors: &mut FieldErrors) {
     let possible = match manifest {
         Manifest::AuthorizationPolicy(policy) => matches!(policy.spec.action, Action::Allow | Action::Deny),
-        other => !other.kind().api_versions()[0].contains(".istio.io/"),
+        other => other.kind().descriptor().api.owner != ApiOwner::Istio,
     };
     if !possible && manifest.metadata().annotations.as_ref().is_some_and(|all| all.contains_key(DRY_RUN_ANNOTATION)) {
         errors.add(

@@ -6,8 +6,7 @@ use anyhow::{Context as _, Result};
 use config::Inventory;
 use federation_crds::{Kind, Manifest, parse_served};
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{ApiResource, DynamicObject, ListParams};
-use kube::core::GroupVersionKind;
+use kube::api::{DynamicObject, ListParams};
 use kube::{Api, Client};
 use serde_json::Value;
 
@@ -42,8 +41,7 @@ pub(super) async fn inventory(client: &Client) -> Result<Inventory> {
 /// The objects of a kind; none if the cluster does not know the kind.
 async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<Manifest>> {
     for version in kind.api_versions() {
-        let (group, version) = version.split_once('/').unwrap_or(("", version));
-        let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind.as_str()));
+        let resource = kind.descriptor().resource(version);
         match Api::<DynamicObject>::all_with(client.clone(), &resource).list(selected).await {
             Ok(found) => return Ok(found.items.into_iter().filter_map(|object| read(kind, object)).collect()),
             Err(kube::Error::Api(status)) if status.code == 404 => {}
