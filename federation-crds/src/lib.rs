@@ -15,6 +15,7 @@
 pub mod about;
 pub mod cluster_traffic_policy;
 pub mod crds;
+mod credentials;
 pub mod descriptor;
 mod error;
 mod fields;
@@ -29,6 +30,7 @@ mod suggest;
 mod unsupported_kinds;
 mod validate;
 
+pub use credentials::{Credential, credentials, secret_name};
 pub use error::{ManifestError, ManifestErrors};
 pub use fields::fields;
 pub use manifest::{Kind, Manifest, ManifestKey};

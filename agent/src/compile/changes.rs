@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use config::LocalCluster;
 use config::incremental::affects_configuration;
 use mesh::model::{Endpoint, ServiceName, changed_keys, changed_shared_keys};
 
@@ -53,6 +54,9 @@ impl Changes {
             changed_keys(&before.registrations, &after.registrations),
         ];
         self.workloads.extend(workloads.into_iter().flatten().cloned());
+        let has_sidecar = |local: &LocalCluster, key| local.pods.get(key).is_some_and(|pod| pod.has_sidecar);
+        let pods = changed_shared_keys(&old.pods, &new.pods).into_iter();
+        self.workloads.extend(pods.filter(|key| has_sidecar(old, *key) != has_sidecar(new, *key)).cloned());
         Some(())
     }
 

@@ -16,16 +16,16 @@ mod observed;
 mod pace;
 mod pods;
 mod read;
-mod secrets;
 mod target;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::future::{Ready, ready};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use config::Inventory;
 use config::mesh_config::ROOT_NAMESPACE;
+use config::resolve::secrets::{self, WantedSecrets};
 use federation_crds::Kind;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
@@ -44,7 +44,6 @@ use observed::{Change, Content, Observed};
 use pace::Pace;
 use pods::PodRecord;
 use read::Read;
-use secrets::SecretName;
 use target::Watch;
 
 pub(crate) use objects::Objects;
@@ -130,7 +129,7 @@ struct Source {
     revision: u64,
     inventory: Arc<Inventory>,
     /// The Secrets that the inventory names.
-    secrets: BTreeSet<SecretName>,
+    secrets: WantedSecrets,
     /// Whether everything was known once.
     complete: bool,
 }
@@ -142,8 +141,7 @@ impl Source {
         }
         self.revision = observed.revision();
         let inventory = objects::inventory(observed, &self.inventory);
-        let pods = inventory.pods.iter().map(|(key, pod)| (key.split('/').next().unwrap_or_default(), &pod.labels));
-        self.secrets = secrets::named(&inventory.manifests, pods);
+        self.secrets = secrets::wanted(&inventory);
         // Readers compile only if it is another one.
         if inventory != *self.inventory {
             self.inventory = Arc::new(inventory);
@@ -158,7 +156,9 @@ impl Source {
             Content::Definition(kind, version) => Some((Watch::Manifests(*kind), *version)),
             _ => None,
         });
-        let secrets = self.secrets.iter().cloned().map(|(namespace, name)| Watch::Secret { namespace, name });
+        let secrets = self.secrets.iter().flat_map(|(namespace, names)| {
+            names.iter().map(|name| Watch::Secret { namespace: namespace.clone(), name: name.clone() })
+        });
         built_in.chain(secrets).map(|watch| (watch, "v1")).chain(custom).collect()
     }
 }

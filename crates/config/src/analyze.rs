@@ -17,9 +17,9 @@ mod mtls;
 mod objects;
 mod pods;
 mod references;
-mod registry;
 mod rules;
 mod selectors;
+mod subsets;
 
 pub use clusters::{ClusterManifests, analyze_mesh, imports};
 pub use credentials::check_key_pairs;

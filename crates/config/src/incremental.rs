@@ -6,12 +6,11 @@
 use federation_crds::{Kind, Manifest};
 use mesh::model::{Endpoint, ServiceName, Workload};
 
-use crate::compile::compile;
+use crate::compile::compile_resolved;
 use crate::compiled::Compiled;
-use crate::gateways::is_gateway;
 use crate::input::Input;
-use crate::object;
-use crate::security::scope::has_labels;
+use crate::object::{self, has_labels};
+use crate::resolve::Resolved;
 
 /// The kinds that are no part of a sidecar's own configuration. They are most of a cluster's objects.
 const ABOUT_SERVICES: [Kind; 7] = [
@@ -52,12 +51,15 @@ pub fn affects_configuration(
 /// `None` if one of them matters beyond itself: it runs Gateways, may read the Secret of a DestinationRule, or has ingress
 /// listeners of a Sidecar, which are checked against all workloads together.
 pub fn compile_workloads(input: &Input<'_>) -> Option<Compiled> {
-    let mut workloads = input.local.workloads.values();
-    if workloads.any(|workload| is_gateway(input, workload) || has_own_destination_rule(input, workload)) {
+    let manifests = input.manifests.iter().filter(|manifest| !ABOUT_SERVICES.contains(&manifest.kind()));
+    let manifests: Vec<Manifest> = manifests.cloned().collect();
+    let resolved = Resolved::new(&Input { manifests: &manifests, ..*input });
+    let is_gateway = |key| resolved.gateways.is_gateway(key) || resolved.gateways.run_by(key).next().is_some();
+    if input.local.workloads.iter().any(|(key, workload)| is_gateway(key) || has_own_destination_rule(input, workload))
+    {
         return None;
     }
-    let manifests = input.manifests.iter().filter(|manifest| !ABOUT_SERVICES.contains(&manifest.kind()));
-    let compiled = compile(&Input { manifests: &manifests.cloned().collect::<Vec<_>>(), ..*input });
+    let compiled = compile_resolved(&resolved);
     compiled.workloads.values().all(|config| config.inbound.listeners.is_empty()).then_some(compiled)
 }
 
@@ -66,5 +68,5 @@ fn has_own_destination_rule(input: &Input<'_>, workload: &Workload) -> bool {
         Manifest::DestinationRule(rule) => Some(&rule.spec.workload_selector.as_ref()?.match_labels),
         _ => None,
     });
-    selectors.any(|labels| !labels.is_empty() && has_labels(workload, labels))
+    selectors.any(|labels| !labels.is_empty() && has_labels(&workload.labels, labels))
 }

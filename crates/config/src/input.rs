@@ -20,16 +20,6 @@ pub struct Input<'a> {
     pub imported: &'a BTreeMap<ServiceName, ImportedService>,
 }
 
-impl Input<'_> {
-    /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.
-    pub(crate) fn nearest_first(&self, name: &ServiceName) -> bool {
-        match self.local.services.get(name) {
-            Some(local) => local.traffic_distribution.is_some(),
-            None => self.imported.get(name).is_some_and(|imported| imported.nearest_first),
-        }
-    }
-}
-
 /// The exports of remote clusters under one name.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ImportedService {

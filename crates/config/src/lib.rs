@@ -1,6 +1,7 @@
 //! Compiles the manifests of one cluster into the configuration of its proxies.
 //!
-//! All functions are pure. [`local::build`] reads the cluster's services, endpoints, workloads and exports, [`compile()`]
+//! All functions are pure. [`local::build`] reads the cluster's services, endpoints, workloads and exports, [`resolve`]
+//! follows the references between objects, [`compile()`]
 //! compiles the users' configuration (Istio's kinds and those of Isthmus) into the neutral model of `mesh`, and
 //! [`analyze`] checks a set of manifests as a whole. The agent compiles; `hubctl analyze` and `hubctl fleet apply` use the
 //! same functions.
@@ -28,9 +29,9 @@ pub mod local;
 pub mod mesh_config;
 mod object;
 pub mod resolve;
-pub mod security;
+mod security;
 pub mod support;
-pub mod traffic;
+mod traffic;
 
 pub use compile::compile;
 pub use compiled::{Compiled, SharedSecret};
@@ -39,3 +40,4 @@ pub use input::{ImportedGroup, ImportedService, Input};
 pub use inventory::{Inventory, LostObject, Pod, Scope};
 pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};
 pub use object::{key_of, reference_of};
+pub use resolve::gateways::GATEWAY_ROLE_LABEL;

@@ -42,7 +42,7 @@ const AFFINITY_SECONDS: u32 = 10_800;
 pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster {
     let pod_addresses = PodAddresses::of(&inventory.pods);
     let local = build_part(inventory, &Pods::new(&inventory.pods, &pod_addresses, trust_domain));
-    LocalCluster { pod_addresses, ..local }
+    LocalCluster { pods: inventory.pods.clone(), pod_addresses, ..local }
 }
 
 /// Compiles some objects and pods of a cluster. Their endpoints may refer to any of `pods`.
@@ -95,7 +95,7 @@ pub fn update(
         let [old, new] = versions.map(|(whole, addresses)| {
             build_part(&touched.part_of(whole), &Pods::new(&whole.pods, addresses, trust_domain))
         });
-        let whole = LocalCluster { pod_addresses: addresses.clone(), ..previous.clone() };
+        let whole = LocalCluster { pods: inventory.pods.clone(), pod_addresses: addresses.clone(), ..previous.clone() };
         (old.problems == new.problems).then(|| touched.replace(whole, new))
     });
     updated.unwrap_or_else(|| build(inventory, trust_domain))

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use mesh::model::{Namespace, ObjectRef, ServiceName, Visibility};
+use mesh::model::{Labels, Namespace, ObjectRef, ServiceName, Visibility};
 
 use crate::analyze::codes;
 use crate::finding::{Code, Finding, Severity};
@@ -27,6 +27,16 @@ pub fn key_of(reference: &ObjectRef) -> Option<ManifestKey> {
 /// Its namespace.
 pub(crate) fn namespace(metadata: &ObjectMeta) -> &str {
     metadata.namespace.as_deref().unwrap_or("default")
+}
+
+/// The namespace of `<namespace>/<name>`.
+pub(crate) fn namespace_of_key(key: &str) -> &str {
+    key.split('/').next().unwrap_or_default()
+}
+
+/// Whether `labels` has all of the `wanted` ones.
+pub(crate) fn has_labels(labels: &Labels, wanted: &Labels) -> bool {
+    wanted.iter().all(|(key, value)| labels.get(key) == Some(value))
 }
 
 /// The sort key: oldest first, then name and namespace; objects without a creation time are the newest.

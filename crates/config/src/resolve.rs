@@ -1,3 +1,95 @@
-//! Resolves the references between the objects of a cluster.
+//! Resolves the references between the objects of a cluster, each to its outcome or to the reason why it has none.
+//!
+//! **Invariant:** the rules about what may cross a namespace are here and nowhere else. The compiler, the analyzer, the
+//! agent's Secret watch and `hubctl` read the result.
+//!
+//! | reference | module | may cross namespaces |
+//! |---|---|---|
+//! | Gateway to pods | [`gateways`] | to pods that are not sidecars; it adds listeners and nothing else |
+//! | policy to pods | [`policies`] | only from the root namespace |
+//! | route to parent | [`routes`] | where the Gateway's hosts allow it |
+//! | backend to host | [`hosts`] | where `exportTo` allows it |
+//! | object to Secret | [`secrets`] | a Secret goes only to proxies of its own namespace |
+//! | address to pod | [`addresses`] | the endpoint gets the pod's identity, and the pod gets nothing |
 
 pub mod addresses;
+pub(crate) mod gateway_names;
+pub(crate) mod gateways;
+pub(crate) mod hosts;
+pub(crate) mod policies;
+pub(crate) mod routes;
+pub mod secrets;
+
+use std::collections::BTreeMap;
+
+use federation_crds::Manifest;
+use mesh::model::{Labels, MeshInfo, ServiceName};
+
+use crate::finding::Finding;
+use crate::input::{ImportedService, Input};
+use crate::local::LocalCluster;
+use crate::mesh_config::MeshConfig;
+use crate::object::{has_labels, namespace_of_key};
+use gateways::{Gateways, Proxy};
+use hosts::Hosts;
+use policies::Policies;
+use secrets::Secrets;
+
+/// The objects of a cluster and what their references lead to.
+pub(crate) struct Resolved<'a> {
+    /// The objects that configure the mesh.
+    pub(crate) manifests: Vec<&'a Manifest>,
+    /// The services, endpoints and workloads of the cluster.
+    pub(crate) local: &'a LocalCluster,
+    /// The local mesh, cluster and trust domain.
+    pub(crate) mesh: &'a MeshInfo,
+    /// Services that remote clusters export to this one.
+    pub(crate) imported: &'a BTreeMap<ServiceName, ImportedService>,
+    pub(crate) mesh_config: MeshConfig,
+    pub(crate) hosts: Hosts<'a>,
+    pub(crate) gateways: Gateways<'a>,
+    pub(crate) policies: Policies<'a>,
+    pub(crate) secrets: Secrets<'a>,
+    /// What is wrong with MeshConfig and with the targets of policies.
+    pub(crate) findings: Vec<Finding>,
+}
+
+impl<'a> Resolved<'a> {
+    /// Resolves everything. It never fails, and does not depend on the order of the manifests.
+    pub(crate) fn new(input: &Input<'a>) -> Self {
+        let Input { manifests, local, mesh, imported } = *input;
+        let mut findings = Vec::new();
+        let mesh_config = MeshConfig::read(manifests, &mut findings);
+        let root = mesh_config.root_namespace.as_str();
+        let manifests: Vec<&Manifest> = manifests.iter().collect();
+        let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
+        let gateways = Gateways::resolve(&manifests, proxies, root);
+        let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
+        let hosts = Hosts::new(&manifests, local, imported);
+        let secrets = Secrets::resolve(&manifests, &gateways, root);
+        Self { manifests, local, mesh, imported, mesh_config, hosts, gateways, policies, secrets, findings }
+    }
+
+    /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.
+    pub(crate) fn nearest_first(&self, name: &ServiceName) -> bool {
+        match self.local.services.get(name) {
+            Some(local) => local.traffic_distribution.is_some(),
+            None => self.imported.get(name).is_some_and(|imported| imported.nearest_first),
+        }
+    }
+
+    /// The workloads that may read the Secret `key` for a DestinationRule of `namespace`. A rule without a selector gives
+    /// it only to gateways, as in Istio. A selector reaches only the rule's own namespace.
+    pub(crate) fn readers_for_rule(&self, key: &str, namespace: &str, selector: &Labels) -> Vec<&str> {
+        let home = namespace_of_key(key);
+        let near = self.local.workloads.iter().filter(|(_, workload)| workload.namespace.as_str() == home);
+        let readers = near.filter(|(pod, workload)| match selector.is_empty() {
+            true => self.gateways.is_gateway(pod),
+            false => home == namespace && has_labels(&workload.labels, selector),
+        });
+        readers.map(|(pod, _)| pod.as_str()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests;

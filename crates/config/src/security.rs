@@ -4,7 +4,7 @@ mod authorization;
 mod conditions;
 mod peer_authentication;
 mod rate_limits;
-pub(crate) mod scope;
+mod scope;
 mod sources;
 mod tokens;
 mod warnings;
@@ -12,19 +12,18 @@ mod warnings;
 use mesh::model::InboundPolicy;
 
 use crate::compiled::Compiled;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
+use crate::resolve::Resolved;
 use scope::selected;
 
 /// Compiles them into `compiled`.
-pub fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
-    let peers = peer_authentication::PeerAuthentications::read(input, mesh_config, &mut compiled.findings);
-    let access = authorization::read(input, mesh_config, &mut compiled.findings);
-    let tokens = tokens::read(input, mesh_config, &mut compiled.findings);
-    warnings::read(input, &mut compiled.findings);
-    let limits = rate_limits::read(input, mesh_config, &mut compiled.findings);
-    for (key, workload) in &input.local.workloads {
-        let (mtls, port_mtls) = peers.of(workload);
+pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    let peers = peer_authentication::PeerAuthentications::read(resolved, &mut compiled.findings);
+    let access = authorization::read(resolved, &mut compiled.findings);
+    let tokens = tokens::read(resolved);
+    warnings::read(resolved, &mut compiled.findings);
+    let limits = rate_limits::read(resolved, &mut compiled.findings);
+    for (key, workload) in &resolved.local.workloads {
+        let (mtls, port_mtls) = peers.of(key, workload);
         let plain_ports = peer_authentication::plain_ports(mtls.as_ref(), &port_mtls);
         if !plain_ports.is_empty() {
             compiled.plain_ports.insert(key.clone(), plain_ports);

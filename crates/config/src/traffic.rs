@@ -9,37 +9,33 @@ mod clusters;
 mod delegate;
 mod destination;
 mod destination_rule;
-pub(crate) mod gateway_names;
 mod http;
 mod http_match;
 pub(crate) mod objects;
 mod opaque;
 mod pool;
-mod registry;
 mod retries;
 mod service_entry;
-pub(crate) mod services;
+mod services;
 mod sidecar;
 mod traffic_policy;
 mod virtual_service;
 
 use crate::compiled::Compiled;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
-use registry::Registry;
+use crate::resolve::Resolved;
 
-pub use virtual_service::{BoundRoutes, virtual_services};
+pub(crate) use virtual_service::BoundRoutes;
 
-/// Compiles them into `compiled`.
-pub fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
-    let registry = Registry::new(input);
-    service_entry::compile(input, compiled);
-    let routes = virtual_service::compile(input, &registry, &mut compiled.findings);
-    bind::routes(input, &routes, compiled);
-    destination_rule::compile(input, mesh_config, &registry, compiled);
-    sidecar::compile(input, mesh_config, &registry, compiled);
-    clusters::compile(input, mesh_config, compiled);
-    services::compile(input, compiled);
+/// Compiles them into `compiled`. Returns the VirtualServices in order of precedence, which gateways bind too.
+pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) -> Vec<BoundRoutes> {
+    service_entry::compile(resolved, compiled);
+    let routes = virtual_service::compile(resolved, &mut compiled.findings);
+    bind::routes(resolved, &routes, compiled);
+    destination_rule::compile(resolved, compiled);
+    sidecar::compile(resolved, compiled);
+    clusters::compile(resolved, &resolved.mesh_config, compiled);
+    services::compile(resolved, compiled);
+    routes
 }
 
 #[cfg(test)]

@@ -183,7 +183,7 @@ async fn secrets_are_read_only_if_the_configuration_names_them() {
     for name in ["tls", "other"] {
         server.set(SECRETS, json!({"metadata": {"name": name, "namespace": "ingress"}, "data": {"cert": "b25l"}}));
     }
-    let pod = json!({"metadata": {"name": "edge-1", "namespace": "ingress", "labels": {"app": "edge"}}, "spec": {"containers": []}});
+    let pod = json!({"metadata": {"name": "edge-1", "namespace": "ingress", "labels": {"app": "edge", "isthmus.dev/meshed": "true"}}, "spec": {"containers": []}});
     server.set("/api/v1/pods", pod);
     server.set(DEFINITIONS, definition("gateways", "networking.istio.io", &["v1"]));
     server.set(GATEWAYS, gateway("tls"));

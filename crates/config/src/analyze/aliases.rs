@@ -5,16 +5,16 @@ use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::codes;
 use super::findings::{FindingDetails, Findings};
-use super::registry::Registry;
+use crate::resolve::Resolved;
 
-pub(super) fn check(registry: &Registry<'_>, findings: &mut Findings) {
-    for manifest in registry.input.manifests {
+pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
+    for manifest in &resolved.manifests {
         match manifest {
-            Manifest::Service(service) => external_name(registry, manifest, service, findings),
-            Manifest::DestinationRule(rule) => rule_of(registry, manifest, &rule.spec.host, "spec.host", findings),
+            Manifest::Service(service) => external_name(resolved, manifest, service, findings),
+            Manifest::DestinationRule(rule) => rule_of(resolved, manifest, &rule.spec.host, "spec.host", findings),
             Manifest::VirtualService(object) => {
                 for (index, host) in object.spec.hosts.iter().enumerate() {
-                    rule_of(registry, manifest, host, &format!("spec.hosts[{index}]"), findings);
+                    rule_of(resolved, manifest, host, &format!("spec.hosts[{index}]"), findings);
                 }
             }
             _ => {}
@@ -22,15 +22,15 @@ pub(super) fn check(registry: &Registry<'_>, findings: &mut Findings) {
     }
 }
 
-fn external_name(registry: &Registry<'_>, manifest: &Manifest, service: &Service, findings: &mut Findings) {
+fn external_name(resolved: &Resolved<'_>, manifest: &Manifest, service: &Service, findings: &mut Findings) {
     let key = manifest.key();
     let Some(alias) =
-        registry.alias_target(&format!("{}.{}.svc.cluster.local", key.name, key.namespace), &key.namespace)
+        resolved.hosts.alias_target(&format!("{}.{}.svc.cluster.local", key.name, key.namespace), &key.namespace)
     else {
         return;
     };
     if alias.in_mesh
-        && let Err(missing) = registry.host(&alias.host, &key.namespace)
+        && let Err(missing) = resolved.hosts.lookup(&alias.host, &key.namespace)
     {
         let details = FindingDetails {
             path: "spec.externalName",
@@ -56,8 +56,8 @@ fn external_name(registry: &Registry<'_>, manifest: &Manifest, service: &Service
 }
 
 /// Reports rules for an alias: proxies use the routes and policies of its target.
-fn rule_of(registry: &Registry<'_>, manifest: &Manifest, host: &str, path: &str, findings: &mut Findings) {
-    let Some(alias) = registry.alias_target(host, &manifest.key().namespace).filter(|alias| alias.in_mesh) else {
+fn rule_of(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, path: &str, findings: &mut Findings) {
+    let Some(alias) = resolved.hosts.alias_target(host, &manifest.key().namespace).filter(|alias| alias.in_mesh) else {
         return;
     };
     let message = format!("{host} is another name of {}, whose routes and policies count", alias.host);

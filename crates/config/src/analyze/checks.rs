@@ -2,26 +2,27 @@
 
 use super::excerpt::Gaps;
 use super::findings::Findings;
-use super::registry::Registry;
 use super::{aliases, entries, gateways, hosts, mtls, objects, references, rules, selectors};
-use crate::compile::compile;
+use crate::compile::compile_resolved;
 use crate::finding::Finding;
 use crate::input::Input;
+use crate::resolve::Resolved;
 
 /// All findings about the manifests of one cluster, sorted, including those of compilation.
 pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
-    let compiled = compile(input);
-    let registry = Registry::new(input, gaps);
+    let resolved = &Resolved::new(input);
+    let compiled = compile_resolved(resolved);
+    let routes: Vec<_> = resolved.routes().collect();
     let mut found = Findings::default();
-    references::check(&registry, &mut found);
-    aliases::check(&registry, &mut found);
-    hosts::check(&registry, &mut found);
-    rules::check(input.manifests, &mut found);
-    selectors::check(&registry, &mut found);
-    objects::check(&registry, &mut found);
-    entries::check(input.manifests, &mut found);
-    gateways::check(&registry, &compiled, &mut found);
-    mtls::check(input, &compiled, &mut found);
+    references::check(resolved, &routes, &mut found);
+    aliases::check(resolved, &mut found);
+    hosts::check(resolved, &routes, &mut found);
+    rules::check(&resolved.manifests, &mut found);
+    selectors::check(resolved, gaps, &mut found);
+    objects::check(resolved, gaps, &mut found);
+    entries::check(&resolved.manifests, &mut found);
+    gateways::check(resolved, gaps, &compiled, &mut found);
+    mtls::check(resolved, &compiled, &mut found);
     found.0.extend(compiled.findings);
     gaps.excuse(input.manifests, &mut found.0);
     found.0.sort();

@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use federation_crds::{Manifest, ManifestKey};
 use mesh::model::{ClusterName, Host, MeshInfo, Namespace, ObjectRef, ServiceName, ServicePort};
 
+use super::checks;
 use super::codes;
 use super::excerpt::{self, Gaps};
 use super::findings::{FindingDetails, Findings};
-use super::{checks, registry};
 use crate::finding::Finding;
 use crate::input::Input;
 use crate::input::{ImportedGroup, ImportedService};
@@ -188,7 +188,7 @@ fn shared(manifest: &Manifest, own: &ClusterManifests, other: &ClusterManifests)
         _ => return None,
     };
     let named = hosts.into_iter().filter_map(|host| {
-        let parsed = Host::parse(&registry::qualified(host, &namespace), &Namespace::new(namespace.as_str()).ok()?);
+        let parsed = Host::parse(&host.to_ascii_lowercase(), &Namespace::new(namespace.as_str()).ok()?);
         parsed.service().cloned()
     });
     let exported = |name: &ServiceName| {

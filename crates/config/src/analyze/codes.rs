@@ -94,6 +94,8 @@ codes! {
         "A subset's labels match no endpoint of the cluster, and no group that other clusters export to it.";
     MESH_CONFIG = "ISM0007", "MeshConfigUnreadable", Error:
         "A field of MeshConfig is unknown or has a value that cannot be, so its default stays in force.";
+    TARGET_IN_OTHER_NAMESPACE = "ISM0008", "TargetInOtherNamespace", Error:
+        "A policy targets a Gateway whose pods are in another namespace. It does not apply to those pods.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "A part of an object could not be turned into configuration and has no effect; a defect of the validator, please report it.";
 }

@@ -18,7 +18,7 @@ struct Declared<'a> {
     visible_to: Visibility,
 }
 
-pub(super) fn check(manifests: &[Manifest], findings: &mut Findings) {
+pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
     let mut ports: BTreeMap<(String, i64), Vec<Declared<'_>>> = BTreeMap::new();
     for manifest in manifests {
         let Manifest::ServiceEntry(entry) = manifest else { continue };

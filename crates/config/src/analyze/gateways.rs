@@ -5,46 +5,40 @@ use std::collections::{BTreeMap, BTreeSet};
 use federation_crds::Manifest;
 use federation_crds::istio::gateway::{Server, TlsMode};
 use federation_crds::istio::virtual_service::VirtualServiceSpec;
-use mesh::model::{Labels, MESH_GATEWAY};
+use mesh::model::MESH_GATEWAY;
 
 use super::codes;
+use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use super::registry::{Registry, qualified};
 use crate::compiled::Compiled;
-use crate::gateways::selects;
+use crate::object::has_labels;
+use crate::resolve::Resolved;
+use crate::resolve::gateways::ResolvedGateway;
 
-pub(super) fn check(registry: &Registry<'_>, compiled: &Compiled, findings: &mut Findings) {
-    shared_certificates(registry, findings);
-    unverified_claims(registry, compiled, findings);
-    bypassed_subsets(registry.input.manifests, findings);
+pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, findings: &mut Findings) {
+    shared_certificates(resolved, findings);
+    unverified_claims(resolved, gaps, compiled, findings);
+    bypassed_subsets(resolved, findings);
 }
 
 /// A browser reuses a connection for every host of its certificate, but the SNI has chosen one server's routes.
-fn shared_certificates(registry: &Registry<'_>, findings: &mut Findings) {
+fn shared_certificates(resolved: &Resolved<'_>, findings: &mut Findings) {
     let mut users: BTreeMap<_, Vec<_>> = BTreeMap::new();
-    for (name, manifest) in &registry.gateways {
-        let Manifest::Gateway(gateway) = manifest else { continue };
-        for (index, server) in gateway.spec.servers.iter().enumerate() {
+    for gateway in resolved.gateways.iter() {
+        for (index, server) in gateway.gateway.spec.servers.iter().enumerate() {
             for certificate in certificates(server) {
-                users.entry((server.port.number, certificate)).or_default().push((
-                    name,
-                    *manifest,
-                    &gateway.spec.selector,
-                    index,
-                ));
+                users.entry((server.port.number, certificate)).or_default().push((gateway, index));
             }
         }
     }
-    let within = |a: &Labels, b: &Labels| a.iter().all(|(key, value)| b.get(key) == Some(value));
-    let same_workload = |a: &Labels, b: &Labels| {
-        within(a, b)
-            || within(b, a)
-            || registry.input.local.workloads.values().any(|it| selects(a, it) && selects(b, it))
+    let same_workload = |a: &ResolvedGateway<'_>, b: &ResolvedGateway<'_>| {
+        let (one, other) = (&a.gateway.spec.selector, &b.gateway.spec.selector);
+        has_labels(one, other) || has_labels(other, one) || !a.pods.is_disjoint(&b.pods)
     };
     for ((_, certificate), users) in &users {
-        for (name, manifest, selector, index) in users {
-            let other = users.iter().find(|(other, _, theirs, _)| other != name && same_workload(selector, theirs));
-            let Some((other, ..)) = other else { continue };
+        for (own, index) in users {
+            let others = users.iter().filter(|(other, _)| other.name != own.name && same_workload(own, other));
+            let Some(other) = others.map(|(other, _)| &other.name).min() else { continue };
             let details = FindingDetails {
                 path: &format!("spec.servers[{index}].tls"),
                 message: format!(
@@ -52,7 +46,7 @@ fn shared_certificates(registry: &Registry<'_>, findings: &mut Findings) {
                 ),
                 hint: "list all hosts of the certificate in one server, or give each server its own certificate",
             };
-            findings.add_for(manifest, codes::DUPLICATE_CERTIFICATE, details);
+            findings.add_for(own.manifest, codes::DUPLICATE_CERTIFICATE, details);
         }
     }
 }
@@ -62,9 +56,9 @@ fn certificates(server: &Server) -> impl Iterator<Item = &String> {
     ended.flat_map(|tls| tls.credential_name.iter().chain(&tls.credential_names).chain(&tls.server_certificate))
 }
 
-fn unverified_claims(registry: &Registry<'_>, compiled: &Compiled, findings: &mut Findings) {
+fn unverified_claims(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, findings: &mut Findings) {
     for (pod, config) in compiled.workloads.iter().filter(|(_, config)| config.inbound.tokens.is_empty()) {
-        let Some(gateway) = config.gateway.as_ref().filter(|_| !may_verify(registry, pod)) else { continue };
+        let Some(gateway) = config.gateway.as_ref().filter(|_| !may_verify(resolved, gaps, pod)) else { continue };
         for server in gateway.listeners.iter().flat_map(|listener| &listener.servers) {
             for rule in server.routes.iter().flat_map(|host| &host.routes.http) {
                 let mut here =
@@ -83,19 +77,21 @@ fn unverified_claims(registry: &Registry<'_>, compiled: &Compiled, findings: &mu
 }
 
 /// Whether a RequestAuthentication may select a pod by labels that are not known.
-fn may_verify(registry: &Registry<'_>, pod: &str) -> bool {
-    let workload = registry.input.local.workloads.get(pod).filter(|_| registry.gaps.partly_known.contains(pod));
+fn may_verify(resolved: &Resolved<'_>, gaps: &Gaps, pod: &str) -> bool {
+    let workload = resolved.local.workloads.get(pod).filter(|_| gaps.partly_known.contains(pod));
     let Some(workload) = workload else { return false };
-    registry.input.manifests.iter().any(|manifest| {
+    resolved.manifests.iter().any(|manifest| {
         let Manifest::RequestAuthentication(policy) = manifest else { return false };
         manifest.key().namespace == workload.namespace.as_str()
-            && policy.spec.selector.iter().any(|it| registry.gaps.may_have(pod, &workload.labels, &it.match_labels))
+            && policy.spec.selector.iter().any(|it| gaps.may_have(pod, &workload.labels, &it.match_labels))
     })
 }
 
 /// A gateway routes once: the VirtualService of a destination is not applied after its own.
-fn bypassed_subsets(manifests: &[Manifest], findings: &mut Findings) {
-    let objects = manifests.iter().filter_map(|manifest| match manifest {
+fn bypassed_subsets(resolved: &Resolved<'_>, findings: &mut Findings) {
+    let qualified =
+        |host: &str, own: &str| own.parse().map(|own| resolved.hosts.full_name(host, &own)).unwrap_or_default();
+    let objects = resolved.manifests.iter().filter_map(|manifest| match manifest {
         Manifest::VirtualService(object) => Some((manifest, manifest.key(), &object.spec)),
         _ => None,
     });

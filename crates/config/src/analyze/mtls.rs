@@ -7,14 +7,14 @@ use mesh::model::{AuthorizationRules, ClientTls, DestinationRules, Endpoint, Mtl
 use super::codes;
 use super::findings::{FindingDetails, Findings};
 use crate::compiled::Compiled;
-use crate::input::Input;
+use crate::resolve::Resolved;
 use crate::resolve::addresses::workload_key;
 
-pub(super) fn check(input: &Input<'_>, compiled: &Compiled, findings: &mut Findings) {
+pub(super) fn check(resolved: &Resolved<'_>, compiled: &Compiled, findings: &mut Findings) {
     for (name, config) in &compiled.services {
         for rules in &config.destinations {
             for policy in policies(rules) {
-                ServiceRules { input, compiled, name, rules }.check(&policy, findings);
+                ServiceRules { resolved, compiled, name, rules }.check(&policy, findings);
             }
         }
     }
@@ -51,7 +51,7 @@ fn policies(rules: &DestinationRules) -> Vec<TlsPolicy<'_>> {
 
 /// The TLS settings of a DestinationRule for one service.
 struct ServiceRules<'a> {
-    input: &'a Input<'a>,
+    resolved: &'a Resolved<'a>,
     compiled: &'a Compiled,
     name: &'a ServiceName,
     rules: &'a DestinationRules,
@@ -60,7 +60,7 @@ struct ServiceRules<'a> {
 impl ServiceRules<'_> {
     fn check(&self, policy: &TlsPolicy<'_>, findings: &mut Findings) {
         verification(self.rules, policy, findings);
-        let Some(service) = self.input.local.services.get(self.name) else { return self.remote(policy, findings) };
+        let Some(service) = self.resolved.local.services.get(self.name) else { return self.remote(policy, findings) };
         let labels = policy.subset.and_then(|subset| self.rules.subsets.get(subset)).map(|subset| &subset.labels);
         let selected = service.endpoints.iter().filter(|endpoint| {
             labels.is_none_or(|labels| labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value)))
@@ -100,7 +100,7 @@ impl ServiceRules<'_> {
 
     /// Reports rules that disable TLS: cross-cluster traffic always uses mTLS.
     fn remote(&self, policy: &TlsPolicy<'_>, findings: &mut Findings) {
-        if *policy.tls != ClientTls::Disable || !self.input.imported.contains_key(self.name) {
+        if *policy.tls != ClientTls::Disable || !self.resolved.imported.contains_key(self.name) {
             return;
         }
         let message = format!("other clusters export {}; flows to them have mTLS all the same", self.name);

@@ -4,12 +4,13 @@ use federation_crds::{Kind, Manifest, SERVICE_EXPORT_TO_ANNOTATION, Service, TRA
 use mesh::model::{ClusterName, Endpoint, Labels, Protocol, TopologyLabels};
 
 use super::codes;
+use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
-use super::registry::Registry;
 use crate::input::ImportedGroup;
 use crate::local::distribution::{self, TrafficDistribution};
 use crate::mesh_config::ROOT_NAMESPACE;
 use crate::object::service_name;
+use crate::resolve::Resolved;
 
 /// The namespaces of the components of Kubernetes and of the mesh.
 const SYSTEM_NAMESPACES: [&str; 6] = [
@@ -28,18 +29,18 @@ const KNOWN_ANNOTATIONS: &[(Kind, &str)] = &[
     (Kind::AuthorizationPolicy, "istio.io/dry-run"),
 ];
 
-pub(super) fn check(registry: &Registry<'_>, findings: &mut Findings) {
-    for manifest in registry.input.manifests {
+pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
+    for manifest in &resolved.manifests {
         annotations(manifest, findings);
         match manifest {
             Manifest::Service(service) => {
-                port_names(registry, manifest, findings);
+                port_names(resolved, manifest, findings);
                 node_preferences(manifest, service, findings);
             }
             Manifest::DestinationRule(rule) => {
                 for (index, subset) in rule.spec.subsets.iter().enumerate() {
                     let subset_ref = SubsetRef { host: &rule.spec.host, path: format!("spec.subsets[{index}].labels") };
-                    subset_labels(registry, manifest, &subset_ref, &subset.labels, findings);
+                    subset_labels((resolved, gaps), manifest, &subset_ref, &subset.labels, findings);
                 }
             }
             _ => {}
@@ -84,7 +85,7 @@ fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findi
     findings.add_for(manifest, codes::WITHOUT_EFFECT, FindingDetails { path, message: message.to_owned(), hint });
 }
 
-fn port_names(registry: &Registry<'_>, manifest: &Manifest, findings: &mut Findings) {
+fn port_names(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findings) {
     let key = manifest.key();
     let metadata = manifest.metadata();
     // Users do not write the Services of Kubernetes and of the mesh itself.
@@ -94,10 +95,10 @@ fn port_names(registry: &Registry<'_>, manifest: &Manifest, findings: &mut Findi
         return;
     }
     let name = service_name(&metadata.namespace, &metadata.name);
-    let Some(service) = name.and_then(|name| registry.input.local.services.get(&name)) else { return };
+    let Some(service) = name.and_then(|name| resolved.local.services.get(&name)) else { return };
     let external = service.names.external_name.is_some();
     // An alias has the protocols of what it names.
-    if external && registry.alias_target(&key.name, &key.namespace).is_some_and(|alias| alias.in_mesh) {
+    if external && resolved.hosts.alias_target(&key.name, &key.namespace).is_some_and(|alias| alias.in_mesh) {
         return;
     }
     let code = if external { codes::EXTERNAL_NAME_PORT } else { codes::PORT_NAME };
@@ -115,27 +116,26 @@ struct SubsetRef<'a> {
 }
 
 fn subset_labels(
-    registry: &Registry<'_>,
+    (resolved, gaps): (&Resolved<'_>, &Gaps),
     manifest: &Manifest,
     subset_ref: &SubsetRef<'_>,
     labels: &Labels,
     findings: &mut Findings,
 ) {
-    let Ok(known) = registry.host(subset_ref.host, &manifest.key().namespace) else { return };
+    let Ok(known) = resolved.hosts.lookup(subset_ref.host, &manifest.key().namespace) else { return };
     let Some(name) = known.service else { return };
-    if registry.gaps.excerpt {
+    if gaps.excerpt {
         // Files do not say where pods run.
         let mut wanted = labels.clone();
         wanted.retain(|key, _| !key.starts_with("topology."));
-        let mut endpoints = registry.input.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints);
-        if endpoints.any(|it| registry.gaps.may_have(&format!("{}/{}", name.namespace(), it.name), &it.labels, &wanted))
-        {
+        let mut endpoints = resolved.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints);
+        if endpoints.any(|it| gaps.may_have(&format!("{}/{}", name.namespace(), it.name), &it.labels, &wanted)) {
             return;
         }
     }
-    let own = |endpoint| placed(endpoint, &registry.input.mesh.cluster);
-    let local = registry.input.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints).map(own);
-    let imported = registry.input.imported.get(&name).into_iter().flat_map(|imported| &imported.groups);
+    let own = |endpoint| placed(endpoint, &resolved.mesh.cluster);
+    let local = resolved.local.services.get(&name).into_iter().flat_map(|service| &service.endpoints).map(own);
+    let imported = resolved.imported.get(&name).into_iter().flat_map(|imported| &imported.groups);
     let mut candidates = local.chain(imported.map(ImportedGroup::topology_labels)).peekable();
     // No finding for a service without endpoints.
     if labels.is_empty() || candidates.peek().is_none() || candidates.any(|candidate| candidate.has(labels)) {

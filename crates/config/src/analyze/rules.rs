@@ -8,7 +8,7 @@ use federation_crds::istio::virtual_service::{HttpMatchRequest, L4MatchAttribute
 use super::codes;
 use super::findings::{FindingDetails, Findings};
 
-pub(super) fn check(manifests: &[Manifest], findings: &mut Findings) {
+pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
     for manifest in manifests {
         if let Manifest::VirtualService(service) = manifest {
             let spec = &service.spec;

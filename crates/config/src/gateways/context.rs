@@ -4,18 +4,26 @@ use federation_crds::Kind;
 use federation_crds::istio::Gateway;
 use mesh::model::{ObjectRef, Workload};
 
-use crate::input::Input;
 use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::secrets::ResolvedSecret;
 use crate::traffic::BoundRoutes;
 
 /// A gateway workload and the routes that it may run.
 pub(super) struct Context<'a> {
-    pub(super) input: &'a Input<'a>,
+    pub(super) resolved: &'a Resolved<'a>,
     /// `<namespace>/<pod>`.
     pub(super) key: &'a str,
     pub(super) workload: &'a Workload,
     /// VirtualServices, in order of precedence.
     pub(super) bound: &'a [BoundRoutes],
+}
+
+impl<'a> Context<'a> {
+    /// A Secret that a Gateway names.
+    pub(super) fn secret(&self, name: &str) -> ResolvedSecret<'a> {
+        self.resolved.secrets.get(self.workload.namespace.as_str(), name)
+    }
 }
 
 /// A Gateway that a workload runs.

@@ -9,8 +9,8 @@ use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::compiled::SharedSecret;
 use crate::finding::Code;
-use crate::input::Input;
 use crate::object;
+use crate::resolve::secrets::ResolvedSecret;
 
 /// The expected content of a Secret.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -27,32 +27,25 @@ pub(super) fn gateway_node_id(workload: &str) -> String {
     format!("edge~{workload}")
 }
 
-/// Lets the proxy of a workload (`<namespace>/<pod>`) read a Secret (`<namespace>/<name>`); `false` if there is no such
-/// Secret.
-pub fn share_secret(input: &Input<'_>, key: &str, reader: &str, compiled: &mut Compiled) -> bool {
-    if !compiled.secrets.contains_key(key) {
-        let Some(secret) = find(input.manifests, key) else { return false };
-        let shared = SharedSecret { secret: Arc::new(material(key, secret)), readers: BTreeSet::new() };
-        compiled.secrets.insert(key.to_owned(), shared);
-    }
-    if let Some(shared) = compiled.secrets.get_mut(key) {
-        shared.readers.insert(reader.to_owned());
-    }
-    true
+/// Lets a proxy read a Secret, if there is one. `reader` is `<namespace>/<pod>`, or the node id of a gateway.
+pub(crate) fn share_secret(found: &ResolvedSecret<'_>, reader: &str, compiled: &mut Compiled) {
+    let Some(secret) = found.secret else { return };
+    let new = || SharedSecret { secret: Arc::new(material(&found.key, secret)), readers: BTreeSet::new() };
+    compiled.secrets.entry(found.key.clone()).or_insert_with(new).readers.insert(reader.to_owned());
 }
 
 /// Like [`share_secret`], but returns what is wrong with the Secret.
 pub(super) fn share_checked_secret(
-    input: &Input<'_>,
-    key: &str,
+    found: &ResolvedSecret<'_>,
     reader: &str,
     kind: CredentialKind,
     compiled: &mut Compiled,
 ) -> Option<(Code, String)> {
-    if !share_secret(input, key, reader, compiled) {
+    let key = &found.key;
+    share_secret(found, reader, compiled);
+    let Some(SharedSecret { secret, .. }) = compiled.secrets.get(key) else {
         return Some((codes::REFERENCED_RESOURCE_NOT_FOUND, format!("there is no Secret {key}")));
-    }
-    let secret = &compiled.secrets.get(key)?.secret;
+    };
     let wrong = match kind {
         CredentialKind::KeyPair => {
             let certificate = check_pem("tls.crt", &secret.certificate, pem::certificates);
@@ -69,10 +62,6 @@ fn check_pem(name: &str, value: &[u8], rule: impl Fn(&[u8]) -> Result<(), String
         return Some(format!("has no {name}"));
     }
     rule(value).err().map(|why| format!("has a {name} that {why}"))
-}
-
-pub(super) fn exists(input: &Input<'_>, key: &str) -> bool {
-    find(input.manifests, key).is_some()
 }
 
 /// The TLS material of the Secret `<namespace>/<name>`.

@@ -3,13 +3,14 @@
 use std::sync::Arc;
 
 use federation_crds::istio::gateway::{self, TlsMode};
-use mesh::model::{HostPattern, Namespace, Origin, Server, ServerHost, ServerProtocol};
+use mesh::model::{Origin, Server, ServerHost, ServerProtocol};
 
 use super::context::{Context, SelectedGateway};
 use super::{bind, tls};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::object;
+use crate::resolve::routes::server_host;
 
 /// Compiles the server at this index, with the routes that are bound to it.
 pub(super) fn compile(
@@ -21,7 +22,7 @@ pub(super) fn compile(
     let server = &own.gateway.spec.servers[index];
     let path = format!("spec.servers[{index}]");
     let hosts: Vec<ServerHost> =
-        server.hosts.iter().filter_map(|host| read_host(host, &own.origin.namespace)).collect();
+        server.hosts.iter().filter_map(|host| server_host(host, &own.origin.namespace)).collect();
     let gateway = own.name();
     let encrypted = is_encrypted(&server.port.protocol);
     let settings = server.tls.as_ref().filter(|_| encrypted);
@@ -44,17 +45,6 @@ pub(super) fn compile(
         tls: settings.map(|settings| tls::compile(context, own, &format!("{path}.tls"), settings, compiled)),
         https_redirect: !encrypted && server.tls.as_ref().is_some_and(|tls| tls.https_redirect == Some(true)),
     }
-}
-
-/// `host` and `*/host` are for VirtualServices of every namespace, `./host` for those of the Gateway's.
-fn read_host(text: &str, own: &str) -> Option<ServerHost> {
-    let (namespace, host) = text.split_once('/').unwrap_or(("*", text));
-    let namespace = match namespace {
-        "*" => None,
-        "." => Some(Namespace::new(own).ok()?),
-        other => Some(Namespace::new(other).ok()?),
-    };
-    Some(ServerHost { namespace, host: host.parse::<HostPattern>().ok()? })
 }
 
 /// Whether clients use TLS.

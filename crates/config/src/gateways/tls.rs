@@ -8,9 +8,7 @@ use super::secrets::{self, CredentialKind};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::object;
-
-/// Istio's suffix of a credential's name for the Secret with the roots for client certificates.
-const CA_SUFFIX: &str = "-cacert";
+use crate::resolve::secrets::CA_SUFFIX;
 
 /// Compiles the settings of one server. A missing Secret is a finding; the server then rejects handshakes.
 pub(super) fn compile(
@@ -157,7 +155,7 @@ impl MaterialResolver<'_, '_> {
             return Some(TlsMaterial::Files { certificate: None, private_key: None, ca, crl: settings.ca_crl.clone() });
         };
         let separate = format!("{name}{CA_SUFFIX}");
-        if secrets::exists(self.context.input, &self.key(&separate)) {
+        if self.context.secret(&separate).secret.is_some() {
             return Some(self.secret(&separate, "credentialName", CredentialKind::Roots));
         }
         let field = if settings.credential_names.is_empty() { "credentialName" } else { "credentialNames[0]" };
@@ -165,27 +163,17 @@ impl MaterialResolver<'_, '_> {
         None
     }
 
-    fn key(&self, name: &str) -> String {
-        let name = name.strip_prefix("kubernetes://").unwrap_or(name);
-        format!("{}/{name}", self.context.workload.namespace)
-    }
-
     /// Resolves a Secret of the gateway's namespace and lets the gateway read it.
     fn secret(&mut self, name: &str, field: &str, kind: CredentialKind) -> TlsMaterial {
-        let key = self.key(name);
-        let problem = secrets::share_checked_secret(
-            self.context.input,
-            &key,
-            &secrets::gateway_node_id(self.context.key),
-            kind,
-            self.compiled,
-        );
+        let found = self.context.secret(name);
+        let problem =
+            secrets::share_checked_secret(&found, &secrets::gateway_node_id(self.context.key), kind, self.compiled);
         if let Some((code, message)) = problem {
             let path = format!("{}.{field}", self.path);
             let hint = "until there is one, handshakes are refused";
             self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
         }
-        TlsMaterial::Secret(key)
+        TlsMaterial::Secret(found.key)
     }
 }
 

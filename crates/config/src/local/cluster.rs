@@ -7,6 +7,7 @@ use imbl::OrdMap;
 use mesh::model::{ClusterName, Endpoint, ServiceName, ServicePort, UnmeshedWorkload, Visibility, Workload};
 
 use super::names::DnsNames;
+use crate::inventory::Pod;
 use crate::resolve::addresses::PodAddresses;
 
 /// The services, workloads and exports of the local cluster. Clones share the large maps.
@@ -20,6 +21,8 @@ pub struct LocalCluster {
     pub invalid_exports: BTreeMap<ServiceName, InvalidExport>,
     /// Unmeshed pods of exported services that gateways serve to remote clusters, by `<namespace>/<pod>`.
     pub unmeshed_workloads: OrdMap<String, UnmeshedWorkload>,
+    /// The pods, by `<namespace>/<name>`.
+    pub pods: OrdMap<String, Pod>,
     /// The pod that has each address.
     pub pod_addresses: PodAddresses,
     /// MeshConfig's `isthmus.network`.

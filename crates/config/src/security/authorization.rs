@@ -9,46 +9,29 @@ use mesh::model::{AuthorizationAction, AuthorizationRule, AuthorizationRules, Ob
 
 use super::conditions;
 use super::scope::Scoped;
-use super::scope::{PolicyScope, PolicyTargets};
 use super::sources::InvalidValue;
 use super::sources::RuleReader;
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::input::Input;
 use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::policies::Policy;
 
 /// Reads all policies, in an order that does not depend on that of the manifests.
-pub(super) fn read(
-    input: &Input<'_>,
-    mesh_config: &MeshConfig,
-    findings: &mut Vec<Finding>,
-) -> Vec<Scoped<AuthorizationRules>> {
-    let policies = input.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::AuthorizationPolicy(policy) => Some(policy.as_ref()),
-        _ => None,
-    });
-    let mut policies: Vec<&AuthorizationPolicy> = policies.collect();
-    policies.sort_by_key(|policy| object::age(&policy.metadata));
+pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Scoped<AuthorizationRules>> {
     let mut scoped = Vec::new();
-    for policy in policies {
-        let selection = PolicyTargets {
-            kind: Kind::AuthorizationPolicy,
-            metadata: &policy.metadata,
-            selector: policy.spec.selector.as_ref(),
-            target_ref: policy.spec.target_ref.as_ref(),
-            target_refs: &policy.spec.target_refs,
-        };
-        let scope = PolicyScope::read(&selection, input, mesh_config, findings);
-        let part = rules(policy, input, mesh_config, findings);
-        scoped.push(Scoped { scope: Arc::new(scope), part: Arc::new(part) });
+    for Policy { manifest, selection: scope } in resolved.policies.iter() {
+        let Manifest::AuthorizationPolicy(policy) = manifest else { continue };
+        let part = rules(policy, resolved, &resolved.mesh_config, findings);
+        scoped.push(Scoped { scope: scope.clone(), part: Arc::new(part) });
     }
     scoped
 }
 
 fn rules(
     policy: &AuthorizationPolicy,
-    input: &Input<'_>,
+    resolved: &Resolved<'_>,
     mesh_config: &MeshConfig,
     findings: &mut Vec<Finding>,
 ) -> AuthorizationRules {
@@ -56,7 +39,7 @@ fn rules(
     let annotations = policy.metadata.annotations.as_ref();
     let dry_run =
         annotations.and_then(|all| all.get(DRY_RUN_ANNOTATION)).is_some_and(|value| parse_dry_run(value) == Some(true));
-    let reader = RuleReader::new(&origin.namespace, input, mesh_config);
+    let reader = RuleReader::new(&origin.namespace, resolved, mesh_config);
     let compiled = action(policy, mesh_config).and_then(|action| {
         let rules = policy.spec.rules.iter().enumerate();
         let rules = rules.map(|(index, rule)| one_rule(&origin, index, rule, &reader)).collect::<Result<_, _>>()?;

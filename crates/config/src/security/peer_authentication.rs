@@ -7,64 +7,46 @@ use federation_crds::istio::peer_authentication::{MutualTls, MutualTlsMode};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{MtlsMode, PeerPolicyRule, PlainPorts, Workload};
 
-use super::scope::has_labels;
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::policies::{Level, Selection};
 
 /// All PeerAuthentications, the oldest first.
-pub(super) struct PeerAuthentications<'a> {
-    root_namespace: &'a str,
-    policies: Vec<&'a PeerAuthentication>,
-}
+pub(super) struct PeerAuthentications<'a>(Vec<(&'a PeerAuthentication, &'a Selection)>);
 
 type MtlsModes = (Option<PeerPolicyRule>, BTreeMap<u16, PeerPolicyRule>);
 
 impl<'a> PeerAuthentications<'a> {
     /// Reads them; those without effect are findings.
-    pub(super) fn read(input: &Input<'a>, mesh_config: &'a MeshConfig, findings: &mut Vec<Finding>) -> Self {
-        let policies = input.manifests.iter().filter_map(|manifest| match manifest {
-            Manifest::PeerAuthentication(policy) => Some(policy.as_ref()),
+    pub(super) fn read(resolved: &'a Resolved<'_>, findings: &mut Vec<Finding>) -> Self {
+        let policies = resolved.policies.iter().filter_map(|policy| match policy.manifest {
+            Manifest::PeerAuthentication(object) => Some((object.as_ref(), policy.selection.as_ref())),
             _ => None,
         });
-        let mut policies: Vec<&PeerAuthentication> = policies.collect();
-        policies.sort_by_key(|policy| object::age(&policy.metadata));
-        let peers = Self { root_namespace: &mesh_config.root_namespace, policies };
+        let peers = Self(policies.collect());
         peers.without_effect(findings);
         peers
     }
 
     /// The mode of a workload, and of its ports with a mode of their own.
-    pub(super) fn of(&self, workload: &Workload) -> MtlsModes {
-        let own = workload.namespace.as_str();
-        let mesh = self.first(|policy| is_general(policy) && self.in_root(policy));
-        let namespace = self.first(|policy| is_general(policy) && !self.in_root(policy) && in_namespace(policy, own));
-        let selecting = self.first(|policy| {
-            !self.in_root(policy) && in_namespace(policy, own) && !is_general(policy) && selects(policy, workload)
+    pub(super) fn of(&self, key: &str, workload: &Workload) -> MtlsModes {
+        let levels = [Level::Workload, Level::Namespace, Level::Mesh].map(|level| {
+            let mut of_level = self.0.iter().filter(|(_, selection)| selection.level() == level);
+            of_level.find(|(_, selection)| selection.selects(key, workload)).map(|(policy, _)| *policy)
         });
-        let levels = [selecting, namespace, mesh];
         let mtls = levels.into_iter().flatten().find_map(|policy| rule(policy, policy.spec.mtls));
-        let port_mtls = selecting.map(port_rules).unwrap_or_default();
-        (mtls, port_mtls)
-    }
-
-    fn first(&self, matches: impl Fn(&PeerAuthentication) -> bool) -> Option<&'a PeerAuthentication> {
-        self.policies.iter().copied().find(|policy| matches(policy))
-    }
-
-    fn in_root(&self, policy: &PeerAuthentication) -> bool {
-        in_namespace(policy, self.root_namespace)
+        (mtls, levels[0].map(port_rules).unwrap_or_default())
     }
 
     fn without_effect(&self, findings: &mut Vec<Finding>) {
         let mut general: BTreeMap<&str, &PeerAuthentication> = BTreeMap::new();
-        for policy in self.policies.iter().copied() {
+        for (policy, selection) in self.0.iter().copied() {
             let origin = object::reference(Kind::PeerAuthentication, &policy.metadata);
             let namespace = object::namespace(&policy.metadata);
-            if !is_general(policy) {
-                if self.in_root(policy) {
+            if selection.level() == Level::Workload {
+                if matches!(selection, Selection::Pods(_)) {
                     let message = "a selector in the root namespace selects nothing";
                     let hint = "leave the selector out for the whole mesh, or write it in the workload's namespace";
                     let finding = object::finding(&origin, "spec.selector", codes::OBJECT_WITHOUT_EFFECT, message);
@@ -90,19 +72,6 @@ pub(super) fn plain_ports(mtls: Option<&PeerPolicyRule>, port_mtls: &BTreeMap<u1
     let by_default = mtls.is_some_and(is_disabled);
     let exceptions = port_mtls.iter().filter(|(_, rule)| is_disabled(rule) != by_default).map(|(port, _)| *port);
     PlainPorts { by_default, exceptions: exceptions.collect() }
-}
-
-/// Whether it has no selector.
-fn is_general(policy: &PeerAuthentication) -> bool {
-    policy.spec.selector.as_ref().is_none_or(|selector| selector.match_labels.is_empty())
-}
-
-fn in_namespace(policy: &PeerAuthentication, namespace: &str) -> bool {
-    object::namespace(&policy.metadata) == namespace
-}
-
-fn selects(policy: &PeerAuthentication, workload: &Workload) -> bool {
-    policy.spec.selector.as_ref().is_some_and(|selector| has_labels(workload, &selector.match_labels))
 }
 
 fn port_rules(policy: &PeerAuthentication) -> BTreeMap<u16, PeerPolicyRule> {

@@ -5,17 +5,16 @@ use std::sync::Arc;
 
 use federation_crds::istio::parse_duration;
 use federation_crds::istio::virtual_service::StringMatch as RawMatch;
-use federation_crds::rate_limit_policy::{DescriptorKey, Limit, LimitMatch, RateLimitPolicy};
+use federation_crds::rate_limit_policy::{DescriptorKey, Limit, LimitMatch};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{BodyLimit, Descriptor, HttpMatch, ObjectRef, Origin, Pattern, RateLimit, StringMatch};
 
 use super::scope::Scoped;
-use super::scope::{PolicyScope, PolicyTargets};
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::policies::Policy;
 
 /// Rate limits and body size limits.
 #[derive(Default)]
@@ -25,23 +24,10 @@ pub(super) struct RequestLimits {
 }
 
 /// Reads all policies, in an order that does not depend on that of the manifests.
-pub(super) fn read(input: &Input<'_>, mesh_config: &MeshConfig, findings: &mut Vec<Finding>) -> RequestLimits {
-    let policies = input.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::RateLimitPolicy(policy) => Some(policy.as_ref()),
-        _ => None,
-    });
-    let mut policies: Vec<&RateLimitPolicy> = policies.collect();
-    policies.sort_by_key(|policy| object::age(&policy.metadata));
+pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> RequestLimits {
     let mut limits = RequestLimits::default();
-    for policy in policies {
-        let selection = PolicyTargets {
-            kind: Kind::RateLimitPolicy,
-            metadata: &policy.metadata,
-            selector: policy.spec.selector.as_ref(),
-            target_ref: None,
-            target_refs: &policy.spec.target_refs,
-        };
-        let scope = Arc::new(PolicyScope::read(&selection, input, mesh_config, findings));
+    for Policy { manifest, selection: scope } in resolved.policies.iter() {
+        let Manifest::RateLimitPolicy(policy) = manifest else { continue };
         let origin = Arc::new(object::reference(Kind::RateLimitPolicy, &policy.metadata));
         for (index, limit) in policy.spec.limits.iter().enumerate() {
             let path = format!("spec.limits[{index}]");
@@ -52,7 +38,7 @@ pub(super) fn read(input: &Input<'_>, mesh_config: &MeshConfig, findings: &mut V
         }
         if let Some(max_bytes) = policy.spec.max_body_bytes.and_then(|most| u64::try_from(most).ok()) {
             let origin = Origin { object: origin, path: "spec.maxBodyBytes".to_owned(), name: None };
-            limits.bodies.push(Scoped { scope, part: Arc::new(BodyLimit { origin, max_bytes }) });
+            limits.bodies.push(Scoped { scope: scope.clone(), part: Arc::new(BodyLimit { origin, max_bytes }) });
         }
     }
     limits

@@ -6,8 +6,8 @@ use federation_crds::istio::authorization_policy::{Operation, Source};
 use ipnet::IpNet;
 use mesh::model::{AnyNot, OperationMatch, PathMatch, SourceMatch, StringMatch, TemplateSegment};
 
-use crate::input::Input;
 use crate::mesh_config::MeshConfig;
+use crate::resolve::Resolved;
 
 /// Istio's generic name of the local trust domain.
 const OWN_TRUST_DOMAIN: &str = "cluster.local";
@@ -21,10 +21,10 @@ pub(super) struct RuleReader<'a> {
 }
 
 impl<'a> RuleReader<'a> {
-    pub(super) fn new(namespace: &'a str, input: &Input<'a>, mesh_config: &'a MeshConfig) -> Self {
-        let mut trust_domains = vec![input.mesh.trust_domain.as_str()];
+    pub(super) fn new(namespace: &'a str, resolved: &Resolved<'a>, mesh_config: &'a MeshConfig) -> Self {
+        let mut trust_domains = vec![resolved.mesh.trust_domain.as_str()];
         let aliases = mesh_config.trust_domain_aliases.iter().map(String::as_str);
-        trust_domains.extend(aliases.filter(|alias| *alias != input.mesh.trust_domain.as_str()));
+        trust_domains.extend(aliases.filter(|alias| *alias != resolved.mesh.trust_domain.as_str()));
         Self { namespace, trust_domains }
     }
 

@@ -3,39 +3,24 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use federation_crds::istio::parse_duration;
 use federation_crds::istio::request_authentication::{JwtRule, Presence};
-use federation_crds::istio::{RequestAuthentication, parse_duration};
 use federation_crds::{Kind, Manifest};
 use mesh::model::{JwksSource, ObjectRef, Origin, TokenHeader, TokenRule};
 
 use super::scope::Scoped;
-use super::scope::{PolicyScope, PolicyTargets};
-use crate::finding::Finding;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::Resolved;
+use crate::resolve::policies::Policy;
 
 /// Istio's default timeout for fetching keys.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Reads all policies, in an order that does not depend on that of the manifests.
-pub(super) fn read(input: &Input<'_>, mesh_config: &MeshConfig, findings: &mut Vec<Finding>) -> Vec<Scoped<TokenRule>> {
-    let policies = input.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::RequestAuthentication(policy) => Some(policy.as_ref()),
-        _ => None,
-    });
-    let mut policies: Vec<&RequestAuthentication> = policies.collect();
-    policies.sort_by_key(|policy| object::age(&policy.metadata));
+pub(super) fn read(resolved: &Resolved<'_>) -> Vec<Scoped<TokenRule>> {
     let mut scoped = Vec::new();
-    for policy in policies {
-        let selection = PolicyTargets {
-            kind: Kind::RequestAuthentication,
-            metadata: &policy.metadata,
-            selector: policy.spec.selector.as_ref(),
-            target_ref: policy.spec.target_ref.as_ref(),
-            target_refs: &policy.spec.target_refs,
-        };
-        let scope = Arc::new(PolicyScope::read(&selection, input, mesh_config, findings));
+    for Policy { manifest, selection: scope } in resolved.policies.iter() {
+        let Manifest::RequestAuthentication(policy) = manifest else { continue };
         let origin = Arc::new(object::reference(Kind::RequestAuthentication, &policy.metadata));
         for (index, rule) in policy.spec.jwt_rules.iter().enumerate() {
             let path = format!("spec.jwtRules[{index}]");

@@ -7,12 +7,12 @@ use mesh::model::ObjectRef;
 
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::input::Input;
 use crate::object;
+use crate::resolve::Resolved;
 
 /// Checks all policies.
-pub(super) fn read(input: &Input<'_>, findings: &mut Vec<Finding>) {
-    for manifest in input.manifests {
+pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) {
+    for manifest in &resolved.manifests {
         if let Manifest::AuthorizationPolicy(policy) = manifest {
             of_policy(policy, findings);
         }

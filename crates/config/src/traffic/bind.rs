@@ -9,17 +9,17 @@ use mesh::model::{
 };
 
 use super::objects::{Notes, overlap};
-use super::registry::{cluster_host, cluster_service, clusterset_service, covers};
 use super::virtual_service::BoundRoutes;
 use crate::analyze::codes;
 use crate::compiled::Compiled;
-use crate::input::Input;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
 
 /// Binds routes. Exact hosts come before wildcards, longer wildcards before shorter ones, then the order of `routes`.
-pub(super) fn routes(input: &Input<'_>, routes: &[BoundRoutes], compiled: &mut Compiled) {
+pub(super) fn routes(resolved: &Resolved<'_>, routes: &[BoundRoutes], compiled: &mut Compiled) {
     let mesh = MeshRoutes::of(routes);
     mesh.note_conflicts(compiled);
-    let services: BTreeSet<&ServiceName> = input.local.services.keys().chain(input.imported.keys()).collect();
+    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
     for service in services {
         let own = mesh.of_host(&cluster_host(service));
         let clusterset = mesh.of_host(&service.clusterset_host());
@@ -36,8 +36,9 @@ pub(super) fn routes(input: &Input<'_>, routes: &[BoundRoutes], compiled: &mut C
     }
     covered.retain(|host| mesh.by_host.contains_key(host.as_str()));
     for (host, bound) in &mesh.by_host {
-        let known =
-            |service: ServiceName| input.local.services.contains_key(&service) || input.imported.contains_key(&service);
+        let known = |service: ServiceName| {
+            resolved.local.services.contains_key(&service) || resolved.imported.contains_key(&service)
+        };
         let service = cluster_service(host).or_else(|| clusterset_service(host));
         if covered.contains(*host) || service.is_some_and(known) {
             continue;

@@ -11,9 +11,9 @@ use mesh::model::{ClusterMode, ClusterName, ClusterTier, ClusterTraffic, Cluster
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::finding::Finding;
-use crate::input::Input;
 use crate::mesh_config::MeshConfig;
 use crate::object;
+use crate::resolve::Resolved;
 
 /// The scope of a policy. More specific scopes sort first.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -23,8 +23,8 @@ enum Scope {
     Mesh,
 }
 
-pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
-    let mut policies = read(input, mesh_config, &mut compiled.findings);
+pub(super) fn compile(resolved: &Resolved<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) {
+    let mut policies = read(resolved, mesh_config, &mut compiled.findings);
     let MeshConfig { unmeshed_clients, exported_only, .. } = *mesh_config;
     if unmeshed_clients || exported_only {
         let of_mesh = ClusterTraffic { unmeshed_clients, exported_only, ..ClusterTraffic::default() };
@@ -33,7 +33,7 @@ pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mu
     if policies.is_empty() {
         return;
     }
-    let services: BTreeSet<&ServiceName> = input.local.services.keys().chain(input.imported.keys()).collect();
+    let services: BTreeSet<&ServiceName> = resolved.local.services.keys().chain(resolved.imported.keys()).collect();
     for name in services {
         let (namespace, service) = (name.namespace().to_string(), name.name().to_owned());
         let nearest = [Scope::Service(namespace.clone(), service), Scope::Namespace(namespace), Scope::Mesh];
@@ -45,11 +45,11 @@ pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mu
 
 /// Reads all policies; the oldest one of a scope counts.
 fn read(
-    input: &Input<'_>,
+    resolved: &Resolved<'_>,
     mesh_config: &MeshConfig,
     findings: &mut Vec<Finding>,
 ) -> BTreeMap<Scope, Arc<ClusterTraffic>> {
-    let objects = input.manifests.iter().filter_map(|manifest| match manifest {
+    let objects = resolved.manifests.iter().filter_map(|manifest| match manifest {
         Manifest::ClusterTrafficPolicy(policy) => Some(policy.as_ref()),
         _ => None,
     });
@@ -66,7 +66,7 @@ fn read(
             }
         };
         for (path, scope) in scopes(&origin, &policy.spec, mesh_config) {
-            note_missing(input, &origin, &path, &scope, findings);
+            note_missing(resolved, &origin, &path, &scope, findings);
             if let Some(older) = policies.get(&scope).and_then(|rules| rules.origin.as_ref()) {
                 let message = format!("{older} is older and for the same");
                 let hint = "of several policies for the same services only the oldest counts; merge them";
@@ -91,10 +91,10 @@ fn scopes(origin: &ObjectRef, spec: &ClusterTrafficPolicySpec, mesh_config: &Mes
     spec.services.iter().enumerate().map(scope).collect()
 }
 
-fn note_missing(input: &Input<'_>, origin: &ObjectRef, path: &str, scope: &Scope, findings: &mut Vec<Finding>) {
+fn note_missing(resolved: &Resolved<'_>, origin: &ObjectRef, path: &str, scope: &Scope, findings: &mut Vec<Finding>) {
     let Scope::Service(namespace, service) = scope else { return };
     let is_it = |name: &&ServiceName| name.namespace().as_str() == namespace && name.name() == service;
-    if !input.local.services.keys().chain(input.imported.keys()).any(|name| is_it(&name)) {
+    if !resolved.local.services.keys().chain(resolved.imported.keys()).any(|name| is_it(&name)) {
         let message =
             format!("{namespace}/{service} is no service of this cluster, and nobody exports it to this cluster");
         let hint = "until there is one the policy has no effect for it";

@@ -4,11 +4,11 @@ use federation_crds::istio::virtual_service as crd;
 use mesh::model::{Destination, Host, Namespace, WeightedDestination};
 
 use super::objects::Notes;
-use super::registry::Registry;
+use crate::resolve::hosts::Hosts;
 
 /// What a destination's names depend on, and where to report it.
 pub(super) struct RuleContext<'a, 'b> {
-    pub(super) registry: &'a Registry,
+    pub(super) hosts: &'a Hosts<'a>,
     /// The namespace of the rule's object.
     pub(super) namespace: &'a Namespace,
     pub(super) notes: &'a mut Notes<'b>,
@@ -16,7 +16,7 @@ pub(super) struct RuleContext<'a, 'b> {
 
 /// Compiles a destination. An unknown host is kept: its requests fail, as in Istio, and analysis reports it.
 pub(super) fn destination(spec: &crd::Destination, path: &str, scope: &mut RuleContext<'_, '_>) -> Option<Destination> {
-    let host = scope.registry.host(&spec.host, scope.namespace);
+    let host = scope.hosts.host(&spec.host, scope.namespace);
     if matches!(&host, Host::External(name) if name.is_empty() || name == "*") {
         scope.notes.not_compiled(format!("{path}.destination.host"), format!("{:?} is no destination", spec.host));
         return None;

@@ -12,13 +12,12 @@ use mesh::model::{DestinationRules, HostPattern, Labels, PortPolicies, ServiceNa
 
 use super::objects::{Notes, Object, in_order, visibility};
 use super::pool::UpstreamKind;
-use super::registry::{Registry, cluster_host, cluster_service, clusterset_service, covers};
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
-use crate::gateways::{is_gateway, share_secret};
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
+use crate::gateways::share_secret;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
 use precedence::BoundRule;
 
 /// The rules of one host and namespace before compilation: levels are merged uncompiled, so that a subset inherits the
@@ -33,8 +32,8 @@ struct RuleGroup<'a> {
     subsets: Vec<(Object, String, &'a crd::Subset)>,
 }
 
-pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, registry: &Registry, compiled: &mut Compiled) {
-    let all = in_order(input.manifests, |manifest| match manifest {
+pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    let all = in_order(&resolved.manifests, |manifest| match manifest {
         Manifest::DestinationRule(object) => Some(object.as_ref()),
         _ => None,
     });
@@ -42,7 +41,7 @@ pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, registry: &Re
     let mut index: BTreeMap<MergeKey, usize> = BTreeMap::new();
     for (object, rule) in all {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
-        let host = match registry.full_name(&rule.spec.host, &object.namespace).parse::<HostPattern>() {
+        let host = match resolved.hosts.full_name(&rule.spec.host, &object.namespace).parse::<HostPattern>() {
             Ok(host) => host,
             Err(error) => {
                 notes.not_compiled("spec.host", error);
@@ -58,8 +57,11 @@ pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, registry: &Re
             }
         }
     }
-    let bound: Vec<BoundRule> = groups.into_iter().map(|group| group.compile(input, mesh_config, compiled)).collect();
-    precedence::bind(input, mesh_config, registry, bound, compiled);
+    let needs_nearest = resolved.local.services.values().any(|service| service.traffic_distribution.is_some())
+        || resolved.imported.values().any(|service| service.nearest_first);
+    let bound: Vec<BoundRule> =
+        groups.into_iter().map(|group| group.compile(resolved, needs_nearest, compiled)).collect();
+    precedence::bind(resolved, bound, compiled);
 }
 
 /// Namespace, host, `exportTo` and selector: rules are merged when all of these are equal.
@@ -109,21 +111,21 @@ impl<'a> RuleGroup<'a> {
         }
     }
 
-    fn compile(self, input: &Input<'_>, mesh_config: &MeshConfig, compiled: &mut Compiled) -> BoundRule {
+    /// `needs_nearest`: a service has a `trafficDistribution`, so the rules are compiled for such services too.
+    fn compile(self, resolved: &Resolved<'_>, needs_nearest: bool, compiled: &mut Compiled) -> BoundRule {
         let mut secrets = SecretResolver {
-            manifests: input.manifests,
+            secrets: &resolved.secrets,
             namespace: &self.object.namespace,
-            mesh_config,
-            upstream: upstream_kind(input, &self.host),
+            mesh_config: &resolved.mesh_config,
+            upstream: upstream_kind(resolved, &self.host),
             named: Default::default(),
         };
         let outer: Vec<PolicyLevel<'_>> = self.policy.iter().map(|(_, level)| level.clone()).collect();
         let owner = self.policy.as_ref().map_or(&self.object, |(owner, _)| owner);
         let mut notes = Notes { object: Arc::clone(&owner.reference), findings: &mut compiled.findings };
         let policy = policies(&outer, &mut secrets, &mut notes);
-        let needed = input.local.services.values().any(|service| service.traffic_distribution.is_some())
-            || input.imported.values().any(|service| service.nearest_first);
-        let nearest = |policy: &PortPolicies, levels: &[PolicyLevel<'_>]| needed.then(|| nearest_first(policy, levels));
+        let nearest =
+            |policy: &PortPolicies, levels: &[PolicyLevel<'_>]| needs_nearest.then(|| nearest_first(policy, levels));
         let mut nearest_subsets = BTreeMap::new();
         let mut subsets = BTreeMap::new();
         for (owner, path, found) in &self.subsets {
@@ -150,7 +152,11 @@ impl<'a> RuleGroup<'a> {
             subsets.entry(found.name.clone()).or_insert(Subset { labels: labels.clone(), policy });
         }
         let nearest_policy = nearest(&policy, &outer);
-        share_secrets_with_clients(input, &self.selector, secrets.named, compiled);
+        for named in &secrets.named {
+            for reader in resolved.readers_for_rule(&named.key, self.object.namespace.as_str(), &self.selector) {
+                share_secret(named, reader, compiled);
+            }
+        }
         let rules = DestinationRules {
             origin: self.object.reference.as_ref().clone(),
             visible_to: self.visible_to,
@@ -166,14 +172,14 @@ impl<'a> RuleGroup<'a> {
 }
 
 /// Whether endpoints of a host have sidecars. Remote endpoints count as meshed, because gateways connect to them.
-fn upstream_kind(input: &Input<'_>, host: &HostPattern) -> UpstreamKind {
+fn upstream_kind(resolved: &Resolved<'_>, host: &HostPattern) -> UpstreamKind {
     let has_sidecars = |name: &ServiceName| {
-        let local = input.local.services.get(name);
-        input.imported.contains_key(name)
+        let local = resolved.local.services.get(name);
+        resolved.imported.contains_key(name)
             || local.is_some_and(|service| service.endpoints.iter().any(|endpoint| endpoint.identity.is_some()))
     };
     let shared = if host.is_wildcard() {
-        let mut names = input.local.services.keys().chain(input.imported.keys());
+        let mut names = resolved.local.services.keys().chain(resolved.imported.keys());
         names.any(|name| {
             let hosts = [cluster_host(name), name.clusterset_host()];
             hosts.iter().any(|named| covers(host, named)) && has_sidecars(name)
@@ -183,26 +189,4 @@ fn upstream_kind(input: &Input<'_>, host: &HostPattern) -> UpstreamKind {
         named.is_some_and(|name| has_sidecars(&name))
     };
     if shared { UpstreamKind::Meshed } else { UpstreamKind::Unmeshed }
-}
-
-/// Lets the clients in the Secret's namespace that the rule selects read the Secret. For a rule without a selector only
-/// gateways may read it, as in Istio, not every workload of the namespace.
-fn share_secrets_with_clients(
-    input: &Input<'_>,
-    selector: &Labels,
-    named: impl IntoIterator<Item = (String, String)>,
-    compiled: &mut Compiled,
-) {
-    for (namespace, name) in named {
-        let selected = |workload: &mesh::model::Workload| match selector.is_empty() {
-            true => is_gateway(input, workload),
-            false => selector.iter().all(|(key, value)| workload.labels.get(key) == Some(value)),
-        };
-        let may_read =
-            |workload: &mesh::model::Workload| workload.namespace.as_str() == namespace && selected(workload);
-        for (key, _) in input.local.workloads.iter().filter(|(_, workload)| may_read(workload)) {
-            // A missing Secret was reported at the field that names it.
-            share_secret(input, &format!("{namespace}/{name}"), key, compiled);
-        }
-    }
 }

@@ -37,11 +37,12 @@ impl Object {
 
 /// The objects of one kind in Istio's order.
 pub(super) fn in_order<'a, T>(
-    manifests: &'a [Manifest],
+    manifests: &[&'a Manifest],
     pick: impl Fn(&'a Manifest) -> Option<&'a T>,
 ) -> Vec<(Object, &'a T)> {
     let mut found: Vec<_> = manifests
         .iter()
+        .copied()
         .filter_map(|manifest| {
             pick(manifest).and_then(|it| Some((Object::of(manifest.kind(), manifest.metadata())?, it)))
         })

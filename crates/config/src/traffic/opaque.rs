@@ -7,13 +7,13 @@ use ipnet::IpNet;
 use mesh::model::{HeaderOperations, Namespace, Origin, TcpMatch, TcpRule, TlsMatch, TlsRule, WeightedDestination};
 
 use super::destination::{RuleContext, destination, without_zero};
-use super::gateway_names::gateway;
 use super::objects::{Notes, Object};
-use super::registry::Registry;
+use crate::resolve::gateway_names::gateway;
+use crate::resolve::hosts::Hosts;
 
 /// The context in which rules are compiled.
 pub(super) struct L4RuleContext<'a> {
-    pub(super) registry: &'a Registry,
+    pub(super) hosts: &'a Hosts<'a>,
     pub(super) object: &'a Object,
 }
 
@@ -149,8 +149,7 @@ fn destinations(
     let mut found = Vec::new();
     for (index, route) in routes.iter().enumerate() {
         let path = format!("{path}.route[{index}]");
-        let mut inner =
-            RuleContext { registry: scope.registry, namespace: &scope.object.namespace, notes: &mut *notes };
+        let mut inner = RuleContext { hosts: scope.hosts, namespace: &scope.object.namespace, notes: &mut *notes };
         let Some(target) = route.destination.as_ref() else { continue };
         let Some(destination) = destination(target, &path, &mut inner) else { continue };
         let weight = u32::try_from(route.weight).unwrap_or(0);

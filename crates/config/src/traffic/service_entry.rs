@@ -19,23 +19,23 @@ use super::opaque::subnet_of;
 use crate::analyze::codes;
 use crate::auto_addresses::{AddressRange, allocate};
 use crate::compiled::Compiled;
-use crate::input::Input;
+use crate::resolve::Resolved;
 
-pub(super) fn compile(input: &Input<'_>, compiled: &mut Compiled) {
-    for manifest in input.manifests {
+pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    for manifest in &resolved.manifests {
         let Manifest::WorkloadEntry(entry) = manifest else { continue };
         let Some(object) = Object::of(manifest.kind(), &entry.metadata) else { continue };
         let mut notes = Notes { object: object.reference, findings: &mut compiled.findings };
         endpoints::note_network(&entry.spec, "spec", &mut notes);
     }
-    let all = in_order(input.manifests, |manifest| match manifest {
+    let all = in_order(&resolved.manifests, |manifest| match manifest {
         Manifest::ServiceEntry(object) => Some(object.as_ref()),
         _ => None,
     });
     let automatic = automatic(&all);
     for (object, entry) in &all {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
-        let found = endpoints::EndpointCollector { input, object, entry }.collect(&mut notes);
+        let found = endpoints::EndpointCollector { resolved, object, entry }.collect(&mut notes);
         let ports = ports(entry, &mut notes);
         for (index, host) in entry.spec.hosts.iter().enumerate() {
             let host: HostPattern = match host.parse() {

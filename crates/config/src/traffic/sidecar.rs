@@ -8,47 +8,42 @@ use federation_crds::Manifest;
 use federation_crds::istio::Sidecar;
 use federation_crds::istio::sidecar as crd;
 use mesh::model::{
-    AppEndpoint, EgressHost, HostPattern, InboundListener, Labels, Namespace, OutboundPolicy, Protocol, UnknownHosts,
-    Workload,
+    AppEndpoint, EgressHost, HostPattern, InboundListener, Namespace, OutboundPolicy, Protocol, UnknownHosts, Workload,
 };
 
 use super::destination::{RuleContext, destination};
-use super::objects::{Notes, Object, in_order};
+use super::objects::{Notes, Object};
 use super::pool::{UpstreamKind, pool};
-use super::registry::Registry;
 use crate::analyze::codes;
 use crate::compiled::Compiled;
-use crate::input::Input;
 use crate::mesh_config::MeshConfig;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::Hosts;
+use crate::resolve::policies::{Level, Selection};
 
 /// One compiled Sidecar.
 struct CompiledSidecar<'a> {
     object: Object,
-    selector: Option<&'a Labels>,
+    selection: &'a Selection,
     outbound: OutboundPolicy,
     pool: Option<mesh::model::ConnectionPool>,
     listeners: BTreeMap<u16, InboundListener>,
 }
 
-pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, registry: &Registry, compiled: &mut Compiled) {
-    let all = in_order(input.manifests, |manifest| match manifest {
-        Manifest::Sidecar(object) => Some(object.as_ref()),
-        _ => None,
-    });
-    let sidecars: Vec<CompiledSidecar<'_>> = all
-        .into_iter()
-        .map(|(object, sidecar)| {
-            let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
-            compile_one(object, sidecar, mesh_config, registry, &mut notes)
-        })
-        .collect();
+pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    let Resolved { mesh_config, hosts, .. } = resolved;
+    let mut sidecars: Vec<CompiledSidecar<'_>> = Vec::new();
+    for policy in resolved.policies.iter() {
+        let Manifest::Sidecar(sidecar) = policy.manifest else { continue };
+        let Some(object) = Object::of(policy.manifest.kind(), &sidecar.metadata) else { continue };
+        let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
+        sidecars.push(compile_one((object, &policy.selection), sidecar, mesh_config, hosts, &mut notes));
+    }
     note_unselective(&sidecars, compiled);
-    let gateways = gateway_selectors(input);
     let mut selected: BTreeMap<usize, Vec<&Workload>> = BTreeMap::new();
-    for (key, workload) in &input.local.workloads {
+    for (key, workload) in &resolved.local.workloads {
         // A Sidecar does not apply to gateways in its namespace.
-        let is_gateway = gateways.iter().any(|selector| selects(selector, workload));
-        let found = if is_gateway { None } else { select(&sidecars, workload, mesh_config, compiled) };
+        let found = if resolved.gateways.is_gateway(key) { None } else { select(&sidecars, key, workload, compiled) };
         if let Some(index) = found {
             selected.entry(index).or_default().push(workload);
         }
@@ -72,37 +67,22 @@ pub(super) fn compile(input: &Input<'_>, mesh_config: &MeshConfig, registry: &Re
 
 /// The Sidecar of a workload: one that selects it, else that of its namespace, else that of the root namespace; the oldest
 /// of several.
-fn select(
-    sidecars: &[CompiledSidecar<'_>],
-    workload: &Workload,
-    mesh_config: &MeshConfig,
-    compiled: &mut Compiled,
-) -> Option<usize> {
-    let same_namespace = |it: &CompiledSidecar<'_>| it.object.namespace == workload.namespace;
-    let mut selecting = sidecars
-        .iter()
-        .enumerate()
-        .filter(|(_, it)| same_namespace(it) && it.selector.is_some_and(|selector| selects(selector, workload)));
-    if let Some((index, first)) = selecting.next() {
-        for (_, newer) in selecting {
-            let object = Arc::clone(&newer.object.reference);
-            let mut notes = Notes { object, findings: &mut compiled.findings };
-            let message = format!("{} selects workload {} already and is older", first.object.reference, workload.name);
-            let hint = "let each workload be selected by one Sidecar";
-            notes.add(codes::CONFLICTING_SIDECARS, "spec.workloadSelector", message, hint);
-        }
-        return Some(index);
+fn select(sidecars: &[CompiledSidecar<'_>], key: &str, workload: &Workload, compiled: &mut Compiled) -> Option<usize> {
+    let matching = || sidecars.iter().enumerate().filter(|(_, it)| it.selection.selects(key, workload));
+    let (index, first) = matching().min_by_key(|(_, it)| it.selection.level())?;
+    for (_, newer) in matching().filter(|(_, it)| it.selection.level() == Level::Workload).skip(1) {
+        let object = Arc::clone(&newer.object.reference);
+        let mut notes = Notes { object, findings: &mut compiled.findings };
+        let message = format!("{} selects workload {} already and is older", first.object.reference, workload.name);
+        let hint = "let each workload be selected by one Sidecar";
+        notes.add(codes::CONFLICTING_SIDECARS, "spec.workloadSelector", message, hint);
     }
-    let unselective = |it: &&CompiledSidecar<'_>| it.selector.is_none();
-    let own = sidecars.iter().position(|it| unselective(&it) && same_namespace(it));
-    own.or_else(|| {
-        sidecars.iter().position(|it| unselective(&it) && it.object.namespace.as_str() == mesh_config.root_namespace)
-    })
+    Some(index)
 }
 
 fn note_unselective(sidecars: &[CompiledSidecar<'_>], compiled: &mut Compiled) {
     let mut seen: BTreeSet<&Namespace> = BTreeSet::new();
-    for sidecar in sidecars.iter().filter(|sidecar| sidecar.selector.is_none()) {
+    for sidecar in sidecars.iter().filter(|sidecar| sidecar.selection.level() != Level::Workload) {
         if seen.insert(&sidecar.object.namespace) {
             continue;
         }
@@ -113,39 +93,26 @@ fn note_unselective(sidecars: &[CompiledSidecar<'_>], compiled: &mut Compiled) {
     }
 }
 
-fn gateway_selectors<'a>(input: &Input<'a>) -> Vec<&'a Labels> {
-    let selectors = input.manifests.iter().filter_map(|manifest| match manifest {
-        Manifest::Gateway(gateway) => Some(&gateway.spec.selector),
-        _ => None,
-    });
-    selectors.filter(|selector| !selector.is_empty()).collect()
-}
-
-fn selects(selector: &Labels, workload: &Workload) -> bool {
-    selector.iter().all(|(key, value)| workload.labels.get(key) == Some(value))
-}
-
 fn compile_one<'a>(
-    object: Object,
-    sidecar: &'a Sidecar,
+    (object, selection): (Object, &'a Selection),
+    sidecar: &Sidecar,
     mesh_config: &MeshConfig,
-    registry: &Registry,
+    hosts: &Hosts<'_>,
     notes: &mut Notes<'_>,
 ) -> CompiledSidecar<'a> {
     let spec = &sidecar.spec;
-    let selector = spec.workload_selector.as_ref().map(|it| &it.labels).filter(|labels| !labels.is_empty());
     let listeners = listeners(&spec.ingress, notes);
-    let hosts = (!spec.egress.is_empty()).then(|| hosts(&spec.egress, &object.namespace, notes));
+    let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, &object.namespace, notes));
     let unknown = match &spec.outbound_traffic_policy {
         None => mesh_config.unknown_hosts.clone(),
-        Some(policy) => unknown_hosts(policy, &object.namespace, registry, notes),
+        Some(policy) => unknown_hosts(policy, &object.namespace, hosts, notes),
     };
-    let outbound = OutboundPolicy { origin: Some(object.reference.as_ref().clone()), hosts, unknown };
+    let outbound = OutboundPolicy { origin: Some(object.reference.as_ref().clone()), hosts: egress, unknown };
     let pool = spec
         .inbound_connection_pool
         .as_ref()
         .map(|it| pool(it, "spec.inboundConnectionPool", UpstreamKind::Application, notes));
-    CompiledSidecar { object, selector, outbound, pool, listeners }
+    CompiledSidecar { object, selection, outbound, pool, listeners }
 }
 
 /// `ingress`: the application's address for a port, its protocol, and the port's circuit breaking.
@@ -210,7 +177,7 @@ fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], co
     }
 }
 
-fn hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes: &mut Notes<'_>) -> Vec<EgressHost> {
+fn egress_hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes: &mut Notes<'_>) -> Vec<EgressHost> {
     let mut hosts = Vec::new();
     for (index, listener) in listeners.iter().enumerate() {
         let path = format!("spec.egress[{index}]");
@@ -257,14 +224,14 @@ fn egress_host(text: &str, own: &Namespace) -> Result<EgressHost, String> {
 fn unknown_hosts(
     policy: &crd::OutboundTrafficPolicy,
     namespace: &Namespace,
-    registry: &Registry,
+    hosts: &Hosts<'_>,
     notes: &mut Notes<'_>,
 ) -> UnknownHosts {
     if policy.mode == crd::OutboundMode::RegistryOnly {
         return UnknownHosts::Refuse;
     }
     let Some(proxy) = &policy.egress_proxy else { return UnknownHosts::Allow };
-    let mut scope = RuleContext { registry, namespace, notes };
+    let mut scope = RuleContext { hosts, namespace, notes };
     let found = destination(proxy, "spec.outboundTrafficPolicy.egressProxy", &mut scope);
     found.map_or(UnknownHosts::Refuse, UnknownHosts::Through)
 }

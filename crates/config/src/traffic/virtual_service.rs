@@ -10,38 +10,34 @@ use mesh::model::{HostPattern, HostRoutes, HttpRule, MESH_GATEWAY, Namespace, Or
 
 use super::delegate;
 use super::destination::RuleContext;
-use super::gateway_names::{gateway, gateways};
 use super::http;
 use super::objects::{Notes, Object, in_order, visibility};
 use super::opaque;
-use super::registry::Registry;
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::input::Input;
-use crate::mesh_config::MeshConfig;
+use crate::resolve::Resolved;
+use crate::resolve::gateway_names::{gateway, gateways};
+use crate::resolve::hosts::Hosts;
 
 /// A compiled VirtualService; [`HostRoutes::gateways`] tells whether it is for sidecars or gateways.
 #[derive(Debug, Clone, PartialEq)]
-pub struct BoundRoutes {
+pub(crate) struct BoundRoutes {
     /// The namespace of the object.
-    pub namespace: Namespace,
+    pub(crate) namespace: Namespace,
     /// Its hosts, as full names.
-    pub hosts: Vec<HostPattern>,
+    pub(crate) hosts: Vec<HostPattern>,
     /// Its rules.
-    pub routes: Arc<HostRoutes>,
-}
-
-/// All VirtualServices that have hosts, in Istio's precedence: by the reach of `exportTo`, then by age. Delegates are
-/// merged into those that name them.
-pub fn virtual_services(input: &Input<'_>, _mesh_config: &MeshConfig, findings: &mut Vec<Finding>) -> Vec<BoundRoutes> {
-    compile(input, &Registry::new(input), findings)
+    pub(crate) routes: Arc<HostRoutes>,
 }
 
 /// VirtualServices without hosts, by namespace and name.
 pub(super) type Delegates<'a> = BTreeMap<(String, String), (Object, &'a VirtualService)>;
 
-pub(super) fn compile(input: &Input<'_>, registry: &Registry, findings: &mut Vec<Finding>) -> Vec<BoundRoutes> {
-    let all = in_order(input.manifests, |manifest| match manifest {
+/// All VirtualServices that have hosts, in Istio's precedence: by the reach of `exportTo`, then by age. Delegates are
+/// merged into those that name them.
+pub(super) fn compile(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<BoundRoutes> {
+    let hosts = &resolved.hosts;
+    let all = in_order(&resolved.manifests, |manifest| match manifest {
         Manifest::VirtualService(object) => Some(object.as_ref()),
         _ => None,
     });
@@ -54,7 +50,7 @@ pub(super) fn compile(input: &Input<'_>, registry: &Registry, findings: &mut Vec
     for (object, virtual_service) in roots {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings };
         let mut compiler = VirtualServiceCompiler {
-            registry,
+            hosts,
             delegates: &delegates,
             with_hosts: &with_hosts,
             used: &mut used,
@@ -102,7 +98,7 @@ fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
 }
 
 struct VirtualServiceCompiler<'a, 'b> {
-    registry: &'a Registry,
+    hosts: &'a Hosts<'a>,
     delegates: &'a Delegates<'a>,
     /// VirtualServices that are not delegates.
     with_hosts: &'a BTreeSet<(String, String)>,
@@ -117,12 +113,12 @@ impl VirtualServiceCompiler<'_, '_> {
         let namespace = &object.namespace;
         let mut hosts = Vec::new();
         for (index, host) in spec.hosts.iter().enumerate() {
-            match self.registry.full_name(host, namespace).parse() {
+            match self.hosts.full_name(host, namespace).parse() {
                 Ok(host) => hosts.push(host),
                 Err(error) => self.notes.not_compiled(format!("spec.hosts[{index}]"), error),
             }
         }
-        let scope = opaque::L4RuleContext { registry: self.registry, object };
+        let scope = opaque::L4RuleContext { hosts: self.hosts, object };
         let routes = HostRoutes {
             origin: object.reference.as_ref().clone(),
             visible_to: visibility(&spec.export_to, namespace),
@@ -138,13 +134,13 @@ impl VirtualServiceCompiler<'_, '_> {
     fn http(&mut self, object: &Object, routes: &[HttpRoute]) -> Vec<Arc<HttpRule>> {
         let mut rules = Vec::new();
         for (index, route) in routes.iter().enumerate() {
-            let route = resolved(route, self.registry, &object.namespace);
+            let route = with_full_names(route, self.hosts, &object.namespace);
             if let Some(target) = &route.delegate {
                 rules.extend(self.delegated(object, index, &route, target));
                 continue;
             }
             let origin = origin(object, index, &route.name);
-            let mut scope = RuleContext { registry: self.registry, namespace: &object.namespace, notes: self.notes };
+            let mut scope = RuleContext { hosts: self.hosts, namespace: &object.namespace, notes: self.notes };
             rules.extend(http::rule(&route, origin, &mut scope).map(Arc::new));
         }
         rules
@@ -178,7 +174,7 @@ impl VirtualServiceCompiler<'_, '_> {
         }
         let mut rules = Vec::new();
         for (inner, route) in delegate.spec.http.iter().enumerate() {
-            let route = resolved(route, self.registry, &owner.namespace);
+            let route = with_full_names(route, self.hosts, &owner.namespace);
             let Some(merged) = delegate::merge(root, route) else {
                 let message =
                     format!("the conditions of spec.http[{inner}] of {} exclude those of this rule", owner.reference);
@@ -188,7 +184,7 @@ impl VirtualServiceCompiler<'_, '_> {
             };
             let origin = origin(owner, inner, &merged.name);
             let mut notes = Notes { object: Arc::clone(&owner.reference), findings: self.notes.findings };
-            let mut scope = RuleContext { registry: self.registry, namespace: &owner.namespace, notes: &mut notes };
+            let mut scope = RuleContext { hosts: self.hosts, namespace: &owner.namespace, notes: &mut notes };
             rules.extend(http::rule(&merged, origin, &mut scope).map(Arc::new));
         }
         rules
@@ -221,9 +217,9 @@ fn origin(object: &Object, index: usize, name: &str) -> Origin {
 }
 
 /// The rule with full host names, so that rules of two namespaces can be merged.
-fn resolved(route: &HttpRoute, registry: &Registry, namespace: &Namespace) -> HttpRoute {
+fn with_full_names(route: &HttpRoute, hosts: &Hosts<'_>, namespace: &Namespace) -> HttpRoute {
     let mut route = route.clone();
-    let resolve = |destination: &mut Destination| destination.host = registry.full_name(&destination.host, namespace);
+    let resolve = |destination: &mut Destination| destination.host = hosts.full_name(&destination.host, namespace);
     route.route.iter_mut().filter_map(|it| it.destination.as_mut()).for_each(resolve);
     route.mirrors.iter_mut().filter_map(|it| it.destination.as_mut()).for_each(resolve);
     route.mirror.as_mut().into_iter().for_each(resolve);

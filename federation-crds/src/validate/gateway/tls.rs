@@ -147,7 +147,7 @@ fn check_credentials(settings: &ServerTlsSettings, path: &str, errors: &mut Fiel
     let several = settings.credential_names.iter().enumerate();
     let several = several.map(|(index, name)| (format!("credentialNames[{index}]"), name.as_str()));
     for (field, name) in single.chain(several).filter(|(_, name)| !name.is_empty()) {
-        let own = name.strip_prefix("kubernetes://").unwrap_or(name);
+        let own = crate::secret_name(name);
         if let Err(wrong) = crate::validate::rules::subdomain(own) {
             let hint = "it is the name of a Secret in the namespace of the gateway's workload";
             errors.add(format!("{path}.{field}"), wrong.message, hint);

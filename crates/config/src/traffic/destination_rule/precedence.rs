@@ -9,20 +9,15 @@ use mesh::model::{
 };
 
 use crate::compiled::Compiled;
-use crate::input::Input;
 use crate::mesh_config::MeshConfig;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::{cluster_host, covers};
 use crate::traffic::objects::Object;
-use crate::traffic::registry::{Registry, cluster_host, covers};
 use crate::traffic::traffic_policy::{self, of_mesh};
 
 /// Binds rules to services and ServiceEntries.
-pub(super) fn bind(
-    input: &Input<'_>,
-    mesh_config: &MeshConfig,
-    registry: &Registry,
-    bound: Vec<BoundRule>,
-    compiled: &mut Compiled,
-) {
+pub(super) fn bind(resolved: &Resolved<'_>, bound: Vec<BoundRule>, compiled: &mut Compiled) {
+    let mesh_config = &resolved.mesh_config;
     let exact: BTreeMap<&str, Vec<&BoundRule>> = bound.iter().fold(BTreeMap::new(), |mut map, bound| {
         map.entry(bound.host.as_str()).or_insert_with(Vec::new).push(bound);
         map
@@ -38,9 +33,9 @@ pub(super) fn bind(
         found
     };
     let of_mesh = of_mesh(mesh_config).map(|policy| Arc::new(mesh_wide(mesh_config, policy)));
-    for service in &registry.services {
+    for service in resolved.hosts.services.iter().copied() {
         let found = of_hosts(&[cluster_host(service), service.clusterset_host()]);
-        let nearest_first = input.nearest_first(service);
+        let nearest_first = resolved.nearest_first(service);
         let mut rules =
             in_precedence(mesh_config, service, found, ServiceRequirements { subject_alt_names: &[], nearest_first });
         match nearest_first {

@@ -10,8 +10,8 @@ use federation_crds::istio::workload_entry::WorkloadEntrySpec;
 use mesh::model::{Endpoint, HostnameEndpoint, Labels};
 
 use crate::analyze::codes;
-use crate::input::Input;
 use crate::local::workload_entries::{identity, weight};
+use crate::resolve::Resolved;
 use crate::traffic::objects::{Notes, Object, in_order};
 
 /// Endpoints with an address, and those with a host name.
@@ -23,7 +23,7 @@ pub(super) struct EntryEndpoints {
 
 /// Collects endpoints from these objects.
 pub(super) struct EndpointCollector<'a> {
-    pub(super) input: &'a Input<'a>,
+    pub(super) resolved: &'a Resolved<'a>,
     pub(super) object: &'a Object,
     pub(super) entry: &'a ServiceEntry,
 }
@@ -66,7 +66,7 @@ impl EndpointCollector<'_> {
                 address,
                 ports: ports(&spec.ports, &endpoint.ports),
                 identity: (spec.location == Location::MeshInternal)
-                    .then(|| identity(endpoint, &self.object.namespace, &self.input.mesh.trust_domain))
+                    .then(|| identity(endpoint, &self.object.namespace, &self.resolved.mesh.trust_domain))
                     .flatten(),
                 labels: endpoint.labels.clone(),
                 locality: endpoint.locality.clone(),
@@ -93,7 +93,7 @@ impl EndpointCollector<'_> {
     /// WorkloadEntries and pods of the namespace that have the labels.
     fn selected(&self, selector: &Labels, findings: &mut EntryEndpoints, notes: &mut Notes<'_>) {
         let fits = |labels: &Labels| selector.iter().all(|(key, value)| labels.get(key) == Some(value));
-        let entries = in_order(self.input.manifests, |manifest| match manifest {
+        let entries = in_order(&self.resolved.manifests, |manifest| match manifest {
             Manifest::WorkloadEntry(object) => Some(object.as_ref()),
             _ => None,
         });
@@ -102,7 +102,7 @@ impl EndpointCollector<'_> {
                 self.add(&object.reference.name, &entry.spec, "spec.workloadSelector", findings, notes);
             }
         }
-        let services = self.input.local.services.iter();
+        let services = self.resolved.local.services.iter();
         let pods = services.filter(|(name, _)| *name.namespace() == self.object.namespace);
         for pod in pods
             .flat_map(|(_, service)| &service.endpoints)

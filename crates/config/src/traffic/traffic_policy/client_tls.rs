@@ -1,26 +1,24 @@
 //! `tls` of a destination: the TLS mode and the source of certificates.
 
-use std::collections::BTreeSet;
-
-use federation_crds::Manifest;
 use federation_crds::istio::destination_rule as crd;
 use mesh::model::{ClientTls, Namespace, OriginateTls, TlsMaterial};
 
 use crate::analyze::codes;
 use crate::mesh_config::MeshConfig;
+use crate::resolve::secrets::{ResolvedSecret, Secrets};
 use crate::traffic::objects::Notes;
 use crate::traffic::pool::UpstreamKind;
 
 /// Resolves the Secrets that rules of one object name.
 pub(in crate::traffic) struct SecretResolver<'a> {
-    pub(in crate::traffic) manifests: &'a [Manifest],
+    pub(in crate::traffic) secrets: &'a Secrets<'a>,
     /// The object's namespace.
     pub(in crate::traffic) namespace: &'a Namespace,
     pub(in crate::traffic) mesh_config: &'a MeshConfig,
     /// The kind of upstream.
     pub(in crate::traffic) upstream: UpstreamKind,
-    /// The resolved Secrets: namespace and name.
-    pub(in crate::traffic) named: BTreeSet<(String, String)>,
+    /// The Secrets that were named so far.
+    pub(in crate::traffic) named: Vec<ResolvedSecret<'a>>,
 }
 
 pub(super) fn client_tls(
@@ -72,24 +70,15 @@ fn material(spec: &crd::ClientTls, path: &str, secrets: &mut SecretResolver<'_>,
 impl SecretResolver<'_> {
     /// Resolves a Secret in the clients' namespace: that of the rule, or that of the gateways.
     fn named(&mut self, name: &str, path: &str, notes: &mut Notes<'_>) -> TlsMaterial {
-        let name = name.strip_prefix("kubernetes://").unwrap_or(name);
-        let root = self.mesh_config.root_namespace.as_str();
-        let found_in = [self.namespace.as_str(), root]
-            .into_iter()
-            .find(|namespace| self.manifests.iter().any(|manifest| is_secret(manifest, namespace, name)));
-        if found_in.is_none() {
-            let message = format!("there is no Secret {name:?}");
+        let found = self.secrets.of_rule(self.namespace.as_str(), name);
+        if found.secret.is_none() {
+            let message = format!("there is no Secret {:?}", federation_crds::secret_name(name));
+            let root = &self.mesh_config.root_namespace;
             let hint = format!("create it in namespace {}, or in {root} for gateways", self.namespace);
             notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, format!("{path}.credentialName"), message, hint);
         }
-        let namespace = found_in.unwrap_or(self.namespace.as_str()).to_owned();
-        self.named.insert((namespace.clone(), name.to_owned()));
-        TlsMaterial::Secret(format!("{namespace}/{name}"))
+        let material = TlsMaterial::Secret(found.key.clone());
+        self.named.push(found);
+        material
     }
-}
-
-fn is_secret(manifest: &Manifest, namespace: &str, name: &str) -> bool {
-    matches!(manifest, Manifest::Secret(_))
-        && manifest.metadata().namespace.as_deref() == Some(namespace)
-        && manifest.metadata().name.as_deref() == Some(name)
 }

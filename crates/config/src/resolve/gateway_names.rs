@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use mesh::model::{MESH_GATEWAY, Namespace};
 
 /// Gateways with their namespaces; an empty list means the mesh.
-pub(super) fn gateways(names: &[String], namespace: &Namespace) -> BTreeSet<String> {
+pub(crate) fn gateways(names: &[String], namespace: &Namespace) -> BTreeSet<String> {
     if names.is_empty() {
         return BTreeSet::from([MESH_GATEWAY.to_owned()]);
     }

@@ -1,0 +1,110 @@
+//! Gateway to pods.
+//!
+//! As in Istio, a Gateway selects pods of every namespace, so that teams can share an ingress gateway. That gives a pod
+//! listeners, which only a gateway process opens. Whether a pod is configured as a gateway in every other respect is never
+//! up to another namespace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use federation_crds::Manifest;
+use federation_crds::istio::Gateway;
+use imbl::OrdMap;
+use mesh::model::Labels;
+
+use crate::inventory::Pod;
+use crate::object::{self, has_labels};
+
+/// The label that identifies Istio's own gateways: `ingressgateway`, `egressgateway`.
+pub(crate) const GATEWAY_LABEL: &str = "istio";
+/// The label of the ingress and egress gateways that `hubctl` and the chart install.
+pub const GATEWAY_ROLE_LABEL: &str = "gateway.isthmus.dev/role";
+
+/// A workload that has a proxy of the mesh.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Proxy<'a> {
+    /// `<namespace>/<pod>`.
+    key: &'a str,
+    labels: &'a Labels,
+    is_sidecar: bool,
+}
+
+/// All Gateways and their pods.
+pub(crate) struct Gateways<'a> {
+    /// Oldest first.
+    all: Vec<ResolvedGateway<'a>>,
+    /// Indexes into `all`, by `<namespace>/<name>`.
+    by_name: BTreeMap<String, usize>,
+    /// The workloads that are configured as gateways.
+    gateway_pods: BTreeSet<&'a str>,
+}
+
+/// One Gateway.
+pub(crate) struct ResolvedGateway<'a> {
+    pub(crate) manifest: &'a Manifest,
+    pub(crate) gateway: &'a Gateway,
+    /// `<namespace>/<name>`.
+    pub(crate) name: String,
+    /// The workloads that run it, by `<namespace>/<pod>`.
+    pub(crate) pods: BTreeSet<&'a str>,
+}
+
+impl<'a> Proxy<'a> {
+    pub(crate) fn new(key: &'a str, labels: &'a Labels, pods: &OrdMap<String, Pod>) -> Self {
+        Self { key, labels, is_sidecar: pods.get(key).is_some_and(|pod| pod.has_sidecar) }
+    }
+
+    /// An empty selector selects only Istio's usual gateways, because without Kubernetes it would match sidecars, too.
+    fn runs(&self, gateway: &Gateway) -> bool {
+        match &gateway.spec.selector {
+            selector if selector.is_empty() => self.labels.get(GATEWAY_LABEL).is_some_and(|it| it.contains("gateway")),
+            selector => has_labels(self.labels, selector),
+        }
+    }
+
+    fn is_labelled_as_gateway(&self) -> bool {
+        let names_role = |value: &String| ["gateway", "ingress", "egress"].iter().any(|role| value.contains(role));
+        self.labels.contains_key(GATEWAY_ROLE_LABEL) || self.labels.get(GATEWAY_LABEL).is_some_and(names_role)
+    }
+}
+
+impl<'a> Gateways<'a> {
+    pub(crate) fn resolve(manifests: &[&'a Manifest], proxies: impl Iterator<Item = Proxy<'a>>, root: &str) -> Self {
+        let proxies: Vec<Proxy<'a>> = proxies.filter(|proxy| !proxy.is_sidecar).collect();
+        let mut gateway_pods: BTreeSet<&str> =
+            proxies.iter().filter(|proxy| proxy.is_labelled_as_gateway()).map(|proxy| proxy.key).collect();
+        let mut all = Vec::new();
+        for manifest in manifests.iter().copied() {
+            let Manifest::Gateway(gateway) = manifest else { continue };
+            let (own, name) = (manifest.namespace(), gateway.metadata.name.as_deref().unwrap_or_default());
+            let pods: BTreeSet<&str> = proxies.iter().filter(|proxy| proxy.runs(gateway)).map(|it| it.key).collect();
+            // The root namespace is where shared gateways run, whatever their labels are.
+            let may_decide = |pod: &&&str| own == root || [own, root].contains(&object::namespace_of_key(pod));
+            gateway_pods.extend(pods.iter().filter(may_decide));
+            all.push(ResolvedGateway { manifest, gateway, name: format!("{own}/{name}"), pods });
+        }
+        all.sort_by_key(|it| object::age(&it.gateway.metadata));
+        let by_name = all.iter().enumerate().map(|(index, it)| (it.name.clone(), index)).collect();
+        Self { all, by_name, gateway_pods }
+    }
+
+    /// All Gateways, oldest first.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &ResolvedGateway<'a>> {
+        self.all.iter()
+    }
+
+    /// A Gateway by `<namespace>/<name>`.
+    pub(crate) fn get(&self, name: &str) -> Option<&ResolvedGateway<'a>> {
+        self.all.get(*self.by_name.get(name)?)
+    }
+
+    /// The Gateways that a workload runs, oldest first.
+    pub(crate) fn run_by(&self, pod: &str) -> impl Iterator<Item = &ResolvedGateway<'a>> {
+        self.all.iter().filter(move |gateway| gateway.pods.contains(pod))
+    }
+
+    /// Whether a workload is configured as a gateway: no Sidecar applies to it, it trusts the proxies in front of it, and
+    /// it reads the Secrets of DestinationRules.
+    pub(crate) fn is_gateway(&self, pod: &str) -> bool {
+        self.gateway_pods.contains(pod)
+    }
+}

@@ -1,0 +1,126 @@
+//! Backend to host: the services and ServiceEntries of a cluster, with short names resolved as in Istio.
+
+mod lookup;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use federation_crds::Manifest;
+use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility};
+
+use crate::input::ImportedService;
+use crate::local::LocalCluster;
+use crate::object::visibility;
+
+pub(crate) use lookup::{HostLookupError, KnownHost};
+
+const CLUSTER_SUFFIX: &str = ".svc.cluster.local";
+const CLUSTERSET_SUFFIX: &str = ".svc.clusterset.local";
+
+/// The known services and hosts.
+pub(crate) struct Hosts<'a> {
+    local: &'a LocalCluster,
+    imported: &'a BTreeMap<ServiceName, ImportedService>,
+    /// Local and imported services.
+    pub(crate) services: BTreeSet<&'a ServiceName>,
+    /// The ServiceEntries of each host or wildcard, in lower case.
+    pub(crate) entry_hosts: BTreeMap<String, Vec<Entry>>,
+}
+
+/// A ServiceEntry.
+#[derive(Clone)]
+pub(crate) struct Entry {
+    pub(crate) visible_to: Visibility,
+    ports: BTreeSet<u16>,
+}
+
+impl<'a> Hosts<'a> {
+    pub(super) fn new(
+        manifests: &[&'a Manifest],
+        local: &'a LocalCluster,
+        imported: &'a BTreeMap<ServiceName, ImportedService>,
+    ) -> Self {
+        let mut entry_hosts: BTreeMap<String, Vec<Entry>> = BTreeMap::new();
+        for manifest in manifests.iter().copied() {
+            let Manifest::ServiceEntry(object) = manifest else { continue };
+            let Ok(namespace) = Namespace::new(manifest.namespace()) else { continue };
+            let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect();
+            let entry = Entry { visible_to: visibility(&object.spec.export_to, &namespace), ports };
+            object.spec.hosts.iter().for_each(|host| entry_hosts.entry(normal(host)).or_default().push(entry.clone()));
+        }
+        Self { local, imported, services: local.services.keys().chain(imported.keys()).collect(), entry_hosts }
+    }
+
+    /// The full name of a host in an object of `namespace`. Without a dot it is a service of that namespace; with one it is a
+    /// full name, as in Istio, unless it is `<service>.<namespace>` of an existing service.
+    pub(crate) fn full_name(&self, host: &str, namespace: &Namespace) -> String {
+        let host = normal(host);
+        if host == "*" || host.parse::<std::net::IpAddr>().is_ok() || self.entry_hosts.contains_key(&host) {
+            return host;
+        }
+        let labels: Vec<&str> = host.split('.').collect();
+        match labels.as_slice() {
+            [name] => format!("{name}.{namespace}{CLUSTER_SUFFIX}"),
+            [name, other, "svc"] => format!("{name}.{other}{CLUSTER_SUFFIX}"),
+            [name, other] if self.is_service(name, other) => format!("{name}.{other}{CLUSTER_SUFFIX}"),
+            _ => host,
+        }
+    }
+
+    /// Resolves the host of a destination.
+    pub(crate) fn host(&self, host: &str, namespace: &Namespace) -> Host {
+        let name = self.full_name(host, namespace);
+        match (cluster_service(&name), clusterset_service(&name)) {
+            // A ServiceEntry may have a name in the cluster's zone if no Service has it.
+            (Some(service), _) if self.services.contains(&service) || !self.entry_hosts.contains_key(&name) => {
+                Host::Cluster(service)
+            }
+            (_, Some(service)) => Host::Clusterset(service),
+            _ => Host::External(name),
+        }
+    }
+
+    fn is_service(&self, name: &str, namespace: &str) -> bool {
+        service(name, namespace).is_some_and(|service| self.services.contains(&service))
+    }
+}
+
+/// The target of a Service of type ExternalName. A CNAME is a full name, so only full names of services match services:
+/// `httpbin.org` is not the service `httpbin` of a namespace `org`.
+pub(crate) fn alias_target(external_name: &str, alias: &ServiceName) -> Host {
+    let name = external_name.trim_end_matches('.').to_ascii_lowercase();
+    let in_zone = |zone: &&str| name.strip_suffix(*zone).is_some_and(|rest| rest.ends_with('.'));
+    match [mesh::model::CLUSTER_ZONE, mesh::model::CLUSTERSET_ZONE].iter().any(in_zone) {
+        true => Host::parse(&name, alias.namespace()),
+        false => Host::External(name),
+    }
+}
+
+/// The service whose `….svc.cluster.local` this is.
+pub(crate) fn cluster_service(host: &str) -> Option<ServiceName> {
+    let (name, namespace) = host.strip_suffix(CLUSTER_SUFFIX)?.split_once('.')?;
+    service(name, namespace)
+}
+
+/// The service whose `….svc.clusterset.local` this is.
+pub(crate) fn clusterset_service(host: &str) -> Option<ServiceName> {
+    let (name, namespace) = host.strip_suffix(CLUSTERSET_SUFFIX)?.split_once('.')?;
+    service(name, namespace)
+}
+
+/// `….svc.cluster.local` of a service.
+pub(crate) fn cluster_host(service: &ServiceName) -> String {
+    format!("{}.{}{CLUSTER_SUFFIX}", service.name(), service.namespace())
+}
+
+/// Whether a pattern covers a host, which may itself be a wildcard.
+pub(crate) fn covers(pattern: &HostPattern, host: &str) -> bool {
+    pattern.as_str() == host || pattern.matches(host)
+}
+
+fn service(name: &str, namespace: &str) -> Option<ServiceName> {
+    ServiceName::new(Namespace::new(namespace).ok()?, name).ok()
+}
+
+fn normal(host: &str) -> String {
+    host.trim_end_matches('.').to_ascii_lowercase()
+}

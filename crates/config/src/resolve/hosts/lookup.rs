@@ -1,0 +1,135 @@
+//! Whether a host exists for a namespace, and why not.
+
+use std::collections::BTreeSet;
+
+use mesh::model::{Host, Namespace, ServiceName};
+
+use super::{Entry, Hosts, alias_target};
+
+/// A host that exists.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct KnownHost {
+    /// Its ports.
+    pub(crate) ports: BTreeSet<u16>,
+    /// The service; `None` for the host of a ServiceEntry.
+    pub(crate) service: Option<ServiceName>,
+}
+
+/// The target of a Service of type ExternalName.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) struct AliasTarget {
+    /// The last name of the alias chain.
+    pub(crate) host: String,
+    /// It is a service or the host of a ServiceEntry, whose routes and policies then apply.
+    pub(crate) in_mesh: bool,
+}
+
+/// Why a host lookup failed.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum HostLookupError {
+    /// The host does not exist.
+    Unknown,
+    /// Only remote clusters have the service, but the name is cluster-local.
+    OnlyRemote,
+    /// A clusterset name of a service that no cluster exports to this one.
+    NotExported,
+    /// The ServiceEntry or Service is not exported to the namespace.
+    NotVisible,
+}
+
+impl HostLookupError {
+    pub(crate) fn hint(self) -> &'static str {
+        match self {
+            Self::Unknown => "write the name of a Service, or add a ServiceEntry for the host",
+            Self::OnlyRemote => {
+                "other clusters export it: write <service>.<namespace>.svc.clusterset.local, or label a Service isthmus.dev/global: \"true\""
+            }
+            Self::NotExported => "add a ServiceExport in a cluster that has it",
+            Self::NotVisible => {
+                "add the namespace to exportTo of the ServiceEntry, or of the Service (annotation networking.istio.io/exportTo)"
+            }
+        }
+    }
+}
+
+impl Hosts<'_> {
+    /// The target of a host, if it is a Service of type ExternalName.
+    pub(crate) fn alias_target(&self, host: &str, namespace: &str) -> Option<AliasTarget> {
+        let external_name = |host: &Host| {
+            let Host::Cluster(name) = host else { return None };
+            Some(alias_target(self.local.services.get(name)?.names.external_name.as_ref()?, name))
+        };
+        let mut host = external_name(&self.host(host, &Namespace::new(namespace).ok()?))?;
+        for _ in 0..mesh::request::ALIASES_MAX {
+            host = external_name(&host).unwrap_or(host);
+        }
+        let text = host.text();
+        let in_mesh = !matches!(host, Host::External(_)) || self.entries_of(&text).next().is_some();
+        Some(AliasTarget { in_mesh, host: text })
+    }
+
+    /// Looks up a host that an object in `namespace` names.
+    pub(crate) fn lookup(&self, host: &str, namespace: &str) -> Result<KnownHost, HostLookupError> {
+        let own = Namespace::new(namespace).map_err(|_| HostLookupError::Unknown)?;
+        match self.alias_target(host, namespace) {
+            Some(AliasTarget { host, in_mesh: true }) => self.named(&host, &own),
+            // An external host is reachable at every port.
+            Some(AliasTarget { in_mesh: false, .. }) => Ok(KnownHost { ports: BTreeSet::new(), service: None }),
+            None => self.named(host, &own),
+        }
+    }
+
+    /// The ServiceEntries for a full name: those with the name itself, then those with a wildcard for it.
+    pub(crate) fn entries_of(&self, name: &str) -> impl Iterator<Item = &Entry> {
+        let wildcards = self.entry_hosts.range("*".to_owned().."+".to_owned());
+        let wildcards = wildcards.filter(move |(pattern, _)| *pattern != name && name.ends_with(&pattern[1..]));
+        self.entry_hosts.get(name).into_iter().chain(wildcards.map(|(_, entries)| entries)).flatten()
+    }
+
+    /// A service wins over a ServiceEntry, as it does in the proxies.
+    fn named(&self, host: &str, namespace: &Namespace) -> Result<KnownHost, HostLookupError> {
+        let service = match self.host(host, namespace) {
+            host if host.service().is_some_and(|name| !self.sees(name, namespace)) => Err(HostLookupError::NotVisible),
+            Host::Cluster(name) if self.imported.contains_key(&name) => {
+                self.cluster(&name).ok_or(HostLookupError::OnlyRemote)
+            }
+            Host::Cluster(name) => self.cluster(&name).ok_or(HostLookupError::Unknown),
+            Host::Clusterset(name) => self.clusterset(&name).ok_or(HostLookupError::NotExported),
+            _ => Err(HostLookupError::Unknown),
+        };
+        service.or_else(|missing| {
+            let name = self.full_name(host, namespace);
+            match self.entries_of(&name).find(|entry| entry.visible_to.includes(namespace)) {
+                Some(entry) => Ok(KnownHost { ports: entry.ports.clone(), service: None }),
+                None if missing == HostLookupError::Unknown && self.entries_of(&name).next().is_some() => {
+                    Err(HostLookupError::NotVisible)
+                }
+                None => Err(missing),
+            }
+        })
+    }
+
+    fn sees(&self, name: &ServiceName, namespace: &Namespace) -> bool {
+        self.local.services.get(name).is_none_or(|service| service.visible_to.includes(namespace))
+    }
+
+    fn cluster(&self, name: &ServiceName) -> Option<KnownHost> {
+        let service = self.local.services.get(name)?;
+        let mut ports: BTreeSet<u16> = service.ports.iter().map(|port| port.number).collect();
+        if service.global {
+            ports.extend(self.imported.get(name).iter().flat_map(|imported| &imported.ports));
+        }
+        Some(KnownHost { ports, service: Some(name.clone()) })
+    }
+
+    fn clusterset(&self, name: &ServiceName) -> Option<KnownHost> {
+        let local = self.local.services.get(name).filter(|service| service.export.is_some());
+        let imported = self.imported.get(name);
+        if local.is_none() && imported.is_none() {
+            return None;
+        }
+        let own = local.into_iter().flat_map(|service| &service.ports).map(|port| port.number);
+        let ports = own.chain(imported.iter().flat_map(|imported| &imported.ports).copied()).collect();
+        Some(KnownHost { ports, service: Some(name.clone()) })
+    }
+}

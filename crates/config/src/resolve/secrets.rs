@@ -1,0 +1,105 @@
+//! Object to Secret. A Secret goes only to proxies of its own namespace.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use federation_crds::{Credential, Manifest, Secret, credentials, secret_name};
+use mesh::model::SYSTEM_NAMESPACE;
+
+use super::gateways::{Gateways, Proxy};
+use crate::inventory::Inventory;
+use crate::mesh_config::MeshConfig;
+use crate::object::namespace_of_key;
+
+/// Istio's suffix of a credential's name for the Secret with the roots for client certificates.
+pub(crate) const CA_SUFFIX: &str = "-cacert";
+/// The Secrets with the cluster's CA. No object may name them. The agent's other Secrets are recognized by their labels.
+const OF_THE_CA: [&str; 2] = ["ca", "cacerts"];
+
+/// Names of Secrets, by namespace.
+pub type WantedSecrets = BTreeMap<String, BTreeSet<String>>;
+
+/// The Secrets of a cluster and the fields that name them.
+pub(crate) struct Secrets<'a> {
+    root: String,
+    /// By `<namespace>/<name>`.
+    found: BTreeMap<String, &'a Secret>,
+    pub(crate) references: Vec<SecretReference<'a>>,
+}
+
+/// A field that names a Secret.
+pub(crate) struct SecretReference<'a> {
+    pub(crate) object: &'a Manifest,
+    pub(crate) credential: Credential<'a>,
+    /// Where the Secret is looked for. For a Gateway these are the namespaces of its pods.
+    pub(crate) namespaces: BTreeSet<String>,
+}
+
+/// What a name leads to.
+pub(crate) struct ResolvedSecret<'a> {
+    /// `<namespace>/<name>`; if there is no such Secret, where it is expected.
+    pub(crate) key: String,
+    pub(crate) secret: Option<&'a Secret>,
+}
+
+/// The Secrets that the objects of a cluster name, whether they exist or not. No others need to be read.
+pub fn wanted(inventory: &Inventory) -> WantedSecrets {
+    let MeshConfig { root_namespace: root, federation, .. } = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    let manifests: Vec<&Manifest> = inventory.manifests.iter().collect();
+    let pods = inventory.pods.iter().filter(|(_, pod)| pod.meshed && !pod.has_sidecar);
+    let proxies = pods.map(|(key, pod)| Proxy::new(key, &pod.labels, &inventory.pods));
+    let mut wanted = WantedSecrets::new();
+    let mut add = |namespace: &str, name: String| {
+        if namespace != SYSTEM_NAMESPACE || !OF_THE_CA.contains(&name.as_str()) {
+            wanted.entry(namespace.to_owned()).or_default().insert(name);
+        }
+    };
+    federation.endpoint.and_then(|endpoint| endpoint.credential_name).into_iter().for_each(|name| add(&root, name));
+    for reference in references(&manifests, &Gateways::resolve(&manifests, proxies, &root), &root) {
+        let Credential { name, is_key_pair, .. } = reference.credential;
+        for namespace in &reference.namespaces {
+            add(namespace, name.to_owned());
+            if is_key_pair && matches!(reference.object, Manifest::Gateway(_)) {
+                add(namespace, format!("{name}{CA_SUFFIX}"));
+            }
+        }
+    }
+    wanted
+}
+
+fn references<'a>(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &str) -> Vec<SecretReference<'a>> {
+    let mut references = Vec::new();
+    let mut add = |object: &'a Manifest, namespaces: &dyn Fn() -> BTreeSet<String>| {
+        let reference = |credential| SecretReference { object, credential, namespaces: namespaces() };
+        references.extend(credentials(object).into_iter().map(reference));
+    };
+    for gateway in gateways.iter() {
+        add(gateway.manifest, &|| gateway.pods.iter().map(|pod| namespace_of_key(pod).to_owned()).collect());
+    }
+    for rule in manifests.iter().filter(|manifest| matches!(manifest, Manifest::DestinationRule(_))) {
+        add(rule, &|| [rule.namespace(), root].map(str::to_owned).into());
+    }
+    references
+}
+
+impl<'a> Secrets<'a> {
+    pub(super) fn resolve(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &str) -> Self {
+        let secret = |manifest: &&'a Manifest| {
+            let Manifest::Secret(secret) = manifest else { return None };
+            Some((format!("{}/{}", manifest.namespace(), secret.metadata.name.as_deref()?), secret.as_ref()))
+        };
+        let found = manifests.iter().filter_map(secret).collect();
+        Self { root: root.to_owned(), found, references: references(manifests, gateways, root) }
+    }
+
+    /// A Secret of one namespace. That of a Gateway is in the namespace of the pod that runs the Gateway.
+    pub(crate) fn get(&self, namespace: &str, written: &str) -> ResolvedSecret<'a> {
+        let key = format!("{namespace}/{}", secret_name(written));
+        ResolvedSecret { secret: self.found.get(&key).copied(), key }
+    }
+
+    /// The Secret of a DestinationRule: in the rule's namespace, else in the root namespace, where gateways run.
+    pub(crate) fn of_rule(&self, namespace: &str, written: &str) -> ResolvedSecret<'a> {
+        let (own, of_root) = (self.get(namespace, written), self.get(&self.root, written));
+        if own.secret.is_none() && of_root.secret.is_some() { of_root } else { own }
+    }
+}

@@ -1,0 +1,116 @@
+//! References between namespaces. `isolation` has the properties that hold for any objects.
+
+use std::collections::BTreeMap;
+
+use federation_crds::parse_manifests;
+use mesh::model::{ClusterName, MeshInfo, TrustDomain};
+
+use super::secrets::wanted;
+use crate::{Compiled, Input, Inventory, Pod, compile, local};
+
+fn mesh() -> MeshInfo {
+    let (cluster, mesh_id) = (ClusterName::new("east").unwrap(), "demo".parse().unwrap());
+    let trust_domain = TrustDomain::of_cluster(&cluster, &mesh_id);
+    MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 }
+}
+
+/// A meshed pod with labels as `key=value`.
+fn pod(key: &str, labels: &[&str], has_sidecar: bool) -> (String, Pod) {
+    let labels = labels.iter().filter_map(|it| it.split_once('=')).map(|(key, value)| (key.into(), value.into()));
+    (key.to_owned(), Pod { labels: labels.collect(), meshed: true, has_sidecar, ..Pod::default() })
+}
+
+/// An object in YAML's flow style. `rest` follows the metadata.
+fn object(kind: &str, key: &str, rest: &str) -> String {
+    let (namespace, name) = key.split_once('/').unwrap();
+    let known = federation_crds::Kind::ALL.iter().find(|known| known.as_str() == kind).unwrap();
+    let version = known.api_versions()[0];
+    format!(
+        "---\n{{apiVersion: {version}, kind: {kind}, metadata: {{name: {name}, namespace: '{namespace}'}}, {rest}}}\n"
+    )
+}
+
+fn inventory(objects: &[String], pods: &[(String, Pod)]) -> Inventory {
+    let manifests = parse_manifests(&objects.concat(), "test.yaml").unwrap_or_else(|errors| panic!("{errors}"));
+    Inventory { manifests, pods: pods.iter().cloned().collect(), ..Inventory::default() }
+}
+
+fn compiled(inventory: &Inventory) -> Compiled {
+    let mesh = mesh();
+    let local = local::build(inventory, &mesh.trust_domain);
+    compile(&Input { manifests: &inventory.manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() })
+}
+
+fn gateway(key: &str, selector: &str, tls: &str) -> String {
+    let server = format!("{{port: {{number: 443, name: a, protocol: HTTPS}}, hosts: [a.io], tls: {{{tls}}}}}");
+    object("Gateway", key, &format!("spec: {{selector: {{{selector}}}, servers: [{server}]}}"))
+}
+
+fn rule(key: &str, selector: &str, credential: &str) -> String {
+    let policy = format!("trafficPolicy: {{tls: {{mode: SIMPLE, credentialName: {credential}}}}}");
+    object(
+        "DestinationRule",
+        key,
+        &format!("spec: {{host: a.io, workloadSelector: {{matchLabels: {{{selector}}}}}, {policy}}}"),
+    )
+}
+
+const SIMPLE: &str = "mode: SIMPLE, credentialName: 'kubernetes://tls'";
+
+#[test]
+fn a_gateway_of_another_namespace_gives_listeners_to_gateways_and_nothing_to_sidecars() {
+    let pods = [pod("edge/gw", &["app=a", "istio=ingress"], false), pod("bank/pay", &["app=a"], true)];
+    let found = compiled(&inventory(&[gateway("shop/web", "app: a", SIMPLE)], &pods));
+    assert_eq!(found.workloads.keys().collect::<Vec<_>>(), ["edge/gw"]);
+}
+
+#[test]
+fn a_gateway_of_another_namespace_does_not_switch_off_a_sidecar_object() {
+    let sidecar = object("Sidecar", "bank/all", "spec: {outboundTrafficPolicy: {mode: REGISTRY_ONLY}}");
+    for (namespace, applies) in [("shop", true), ("bank", false), ("istio-system", false)] {
+        let objects = [sidecar.clone(), gateway(&format!("{namespace}/web"), "app: pay", SIMPLE)];
+        // Without Kubernetes it is not known which proxy the pod has.
+        let found = compiled(&inventory(&objects, &[pod("bank/pay", &["app=pay"], false)]));
+        assert_eq!(found.workloads["bank/pay"].outbound.origin.is_some(), applies, "{namespace}");
+    }
+}
+
+#[test]
+fn a_policy_that_cannot_reach_the_pods_of_its_gateway_says_so() {
+    let target =
+        "spec: {targetRefs: [{group: networking.istio.io, kind: Gateway, name: web}], action: DENY, rules: [{}]}";
+    let objects =
+        [gateway("shop/web", "istio: ingressgateway", SIMPLE), object("AuthorizationPolicy", "shop/deny", target)];
+    let found = compiled(&inventory(&objects, &[pod("istio-system/gw", &["istio=ingressgateway"], false)]));
+    let finding = found.findings.iter().find(|finding| finding.code.0 == "ISM0008").unwrap();
+    assert!(finding.hint.contains("namespace istio-system"), "{finding}");
+}
+
+#[test]
+fn secrets_are_wanted_where_their_readers_are() {
+    let pods =
+        [pod("edge/gw", &["app=a"], false), pod("bank/pay", &["app=a"], true), pod("other/gw", &["app=b"], false)];
+    let mutual = "mode: MUTUAL, credentialName: tls, caCertCredentialName: roots";
+    let objects = [gateway("shop/web", "app: a", mutual), rule("shop/db", "", "client")];
+    let wanted = wanted(&inventory(&objects, &pods));
+    let names =
+        wanted.iter().flat_map(|(namespace, names)| names.iter().map(move |name| format!("{namespace}/{name}")));
+    assert_eq!(
+        names.collect::<Vec<_>>(),
+        ["edge/roots", "edge/tls", "edge/tls-cacert", "istio-system/client", "shop/client"]
+    );
+}
+
+#[test]
+fn no_object_names_the_secrets_of_the_ca() {
+    let objects = ["ca", "cacerts"].map(|name| rule(&format!("isthmus-system/{name}"), "", name));
+    assert!(!wanted(&inventory(&objects, &[])).contains_key("isthmus-system"));
+}
+
+#[test]
+fn a_rule_gives_a_secret_to_no_sidecar_of_another_namespace() {
+    let secret = object("Secret", "istio-system/client", "stringData: {note: a}");
+    let pods = [pod("istio-system/tool", &["app=a"], true), pod("shop/web", &["app=a"], true)];
+    let found = compiled(&inventory(&[secret, rule("shop/db", "app: a", "client")], &pods));
+    assert_eq!(found.secrets.keys().count(), 0);
+}
