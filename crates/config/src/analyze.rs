@@ -4,6 +4,7 @@
 //! module. Findings never change what is compiled.
 
 mod aliases;
+mod captures;
 mod checks;
 mod clusters;
 pub mod codes;

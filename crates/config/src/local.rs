@@ -28,6 +28,7 @@ use crate::inventory::Inventory;
 use crate::mesh_config::MeshConfig;
 use crate::object::service_name;
 use crate::resolve::addresses::PodAddresses;
+use crate::resolve::scoping::Scoping;
 use distribution::TrafficDistribution;
 use pods::Pods;
 use protocol::{is_supported_protocol, protocol_of};
@@ -49,20 +50,26 @@ pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster 
 fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
     let mut local = LocalCluster { problems: inventory.problems.clone(), ..LocalCluster::default() };
     let manifests = || inventory.manifests.iter().filter(|manifest| !is_derived(manifest.metadata()));
+    let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    let scoping = Scoping::new(&inventory.manifests, &config);
     let mut services = Vec::new();
     for manifest in manifests() {
         if let Manifest::Service(object) = manifest {
-            add_service(&mut local, object);
+            add_service(&mut local, object, &scoping);
             services.push(object.as_ref());
         }
     }
     pods.add_workloads(&mut local, &inventory.pods);
-    let MeshConfig { unmeshed_servers, network, .. } = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    let MeshConfig { unmeshed_servers, network, .. } = config;
     local.network = network;
     let mut slices = Vec::new();
     for manifest in manifests() {
         match manifest {
             Manifest::EndpointSlice(slice) => slices.push(slice.as_ref()),
+            Manifest::ServiceExport(export) if scoping.ignores(manifest) => {
+                let name = service_name(&export.metadata.namespace, &export.metadata.name);
+                local.invalid_exports.extend(name.map(|name| (name, InvalidExport::NotDiscovered)));
+            }
             Manifest::ServiceExport(export) => add_export(&mut local, export, unmeshed_servers),
             Manifest::WorkloadEntry(entry) => workload_entries::add(&mut local, &services, entry, pods),
             // Exports of remote clusters come from the hub; Services were read above.
@@ -124,7 +131,7 @@ fn allocate_addresses(services: &mut OrdMap<ServiceName, LocalService>) {
     }
 }
 
-fn add_service(local: &mut LocalCluster, object: &Service) {
+fn add_service(local: &mut LocalCluster, object: &Service, scoping: &Scoping) {
     let Some(name) = service_name(&object.metadata.namespace, &object.metadata.name) else {
         let name = object.metadata.name.as_deref().unwrap_or_default();
         local.problems.push(format!("Service {name:?}: its name cannot be a service's"));
@@ -157,7 +164,7 @@ fn add_service(local: &mut LocalCluster, object: &Service) {
         ports,
         endpoints: Vec::new(),
         session_affinity,
-        visible_to: distribution::visible_to(object, name.namespace()),
+        visible_to: distribution::visible_to(object, name.namespace(), scoping),
         traffic_distribution: distribution::traffic_distribution(object)
             .filter(|value| TrafficDistribution::parse(value).nearest_first())
             .map(str::to_owned),

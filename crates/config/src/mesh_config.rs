@@ -5,6 +5,7 @@ mod field_reader;
 mod fields;
 mod isthmus;
 mod providers;
+mod scoping;
 mod settings;
 mod trust_domains;
 
@@ -16,6 +17,7 @@ use crate::object;
 use field_reader::FieldReader;
 
 pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, OwnEndpoint};
+pub use scoping::{ExportDefaults, NamespaceSelector};
 pub use settings::{MeshConfig, ROOT_NAMESPACE};
 
 /// The name of the ConfigMap, and the key in it.

@@ -1,10 +1,8 @@
 //! Helpers for all kinds: references, age, visibility.
 
-use std::collections::BTreeSet;
-
 use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use mesh::model::{Labels, Namespace, ObjectRef, ServiceName, Visibility};
+use mesh::model::{Labels, Namespace, ObjectRef, ServiceName};
 
 use crate::analyze::codes;
 use crate::finding::{Code, Finding, Severity};
@@ -63,19 +61,6 @@ impl Finding {
         self.hint = hint.into();
         self
     }
-}
-
-/// `exportTo`; absent means every namespace.
-pub(crate) fn visibility(export_to: &[String], own: &Namespace) -> Visibility {
-    if export_to.is_empty() || export_to.iter().any(|name| name == "*") {
-        return Visibility::Everywhere;
-    }
-    let named = export_to.iter().filter_map(|name| match name.as_str() {
-        "." => Some(own.clone()),
-        "~" => None,
-        name => Namespace::new(name).ok(),
-    });
-    Visibility::Namespaces(named.collect::<BTreeSet<_>>())
 }
 
 pub(crate) fn service_name(namespace: &Option<String>, name: &Option<String>) -> Option<ServiceName> {

@@ -10,6 +10,7 @@
 //! | route to parent | [`routes`] | where the Gateway's hosts allow it |
 //! | backend to host | [`hosts`] | where `exportTo` allows it |
 //! | object to Secret | [`secrets`] | a Secret goes only to proxies of its own namespace |
+//! | namespace to object | [`scoping`] | as `exportTo`, its defaults and `discoverySelectors` say |
 //! | address to pod | [`addresses`] | the endpoint gets the pod's identity, and the pod gets nothing |
 
 pub mod addresses;
@@ -18,6 +19,7 @@ pub(crate) mod gateways;
 pub(crate) mod hosts;
 pub(crate) mod policies;
 pub(crate) mod routes;
+pub(crate) mod scoping;
 pub mod secrets;
 
 use std::collections::BTreeMap;
@@ -25,14 +27,16 @@ use std::collections::BTreeMap;
 use federation_crds::Manifest;
 use mesh::model::{Labels, MeshInfo, ServiceName};
 
+use crate::analyze::codes;
 use crate::finding::Finding;
 use crate::input::{ImportedService, Input};
 use crate::local::LocalCluster;
 use crate::mesh_config::MeshConfig;
-use crate::object::{has_labels, namespace_of_key};
+use crate::object::{self, has_labels, namespace_of_key};
 use gateways::{Gateways, Proxy};
 use hosts::Hosts;
 use policies::Policies;
+use scoping::Scoping;
 use secrets::Secrets;
 
 /// The objects of a cluster and what their references lead to.
@@ -46,11 +50,12 @@ pub(crate) struct Resolved<'a> {
     /// Services that remote clusters export to this one.
     pub(crate) imported: &'a BTreeMap<ServiceName, ImportedService>,
     pub(crate) mesh_config: MeshConfig,
+    pub(crate) scoping: Scoping,
     pub(crate) hosts: Hosts<'a>,
     pub(crate) gateways: Gateways<'a>,
     pub(crate) policies: Policies<'a>,
     pub(crate) secrets: Secrets<'a>,
-    /// What is wrong with MeshConfig and with the targets of policies.
+    /// What is wrong with MeshConfig and with the targets of policies, and which objects are ignored.
     pub(crate) findings: Vec<Finding>,
 }
 
@@ -61,13 +66,15 @@ impl<'a> Resolved<'a> {
         let mut findings = Vec::new();
         let mesh_config = MeshConfig::read(manifests, &mut findings);
         let root = mesh_config.root_namespace.as_str();
-        let manifests: Vec<&Manifest> = manifests.iter().collect();
+        let scoping = Scoping::new(manifests, &mesh_config);
+        let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
+        findings.extend(ignored.into_iter().map(not_discovered));
         let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
         let gateways = Gateways::resolve(&manifests, proxies, root);
         let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
-        let hosts = Hosts::new(&manifests, local, imported);
+        let hosts = Hosts::new(&manifests, local, imported, &scoping);
         let secrets = Secrets::resolve(&manifests, &gateways, root);
-        Self { manifests, local, mesh, imported, mesh_config, hosts, gateways, policies, secrets, findings }
+        Self { manifests, local, mesh, imported, mesh_config, scoping, hosts, gateways, policies, secrets, findings }
     }
 
     /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.
@@ -89,6 +96,13 @@ impl<'a> Resolved<'a> {
         });
         readers.map(|(pod, _)| pod.as_str()).collect()
     }
+}
+
+fn not_discovered(manifest: &Manifest) -> Finding {
+    let message =
+        format!("it is ignored: no discoverySelector of MeshConfig matches namespace {}", manifest.namespace());
+    let finding = object::finding(&object::reference_of(manifest.key()), "", codes::NOT_DISCOVERED, message);
+    finding.hint("label the namespace so that a selector matches it")
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use super::excerpt::Gaps;
 use super::findings::Findings;
-use super::{aliases, entries, gateways, hosts, mtls, objects, references, rules, selectors};
+use super::{aliases, captures, entries, gateways, hosts, mtls, objects, references, rules, selectors};
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
 use crate::input::Input;
@@ -20,7 +20,8 @@ pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
     rules::check(&resolved.manifests, &mut found);
     selectors::check(resolved, gaps, &mut found);
     objects::check(resolved, gaps, &mut found);
-    entries::check(&resolved.manifests, &mut found);
+    captures::check(resolved, &routes, &mut found);
+    entries::check(resolved, &mut found);
     gateways::check(resolved, gaps, &compiled, &mut found);
     mtls::check(resolved, &compiled, &mut found);
     found.0.extend(compiled.findings);

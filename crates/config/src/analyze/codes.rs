@@ -96,6 +96,10 @@ codes! {
         "A field of MeshConfig is unknown or has a value that cannot be, so its default stays in force.";
     TARGET_IN_OTHER_NAMESPACE = "ISM0008", "TargetInOtherNamespace", Error:
         "A policy targets a Gateway whose pods are in another namespace. It does not apply to those pods.";
+    CAPTURES_FOREIGN_HOST = "ISM0009", "CapturesForeignHost", Warning:
+        "A VirtualService or ServiceEntry claims a host or address of another namespace, and clients outside its own namespace see it.";
+    NOT_DISCOVERED = "ISM0010", "NamespaceNotDiscovered", Info:
+        "An object is ignored because no discoverySelector of MeshConfig matches its namespace.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "A part of an object could not be turned into configuration and has no effect; a defect of the validator, please report it.";
 }

@@ -8,6 +8,7 @@ use mesh::model::Visibility;
 use super::codes;
 use super::findings::{FindingDetails, Findings};
 use crate::object;
+use crate::resolve::Resolved;
 use crate::traffic::objects::overlap;
 
 /// What one ServiceEntry says of a port.
@@ -18,9 +19,9 @@ struct Declared<'a> {
     visible_to: Visibility,
 }
 
-pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
+pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
     let mut ports: BTreeMap<(String, i64), Vec<Declared<'_>>> = BTreeMap::new();
-    for manifest in manifests {
+    for manifest in &resolved.manifests {
         let Manifest::ServiceEntry(entry) = manifest else { continue };
         let Ok(namespace) = object::namespace(&entry.metadata).parse() else { continue };
         // A UDP port is another port than the TCP port of its number.
@@ -28,7 +29,7 @@ pub(super) fn check(manifests: &[&Manifest], findings: &mut Findings) {
             entry.spec.ports.iter().enumerate().filter(|(_, port)| !port.protocol.eq_ignore_ascii_case("UDP"))
         {
             for host in &entry.spec.hosts {
-                let visible_to = object::visibility(&entry.spec.export_to, &namespace);
+                let visible_to = resolved.scoping.visibility(manifest.kind(), &entry.spec.export_to, &namespace);
                 let declared = Declared { manifest, index, protocol: port.protocol.to_ascii_uppercase(), visible_to };
                 ports.entry((host.to_ascii_lowercase(), port.number)).or_default().push(declared);
             }

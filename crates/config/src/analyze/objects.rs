@@ -30,7 +30,7 @@ const KNOWN_ANNOTATIONS: &[(Kind, &str)] = &[
 ];
 
 pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
-    for manifest in &resolved.manifests {
+    for manifest in resolved.manifests.iter().filter(|manifest| resolved.scoping.includes(manifest.namespace())) {
         annotations(manifest, findings);
         match manifest {
             Manifest::Service(service) => {

@@ -93,6 +93,8 @@ pub enum InvalidExport {
     InvalidServiceType,
     /// It names clusters with invalid names.
     Audience,
+    /// MeshConfig's `discoverySelectors` do not select its namespace.
+    NotDiscovered,
 }
 
 impl InvalidExport {
@@ -102,6 +104,7 @@ impl InvalidExport {
             Self::NoService => "NoService",
             Self::InvalidServiceType => "InvalidServiceType",
             Self::Audience => "InvalidAudience",
+            Self::NotDiscovered => "NotDiscovered",
         }
     }
 
@@ -111,6 +114,7 @@ impl InvalidExport {
             Self::NoService => "there is no Service of that name",
             Self::InvalidServiceType => "a Service of type ExternalName cannot be exported",
             Self::Audience => "the annotation that names its clusters has a name that no cluster can have",
+            Self::NotDiscovered => "no discoverySelector of MeshConfig matches its namespace",
         }
     }
 }

@@ -1,9 +1,9 @@
 //! Visibility and endpoint preference of a Service: annotations of Istio and `trafficDistribution` of Kubernetes.
 
-use federation_crds::{SERVICE_EXPORT_TO_ANNOTATION, Service, TRAFFIC_DISTRIBUTION_ANNOTATION};
+use federation_crds::{Kind, SERVICE_EXPORT_TO_ANNOTATION, Service, TRAFFIC_DISTRIBUTION_ANNOTATION};
 use mesh::model::{Namespace, Visibility};
 
-use crate::object::visibility;
+use crate::resolve::scoping::Scoping;
 
 /// Which endpoints of a Service clients prefer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -41,11 +41,11 @@ pub fn traffic_distribution(service: &Service) -> Option<&str> {
     field.or_else(|| service.metadata.annotations.as_ref()?.get(TRAFFIC_DISTRIBUTION_ANNOTATION).map(String::as_str))
 }
 
-/// The annotation `networking.istio.io/exportTo`; absent or empty, every namespace.
-pub(super) fn visible_to(service: &Service, own: &Namespace) -> Visibility {
+/// The annotation `networking.istio.io/exportTo`; absent or empty, MeshConfig's default.
+pub(super) fn visible_to(service: &Service, own: &Namespace, scoping: &Scoping) -> Visibility {
     let annotation = service.metadata.annotations.as_ref().and_then(|all| all.get(SERVICE_EXPORT_TO_ANNOTATION));
     let annotation = annotation.filter(|value| !value.is_empty());
     let named: Vec<String> =
         annotation.iter().flat_map(|value| value.split(',')).map(|it| it.trim().to_owned()).collect();
-    visibility(&named, own)
+    scoping.visibility(Kind::Service, &named, own)
 }

@@ -65,7 +65,7 @@ impl<'a> Touched<'a> {
                 let key = (namespace(manifest.metadata()), manifest.metadata().name.as_deref().unwrap_or_default());
                 self.needed.contains(&key) || with_entries.contains(key.0)
             }
-            Manifest::ConfigMap(_) => true,
+            Manifest::ConfigMap(_) | Manifest::Namespace(_) => true,
             _ => false,
         };
         let part = Inventory {

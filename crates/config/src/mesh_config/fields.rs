@@ -5,6 +5,7 @@ use serde_json::{Map, Value};
 
 use super::field_reader::{FieldReader, Number};
 use super::providers;
+use super::scoping::export_to;
 use super::settings::{MeshConfig, ROOT_NAMESPACE};
 
 /// Fields that have an effect.
@@ -19,6 +20,10 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "localityLbSetting",
     "defaultConfig",
     "pathNormalization",
+    "defaultServiceExportTo",
+    "defaultVirtualServiceExportTo",
+    "defaultDestinationRuleExportTo",
+    "discoverySelectors",
     "isthmus",
 ];
 
@@ -44,10 +49,6 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
     ),
     (&["defaultHttpRetryPolicy"], "write retries into the VirtualService"),
     (
-        &["defaultServiceExportTo", "defaultVirtualServiceExportTo", "defaultDestinationRuleExportTo"],
-        "objects are exported to every namespace unless their exportTo says otherwise",
-    ),
-    (
         &[
             "ingressClass",
             "ingressService",
@@ -58,7 +59,6 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
             "proxyHttpPort",
             "configSources",
             "serviceSettings",
-            "discoverySelectors",
             "dnsRefreshRate",
             "certificates",
             "ca",
@@ -108,6 +108,16 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "localityLbSetting" => config.locality = reader.typed(&path, value),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),
+            "defaultServiceExportTo" => config.export_defaults.services = export_to(value, &path, reader),
+            "defaultVirtualServiceExportTo" => {
+                config.export_defaults.virtual_services = export_to(value, &path, reader)
+            }
+            "defaultDestinationRuleExportTo" => {
+                config.export_defaults.destination_rules = export_to(value, &path, reader)
+            }
+            "discoverySelectors" => {
+                config.discovery_selectors = reader.typed::<Option<_>>(&path, value).flatten().unwrap_or_default();
+            }
             "isthmus" => super::isthmus::read(config, value, &path, reader),
             // That is what every proxy does.
             "accessLogFile" if value == "/dev/stdout" => {}

@@ -7,6 +7,7 @@ use federation_crds::istio::destination_rule::LocalitySetting;
 use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 
 use super::federation::Federation;
+use super::scoping::{ExportDefaults, NamespaceSelector};
 
 /// The namespace of mesh-wide objects (MeshConfig `rootNamespace`), and of MeshConfig itself.
 pub const ROOT_NAMESPACE: &str = "istio-system";
@@ -40,6 +41,10 @@ pub struct MeshConfig {
     pub network: Option<String>,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
+    /// `defaultServiceExportTo`, `defaultVirtualServiceExportTo` and `defaultDestinationRuleExportTo`.
+    pub export_defaults: ExportDefaults,
+    /// `discoverySelectors`: a namespace must match one. Without any, every namespace is part of the mesh.
+    pub discovery_selectors: Vec<NamespaceSelector>,
     /// Trust domains outside the mesh.
     pub federation: Federation,
 }
@@ -60,6 +65,8 @@ impl Default for MeshConfig {
             exported_only: false,
             network: None,
             istio_access_log: false,
+            export_defaults: ExportDefaults::default(),
+            discovery_selectors: Vec::new(),
             federation: Federation::default(),
         }
     }

@@ -4,12 +4,12 @@ mod lookup;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use federation_crds::Manifest;
+use federation_crds::{Kind, Manifest};
 use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility};
 
+use super::scoping::Scoping;
 use crate::input::ImportedService;
 use crate::local::LocalCluster;
-use crate::object::visibility;
 
 pub(crate) use lookup::{HostLookupError, KnownHost};
 
@@ -20,15 +20,16 @@ const CLUSTERSET_SUFFIX: &str = ".svc.clusterset.local";
 pub(crate) struct Hosts<'a> {
     local: &'a LocalCluster,
     imported: &'a BTreeMap<ServiceName, ImportedService>,
-    /// Local and imported services.
-    pub(crate) services: BTreeSet<&'a ServiceName>,
+    /// Local and imported services, with the namespaces that see each.
+    pub(crate) services: BTreeMap<&'a ServiceName, Visibility>,
     /// The ServiceEntries of each host or wildcard, in lower case.
-    pub(crate) entry_hosts: BTreeMap<String, Vec<Entry>>,
+    pub(crate) entry_hosts: BTreeMap<String, Vec<Entry<'a>>>,
 }
 
 /// A ServiceEntry.
 #[derive(Clone)]
-pub(crate) struct Entry {
+pub(crate) struct Entry<'a> {
+    pub(crate) manifest: &'a Manifest,
     pub(crate) visible_to: Visibility,
     ports: BTreeSet<u16>,
 }
@@ -38,16 +39,20 @@ impl<'a> Hosts<'a> {
         manifests: &[&'a Manifest],
         local: &'a LocalCluster,
         imported: &'a BTreeMap<ServiceName, ImportedService>,
+        scoping: &Scoping,
     ) -> Self {
-        let mut entry_hosts: BTreeMap<String, Vec<Entry>> = BTreeMap::new();
+        let mut entry_hosts: BTreeMap<String, Vec<Entry<'a>>> = BTreeMap::new();
         for manifest in manifests.iter().copied() {
             let Manifest::ServiceEntry(object) = manifest else { continue };
             let Ok(namespace) = Namespace::new(manifest.namespace()) else { continue };
             let ports = object.spec.ports.iter().filter_map(|port| u16::try_from(port.number).ok()).collect();
-            let entry = Entry { visible_to: visibility(&object.spec.export_to, &namespace), ports };
+            let visible_to = scoping.visibility(Kind::ServiceEntry, &object.spec.export_to, &namespace);
+            let entry = Entry { manifest, visible_to, ports };
             object.spec.hosts.iter().for_each(|host| entry_hosts.entry(normal(host)).or_default().push(entry.clone()));
         }
-        Self { local, imported, services: local.services.keys().chain(imported.keys()).collect(), entry_hosts }
+        let remote = imported.keys().map(|name| (name, scoping.visibility(Kind::Service, &[], name.namespace())));
+        let services = remote.chain(local.services.iter().map(|(name, service)| (name, service.visible_to.clone())));
+        Self { local, imported, services: services.collect(), entry_hosts }
     }
 
     /// The full name of a host in an object of `namespace`. Without a dot it is a service of that namespace; with one it is a
@@ -71,7 +76,7 @@ impl<'a> Hosts<'a> {
         let name = self.full_name(host, namespace);
         match (cluster_service(&name), clusterset_service(&name)) {
             // A ServiceEntry may have a name in the cluster's zone if no Service has it.
-            (Some(service), _) if self.services.contains(&service) || !self.entry_hosts.contains_key(&name) => {
+            (Some(service), _) if self.services.contains_key(&service) || !self.entry_hosts.contains_key(&name) => {
                 Host::Cluster(service)
             }
             (_, Some(service)) => Host::Clusterset(service),
@@ -80,7 +85,7 @@ impl<'a> Hosts<'a> {
     }
 
     fn is_service(&self, name: &str, namespace: &str) -> bool {
-        service(name, namespace).is_some_and(|service| self.services.contains(&service))
+        service(name, namespace).is_some_and(|service| self.services.contains_key(&service))
     }
 }
 

@@ -6,6 +6,7 @@ use federation_crds::{Credential, Manifest, Secret, credentials, secret_name};
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::gateways::{Gateways, Proxy};
+use super::scoping::Scoping;
 use crate::inventory::Inventory;
 use crate::mesh_config::MeshConfig;
 use crate::object::namespace_of_key;
@@ -43,8 +44,10 @@ pub(crate) struct ResolvedSecret<'a> {
 
 /// The Secrets that the objects of a cluster name, whether they exist or not. No others need to be read.
 pub fn wanted(inventory: &Inventory) -> WantedSecrets {
-    let MeshConfig { root_namespace: root, federation, .. } = MeshConfig::read(&inventory.manifests, &mut Vec::new());
-    let manifests: Vec<&Manifest> = inventory.manifests.iter().collect();
+    let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+    let scoping = Scoping::new(&inventory.manifests, &config);
+    let MeshConfig { root_namespace: root, federation, .. } = config;
+    let manifests: Vec<&Manifest> = inventory.manifests.iter().filter(|it| !scoping.ignores(it)).collect();
     let pods = inventory.pods.iter().filter(|(_, pod)| pod.meshed && !pod.has_sidecar);
     let proxies = pods.map(|(key, pod)| Proxy::new(key, &pod.labels, &inventory.pods));
     let mut wanted = WantedSecrets::new();

@@ -1,5 +1,8 @@
 //! References between namespaces. `isolation` has the properties that hold for any objects.
 
+mod isolation;
+mod scoping;
+
 use std::collections::BTreeMap;
 
 use federation_crds::parse_manifests;

@@ -5,12 +5,12 @@ mod precedence;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::Manifest;
 use federation_crds::istio::DestinationRule;
 use federation_crds::istio::destination_rule as crd;
+use federation_crds::{Kind, Manifest};
 use mesh::model::{DestinationRules, HostPattern, Labels, PortPolicies, ServiceName, Subset, Visibility};
 
-use super::objects::{Notes, Object, in_order, visibility};
+use super::objects::{Notes, Object, in_order};
 use super::pool::UpstreamKind;
 use super::traffic_policy::{PolicyLevel, SecretResolver, nearest_first, policies};
 use crate::analyze::codes;
@@ -48,7 +48,8 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
                 continue;
             }
         };
-        let group = RuleGroup::of(object, host, rule);
+        let visible_to = resolved.scoping.visibility(Kind::DestinationRule, &rule.spec.export_to, &object.namespace);
+        let group = RuleGroup::of(object, host, visible_to, rule);
         match index.get(&group.key()).and_then(|index| groups.get_mut(*index)) {
             Some(first) => first.merge(group, &mut notes),
             None => {
@@ -68,13 +69,13 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
 type MergeKey = (String, HostPattern, Option<Vec<String>>, Labels);
 
 impl<'a> RuleGroup<'a> {
-    fn of(object: Object, host: HostPattern, rule: &'a DestinationRule) -> Self {
+    fn of(object: Object, host: HostPattern, visible_to: Visibility, rule: &'a DestinationRule) -> Self {
         let spec = &rule.spec;
         let level = spec.traffic_policy.as_ref().map(|it| (it, "spec.trafficPolicy".to_owned()));
         let subset = |(index, it)| (object.clone(), format!("spec.subsets[{index}]"), it);
         Self {
             host,
-            visible_to: visibility(&spec.export_to, &object.namespace),
+            visible_to,
             selector: spec.workload_selector.as_ref().map(|it| it.match_labels.clone()).unwrap_or_default(),
             policy: level.map(|level| (object.clone(), level)),
             subsets: spec.subsets.iter().enumerate().map(subset).collect(),

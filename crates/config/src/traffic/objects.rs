@@ -9,8 +9,6 @@ use mesh::model::{Namespace, ObjectRef, Visibility};
 use crate::analyze::codes;
 use crate::finding::{Code, Finding, Severity};
 
-pub(super) use crate::object::visibility;
-
 /// The metadata that compilation needs of an object.
 #[derive(Debug, Clone)]
 pub(super) struct Object {

@@ -6,15 +6,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use federation_crds::Manifest;
 use federation_crds::istio::ServiceEntry;
 use federation_crds::istio::service_entry as crd;
+use federation_crds::{Kind, Manifest};
 use ipnet::IpNet;
 use mesh::model::{
     HostEntry, HostPattern, Protocol, Resolution, Service, ServiceConfig, ServiceEntryConfig, ServiceName, ServicePort,
+    Visibility,
 };
 
-use super::objects::{Notes, Object, in_order, visibility};
+use super::objects::{Notes, Object, in_order};
 use super::opaque::subnet_of;
 use crate::analyze::codes;
 use crate::auto_addresses::{AddressRange, allocate};
@@ -37,6 +38,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings: &mut compiled.findings };
         let found = endpoints::EndpointCollector { resolved, object, entry }.collect(&mut notes);
         let ports = ports(entry, &mut notes);
+        let visible_to = resolved.scoping.visibility(Kind::ServiceEntry, &entry.spec.export_to, &object.namespace);
         for (index, host) in entry.spec.hosts.iter().enumerate() {
             let host: HostPattern = match host.parse() {
                 Ok(host) => host,
@@ -45,7 +47,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
                     continue;
                 }
             };
-            let service = entry_service(object, entry, &host, &ports, found.clone(), &automatic);
+            let service = entry_service((object, &visible_to), entry, &host, &ports, found.clone(), &automatic);
             match compiled.entries.get_mut(&service.name) {
                 Some(first) => merge(first, service, &mut notes),
                 None => {
@@ -100,7 +102,7 @@ fn ports(entry: &ServiceEntry, notes: &mut Notes<'_>) -> Vec<ServicePort> {
 }
 
 fn entry_service(
-    object: &Object,
+    (object, visible_to): (&Object, &Visibility),
     entry: &ServiceEntry,
     host: &HostPattern,
     ports: &[ServicePort],
@@ -127,7 +129,7 @@ fn entry_service(
     }
     let config = ServiceEntryConfig {
         origin: object.reference.as_ref().clone(),
-        visible_to: visibility(&spec.export_to, &object.namespace),
+        visible_to: visible_to.clone(),
         resolution,
         external: spec.location == crd::Location::MeshExternal,
         networks,

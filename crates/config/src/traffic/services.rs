@@ -10,10 +10,10 @@ use crate::resolve::Resolved;
 use crate::resolve::hosts::alias_target;
 
 pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    for (name, visible_to) in resolved.hosts.services.iter().filter(|(_, visible_to)| !visible_to.is_everywhere()) {
+        compiled.services.entry(ServiceName::clone(name)).or_default().visible_to = visible_to.clone();
+    }
     for (name, service) in &resolved.local.services {
-        if service.visible_to != Visibility::Everywhere {
-            compiled.services.entry(name.clone()).or_default().visible_to = service.visible_to.clone();
-        }
         let Some(external_name) = &service.names.external_name else { continue };
         let target = alias_target(external_name, name);
         let config = compiled.services.entry(name.clone()).or_default();

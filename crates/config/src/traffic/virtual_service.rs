@@ -3,21 +3,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use federation_crds::Manifest;
 use federation_crds::istio::VirtualService;
 use federation_crds::istio::virtual_service::{Destination, HttpRoute};
+use federation_crds::{Kind, Manifest};
 use mesh::model::{HostPattern, HostRoutes, HttpRule, MESH_GATEWAY, Namespace, Origin, Visibility};
 
 use super::delegate;
 use super::destination::RuleContext;
 use super::http;
-use super::objects::{Notes, Object, in_order, visibility};
+use super::objects::{Notes, Object, in_order};
 use super::opaque;
 use crate::analyze::codes;
 use crate::finding::Finding;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_names::{gateway, gateways};
 use crate::resolve::hosts::Hosts;
+use crate::resolve::scoping::Scoping;
 
 /// A compiled VirtualService; [`HostRoutes::gateways`] tells whether it is for sidecars or gateways.
 #[derive(Debug, Clone, PartialEq)]
@@ -51,6 +52,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> V
         let mut notes = Notes { object: Arc::clone(&object.reference), findings };
         let mut compiler = VirtualServiceCompiler {
             hosts,
+            scoping: &resolved.scoping,
             delegates: &delegates,
             with_hosts: &with_hosts,
             used: &mut used,
@@ -99,6 +101,7 @@ fn by_reach(oldest_first: &[BoundRoutes]) -> Vec<BoundRoutes> {
 
 struct VirtualServiceCompiler<'a, 'b> {
     hosts: &'a Hosts<'a>,
+    scoping: &'a Scoping,
     delegates: &'a Delegates<'a>,
     /// VirtualServices that are not delegates.
     with_hosts: &'a BTreeSet<(String, String)>,
@@ -121,7 +124,7 @@ impl VirtualServiceCompiler<'_, '_> {
         let scope = opaque::L4RuleContext { hosts: self.hosts, object };
         let routes = HostRoutes {
             origin: object.reference.as_ref().clone(),
-            visible_to: visibility(&spec.export_to, namespace),
+            visible_to: self.scoping.visibility(Kind::VirtualService, &spec.export_to, namespace),
             gateways: gateways(&spec.gateways, namespace),
             http: self.http(object, &spec.http),
             tls: opaque::tls(&spec.tls, &scope, self.notes),
@@ -167,7 +170,11 @@ impl VirtualServiceCompiler<'_, '_> {
             return Vec::new();
         };
         self.used.insert(key);
-        if !visibility(&delegate.spec.export_to, &owner.namespace).includes(&object.namespace) {
+        if !self
+            .scoping
+            .visibility(Kind::VirtualService, &delegate.spec.export_to, &owner.namespace)
+            .includes(&object.namespace)
+        {
             let message = format!("{} is not exported to namespace {}", owner.reference, object.namespace);
             self.notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, path, message, "add the namespace to its exportTo");
             return Vec::new();

@@ -46,7 +46,8 @@ impl HostLookupError {
             }
             Self::NotExported => "add a ServiceExport in a cluster that has it",
             Self::NotVisible => {
-                "add the namespace to exportTo of the ServiceEntry, or of the Service (annotation networking.istio.io/exportTo)"
+                "add the namespace to exportTo of the ServiceEntry, or of the Service (annotation networking.istio.io/exportTo); \
+                 MeshConfig's defaultServiceExportTo and discoverySelectors hide hosts too"
             }
         }
     }
@@ -80,7 +81,7 @@ impl Hosts<'_> {
     }
 
     /// The ServiceEntries for a full name: those with the name itself, then those with a wildcard for it.
-    pub(crate) fn entries_of(&self, name: &str) -> impl Iterator<Item = &Entry> {
+    pub(crate) fn entries_of(&self, name: &str) -> impl Iterator<Item = &Entry<'_>> {
         let wildcards = self.entry_hosts.range("*".to_owned().."+".to_owned());
         let wildcards = wildcards.filter(move |(pattern, _)| *pattern != name && name.ends_with(&pattern[1..]));
         self.entry_hosts.get(name).into_iter().chain(wildcards.map(|(_, entries)| entries)).flatten()
@@ -110,7 +111,7 @@ impl Hosts<'_> {
     }
 
     fn sees(&self, name: &ServiceName, namespace: &Namespace) -> bool {
-        self.local.services.get(name).is_none_or(|service| service.visible_to.includes(namespace))
+        self.services.get(name).is_none_or(|visible_to| visible_to.includes(namespace))
     }
 
     fn cluster(&self, name: &ServiceName) -> Option<KnownHost> {

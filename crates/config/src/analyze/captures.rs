@@ -1,0 +1,108 @@
+//! Routes and ServiceEntries that take the traffic for a host of another namespace.
+//!
+//! Istio allows that, so they stay in effect. An object that only its own namespace sees concerns nobody else, and the
+//! root namespace may configure every host.
+
+use std::net::IpAddr;
+
+use federation_crds::Manifest;
+use ipnet::IpNet;
+use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, Visibility};
+
+use super::codes;
+use super::findings::{FindingDetails, Findings};
+use crate::object::age;
+use crate::resolve::Resolved;
+use crate::resolve::hosts::{cluster_host, cluster_service, clusterset_service, covers};
+use crate::resolve::routes::Route;
+
+const HINT: &str = "add exportTo: [\".\"], or move the object to the namespace that owns the host; \
+                    MeshConfig can make \".\" the default";
+
+pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
+    let mut report = |manifest: &Manifest, path: String, owner: Option<String>| {
+        let Some(owner) = owner else { return };
+        let message = format!("it captures traffic for {owner}, also that of clients in other namespaces");
+        findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, FindingDetails { path: &path, message, hint: HINT });
+    };
+    for Route { manifest, object, namespace, .. } in routes {
+        let for_sidecars = object.spec.gateways.is_empty() || object.spec.gateways.iter().any(|it| it == MESH_GATEWAY);
+        if for_sidecars && affects_others(resolved, manifest, &object.spec.export_to, namespace) {
+            for (index, host) in object.spec.hosts.iter().enumerate() {
+                let host = resolved.hosts.full_name(host, namespace);
+                report(manifest, format!("spec.hosts[{index}]"), foreign_owner(resolved, &host, manifest, namespace));
+            }
+        }
+    }
+    for manifest in &resolved.manifests {
+        let (Manifest::ServiceEntry(entry), Ok(own)) = (manifest, manifest.namespace().parse()) else { continue };
+        if !affects_others(resolved, manifest, &entry.spec.export_to, &own) {
+            continue;
+        }
+        for (index, host) in entry.spec.hosts.iter().enumerate() {
+            let host = resolved.hosts.full_name(host, &own);
+            report(manifest, format!("spec.hosts[{index}]"), foreign_owner(resolved, &host, manifest, &own));
+        }
+        for (index, address) in entry.spec.addresses.iter().enumerate() {
+            report(manifest, format!("spec.addresses[{index}]"), foreign_address(resolved, address, &own));
+        }
+    }
+}
+
+fn affects_others(resolved: &Resolved<'_>, manifest: &Manifest, export_to: &[String], own: &Namespace) -> bool {
+    own.as_str() != resolved.mesh_config.root_namespace
+        && match resolved.scoping.visibility(manifest.kind(), export_to, own) {
+            Visibility::Everywhere => true,
+            Visibility::Namespaces(some) => some.iter().any(|namespace| namespace != own),
+        }
+}
+
+/// Who else has a host. The name of a Service belongs to its namespace, whatever ServiceEntries also list it.
+fn foreign_owner(resolved: &Resolved<'_>, host: &str, claimant: &Manifest, own: &Namespace) -> Option<String> {
+    let named = cluster_service(host).or_else(|| clusterset_service(host));
+    if named.is_some_and(|name| name.namespace() == own && resolved.hosts.services.contains_key(&name)) {
+        return None;
+    }
+    foreign_service(resolved, host, own).or_else(|| foreign_entry(resolved, host, claimant))
+}
+
+/// A service of another namespace than `own` that a host or wildcard names.
+fn foreign_service(resolved: &Resolved<'_>, host: &str, own: &Namespace) -> Option<String> {
+    let services = &resolved.hosts.services;
+    let found = match host.parse::<HostPattern>().ok().filter(HostPattern::is_wildcard) {
+        None => cluster_service(host).or_else(|| clusterset_service(host)).filter(|name| services.contains_key(name)),
+        Some(pattern) => {
+            let is_covered = |name| covers(&pattern, &cluster_host(name)) || covers(&pattern, &name.clusterset_host());
+            services.keys().copied().find(|name| name.namespace() != own && is_covered(name)).cloned()
+        }
+    };
+    found.filter(|name| name.namespace() != own).map(|name| format!("Service {name}"))
+}
+
+/// A ServiceEntry of another namespace that has the host and that others see. A namespace that has the host first, or that
+/// adds routes to a ServiceEntry of its own, takes nothing from anyone.
+fn foreign_entry(resolved: &Resolved<'_>, host: &str, claimant: &Manifest) -> Option<String> {
+    let is_entry = matches!(claimant, Manifest::ServiceEntry(_));
+    let entries: Vec<_> = match host.parse::<HostPattern>().ok().filter(|it| it.is_wildcard() && !is_entry) {
+        Some(pattern) => {
+            let covered = resolved.hosts.entry_hosts.iter().filter(|(host, _)| covers(&pattern, host));
+            covered.flat_map(|(_, entries)| entries).collect()
+        }
+        None => resolved.hosts.entries_of(host).collect(),
+    };
+    let is_own = |manifest: &Manifest| manifest.namespace() == claimant.namespace();
+    if !is_entry && !host.starts_with('*') && entries.iter().any(|entry| is_own(entry.manifest)) {
+        return None;
+    }
+    let foreign = entries.iter().filter(|it| !is_own(it.manifest) && (!is_entry || it.visible_to.is_everywhere()));
+    let oldest = foreign.map(|entry| entry.manifest).min_by_key(|manifest| age(manifest.metadata()))?;
+    (!is_entry || age(oldest.metadata()) < age(claimant.metadata())).then(|| oldest.key().to_string())
+}
+
+/// A Service of another namespace than `own` whose address is in a ServiceEntry's address or subnet.
+fn foreign_address(resolved: &Resolved<'_>, text: &str, own: &Namespace) -> Option<String> {
+    let subnet = text.parse::<IpNet>().or_else(|_| text.parse::<IpAddr>().map(IpNet::from)).ok()?;
+    let mut foreign = resolved.local.services.iter().filter(|(name, _)| name.namespace() != own);
+    let (name, _) = foreign.find(|(_, service)| service.addresses.iter().any(|address| subnet.contains(address)))?;
+    Some(format!("Service {name}"))
+}

@@ -1,0 +1,172 @@
+//! Properties that hold for any objects: those of the namespace `shop` change nothing about the pods of `bank`.
+
+use std::collections::BTreeSet;
+
+use federation_crds::Kind;
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::select;
+use proptest::test_runner::{RngSeed, TestRunner};
+
+use super::*;
+
+const TARGETS: &[&str] = &[
+    "selector: {matchLabels: {app: APP}}",
+    "targetRefs: [{kind: Service, name: NAME}]",
+    "targetRefs: [{group: networking.istio.io, kind: Gateway, name: NAME}]",
+    "targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: NAME}]",
+];
+const HOSTS: &[&str] = &["a.bank.svc.cluster.local", "b.bank.svc.clusterset.local", "a.shop.svc.cluster.local"];
+const ADDRESSES: &[&str] = &["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5", "10.0.0.9"];
+
+fn templates() -> Vec<(&'static str, &'static str)> {
+    include_str!("objects.txt")
+        .lines()
+        .filter(|line| !line.starts_with('#'))
+        .filter_map(|it| it.split_once(' '))
+        .collect()
+}
+
+/// Valid objects of one namespace. Their names collide often, and of each key the last one counts.
+fn objects(namespace: &'static str) -> impl Strategy<Value = Vec<String>> {
+    let words = |words: &'static [&'static str]| select(words);
+    let values = (
+        words(TARGETS),
+        words(&["a", "b", "edge"]),
+        words(HOSTS),
+        words(&["bank", "shop", "istio-system"]),
+        words(ADDRESSES),
+        words(&["a", "b"]),
+        words(&["STRICT", "DISABLE"]),
+    );
+    let one =
+        (select(templates()), words(&["a", "b", "istio"]), values).prop_map(move |((kind, rest), name, values)| {
+            let (target, app, host, other, address, named, mode) = values;
+            let pairs = [("TARGET", target), ("APP", app), ("HOST", host), ("NS", other), ("ADDRESS", address)];
+            let pairs = pairs.into_iter().chain([("NAME", named), ("MODE", mode)]);
+            let rest = pairs.fold(rest.to_owned(), |text, (word, value)| text.replace(word, value));
+            let labels = format!("labels: {{kubernetes.io/service-name: {named}}}, name:");
+            ((kind, name), object(kind, &format!("{namespace}/{name}"), &rest).replacen("name:", &labels, 1))
+        });
+    vec(one, 0..40).prop_map(|all| all.into_iter().collect::<BTreeMap<_, _>>().into_values().collect())
+}
+
+/// On Kubernetes it is known which pods have a sidecar.
+fn pods(on_kubernetes: bool) -> Vec<(String, Pod)> {
+    let named = "gateway.networking.k8s.io/gateway-name=a";
+    let pods = [
+        pod("bank/a", &["app=a", named], on_kubernetes),
+        pod("bank/b", &["app=b"], on_kubernetes),
+        pod("bank/edge", &["app=edge", "istio=ingressgateway"], false),
+        pod("shop/a", &["app=a", named], on_kubernetes),
+        pod("istio-system/edge", &["app=edge", "istio=ingressgateway"], false),
+    ];
+    let at = |((key, pod), address): ((String, Pod), &&str)| {
+        let service_account = key.replace('/', "-");
+        (key, Pod { addresses: vec![address.parse().unwrap()], service_account, ..pod })
+    };
+    pods.into_iter().zip(ADDRESSES).map(at).collect()
+}
+
+/// Everything about `bank` that `shop` must not change, as text.
+fn of_bank(inventory: &Inventory) -> String {
+    let (local, found) = (local::build(inventory, &mesh().trust_domain), compiled(inventory));
+    let mut text = String::new();
+    for (key, workload) in local.workloads.iter().filter(|(key, _)| key.starts_with("bank/")) {
+        let config = found.workloads.get(key).cloned().unwrap_or_default();
+        text +=
+            &format!("{workload:?}\n{:?}\n{:?}\n{:?}\n", config.inbound, config.outbound, found.plain_ports.get(key));
+    }
+    for (name, service) in local.services.iter().filter(|(name, _)| name.namespace().as_str() == "bank") {
+        // These rules decide about mTLS for the clients of all namespaces.
+        let rules = found.services.get(name).into_iter().flat_map(|config| &config.destinations);
+        let rules: Vec<_> = rules.filter(|rules| rules.of_service).collect();
+        text += &format!("{name}\n{:?}\n{:?}\n{rules:?}\n", service.endpoints, service.export);
+    }
+    let secrets = found.secrets.iter().flat_map(|(key, shared)| shared.readers.iter().map(move |reader| (key, reader)));
+    for (key, reader) in secrets {
+        assert_eq!(key.split('/').next(), reader.trim_start_matches("edge~").split('/').next(), "{reader} reads {key}");
+    }
+    for (name, service) in local.services.iter().filter(|(name, _)| name.namespace().as_str() == "shop") {
+        for endpoint in &service.endpoints {
+            let Some(owner) = local.pod_addresses.meshed_pod(endpoint.address).filter(|it| it.starts_with("bank/"))
+            else {
+                continue;
+            };
+            let account = endpoint.identity.as_ref().map(|identity| identity.account());
+            assert_eq!(account, Some(owner.replace('/', "-").as_str()), "an endpoint of {name}");
+        }
+    }
+    text
+}
+
+fn run<S: Strategy>(strategy: S, test: impl Fn(S::Value)) {
+    let seed = std::env::var("ISTHMUS_SEED").map_or_else(|_| any_seed(), |seed| seed.parse().unwrap());
+    println!("REPRODUCE WITH: ISTHMUS_SEED={seed} cargo test -p isthmus-config --lib isolation");
+    let config =
+        ProptestConfig { rng_seed: RngSeed::Fixed(seed), failure_persistence: None, ..ProptestConfig::with_cases(128) };
+    let outcome = TestRunner::new(config).run(&strategy, |value| {
+        test(value);
+        Ok(())
+    });
+    outcome.unwrap_or_else(|failure| panic!("{failure}"));
+}
+
+fn any_seed() -> u64 {
+    std::hash::BuildHasher::hash_one(&std::hash::RandomState::new(), 0)
+}
+
+#[test]
+fn the_templates_cover_every_kind_that_a_namespace_can_have() {
+    let covered: BTreeSet<_> = templates().into_iter().map(|(kind, _)| kind).collect();
+    assert_eq!(covered, Kind::ALL.iter().filter(|kind| **kind != Kind::Namespace).map(|kind| kind.as_str()).collect());
+}
+
+#[test]
+fn objects_of_one_namespace_never_change_the_policy_identity_or_mtls_of_another() {
+    run((objects("bank"), objects("shop"), any::<bool>()), |(mut bank, shop, on_kubernetes)| {
+        bank.push(object(
+            "ConfigMap",
+            "istio-system/istio",
+            "data: {mesh: '{defaultConfig: {gatewayTopology: {numTrustedProxies: 2}}}'}",
+        ));
+        let pods = pods(on_kubernetes);
+        let alone = of_bank(&inventory(&bank, &pods));
+        assert_eq!(of_bank(&inventory(&[bank, shop].concat(), &pods)), alone);
+    });
+}
+
+/// Objects are damaged at random. Those that validation still accepts must compile and analyze, and affect nobody else.
+#[test]
+fn no_object_makes_compilation_fail_for_others() {
+    let junk =
+        ["", "*", "~", ".", "/", "a,b", "..", "-", "0", "65536", "4294967296", "-1", "é", "[]", "{}", "null", "::"];
+    let damage = vec((any::<prop::sample::Index>(), select(junk.to_vec())), 40);
+    run((objects("bank"), objects("shop"), damage), |(bank, shop, damage)| {
+        let pods = pods(true);
+        let mut all = inventory(&bank, &pods);
+        let alone = of_bank(&all);
+        for (text, (at, junk)) in shop.iter().zip(damage) {
+            let (head, rest) = text.split_once("'}, ").unwrap();
+            let words: Vec<&str> = rest
+                .split([' ', ',', '[', ']', '{', '}', '\n'])
+                .filter(|it| !it.is_empty() && !it.ends_with(':'))
+                .collect();
+            let rest =
+                if words.is_empty() { rest.to_owned() } else { rest.replacen(at.get(&words), &format!("'{junk}'"), 1) };
+            let read =
+                federation_crds::read_manifests(&format!("{head}'}}, {rest}"), "shop", federation_crds::Purpose::Run);
+            all.manifests.extend(read.manifests);
+        }
+        assert_eq!(of_bank(&all), alone);
+        let local = local::build(&all, &mesh().trust_domain);
+        let cluster = crate::analyze::ClusterManifests {
+            mesh: mesh(),
+            manifests: all.manifests,
+            local,
+            gaps: Default::default(),
+        };
+        let findings = crate::analyze::analyze_mesh(&[cluster]).into_values().flatten();
+        assert_eq!(findings.filter(|it| it.code.0 == "ISM0099" && it.object.namespace == "bank").count(), 0);
+    });
+}
