@@ -45,7 +45,7 @@ pub(crate) struct Arguments {
 /// Runs until it is told to end, and then takes the plugin out of the node's configuration.
 pub(crate) async fn run(arguments: Arguments) -> Result<()> {
     let shutdown = Shutdown::on_signals().context("signals cannot be handled")?;
-    let client = Client::try_default().await.context("the API server is not known\nhint: this runs in a pod")?;
+    let client = apiserver::infer().await.context("the API server is not known\nhint: this runs in a pod")?;
     std::fs::write(capture::CONFIG_FILE, injection::SIDECAR_CONFIG).context(capture::CONFIG_FILE)?;
     copy_plugin(&arguments.bin_dir)?;
     let listener = listen().context(SOCKET)?;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use hub_state::{ClusterRecord, Key, Kind, LeaseRecord, State, Value as Stored};
 use k8s_openapi::jiff::Timestamp;
+use kube::ResourceExt as _;
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
-use kube::{Client, ResourceExt as _};
 use mesh::model::{ClusterName, MeshId};
 use serde_json::{Value, json};
 use tokio::time::{Instant, sleep, timeout};
@@ -32,7 +32,7 @@ type Members = Vec<(ClusterName, ClusterRecord, Option<LeaseRecord>)>;
 /// Runs until it is dropped. Outside Kubernetes it does nothing.
 pub(crate) async fn run(node: Node) {
     let Ok(namespace) = std::env::var(NAMESPACE_VARIABLE) else { return };
-    let client = match Client::try_default().await {
+    let client = match apiserver::infer().await {
         Ok(client) => client,
         Err(error) => return tracing::warn!(%error, "no ClusterProfiles are written: the API server is not known"),
     };

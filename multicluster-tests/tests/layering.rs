@@ -85,6 +85,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
             "kube",
             &[
                 "isthmus-federation-crds",
+                "isthmus-apiserver",
                 "isthmus-agent",
                 "isthmus-cni",
                 "isthmus-hub",
@@ -108,7 +109,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 17] = [
+    let below: [(&str, &[&str]); 18] = [
         ("isthmus-mesh", &[]),
         ("isthmus-telemetry", &["isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
@@ -116,6 +117,7 @@ fn libraries_point_down_only() {
         ("isthmus-config", &["isthmus-federation-crds", "isthmus-mesh"]),
         ("isthmus-api", &["isthmus-mesh"]),
         ("isthmus-identity", &["isthmus-mesh"]),
+        ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-injection", &[]),
         ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),

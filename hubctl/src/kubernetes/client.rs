@@ -22,7 +22,7 @@ pub(crate) async fn connect(context: &str) -> Result<Client> {
         .await
         .with_context(|| format!("context {context} of the kubeconfig is not usable"))?;
     config.connect_timeout = Some(CONNECT_TIMEOUT);
-    Client::try_from(config).with_context(|| format!("context {context} of the kubeconfig is not usable"))
+    apiserver::connect(config).with_context(|| format!("context {context} of the kubeconfig is not usable"))
 }
 
 /// The names of all contexts; none if there is no kubeconfig.
