@@ -30,6 +30,8 @@ pub(crate) struct HubConnector {
     pub(crate) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(crate) client: watch::Sender<Option<HubClient>>,
     pub(crate) mirror: watch::Sender<Option<Arc<HubMirror>>>,
+    /// Whether the last renewal of the cluster's lease succeeded.
+    pub(crate) answers: watch::Sender<bool>,
     pub(crate) metrics: Metrics,
     pub(crate) leadership: Leadership,
     pub(crate) shutdown: CancellationToken,
@@ -48,7 +50,7 @@ impl HubConnector {
         let membership = self.wait_until_joined().await;
         let client = membership.client.clone();
         self.client.send_replace(Some(client.clone()));
-        let lease = keep_lease(client.clone(), self.metrics.clone());
+        let lease = keep_lease(client.clone(), &self.answers, self.metrics.clone());
         tokio::join!(lease, membership.maintain(), self.watch(client));
     }
 
@@ -122,10 +124,12 @@ impl HubConnector {
 }
 
 /// Renews the lease three times per TTL. Every agent of a cluster does: it serves also while none of them leads.
-async fn keep_lease(client: HubClient, metrics: Metrics) {
+async fn keep_lease(client: HubClient, answers: &watch::Sender<bool>, metrics: Metrics) {
     let mut backoff = BACKOFF;
     loop {
-        match client.renew_lease().await {
+        let renewed = client.renew_lease().await;
+        answers.send_if_modified(|answers| std::mem::replace(answers, renewed.is_ok()) != *answers);
+        match renewed {
             Ok(response) => {
                 metrics.renewed();
                 backoff.reset();

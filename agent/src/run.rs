@@ -199,7 +199,8 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
         metrics,
         leadership,
     };
-    hub_tasks.start(&config, &mesh_id, &authority, &stop);
+    let hub_answers = hub_tasks.start(&config, &mesh_id, &authority, &stop);
+    cluster.iter().for_each(|cluster| cluster.start_serving(hub_answers.clone()));
     tokio::spawn(stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
@@ -235,8 +236,15 @@ struct HubTasks {
 }
 
 impl HubTasks {
-    /// Starts what talks to the hub and what reads it.
-    fn start(self, config: &Config, mesh_id: &MeshId, authority: &LiveAuthority, stop: &CancellationToken) {
+    /// Starts what talks to the hub and what reads it. Returns whether the hub answers.
+    fn start(
+        self,
+        config: &Config,
+        mesh_id: &MeshId,
+        authority: &LiveAuthority,
+        stop: &CancellationToken,
+    ) -> watch::Receiver<bool> {
+        let (answers_tx, answers) = watch::channel(false);
         let (client, mirror) = (self.client.subscribe(), self.mirror.subscribe());
         let importer = Importer {
             own: config.cluster.clone(),
@@ -270,11 +278,13 @@ impl HubTasks {
             svid: self.svid,
             client: self.client,
             mirror: self.mirror,
+            answers: answers_tx,
             metrics: self.metrics,
             leadership: self.leadership,
             shutdown: stop.clone(),
         };
         tokio::spawn(connector.run());
+        answers
     }
 }
 

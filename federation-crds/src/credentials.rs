@@ -21,6 +21,11 @@ pub fn secret_name(written: &str) -> &str {
     written.strip_prefix("kubernetes://").unwrap_or(written)
 }
 
+/// Whether a Secret can have this name. No other text may become a part of a request to the API server.
+pub fn is_secret_name(name: &str) -> bool {
+    crate::validate::is_subdomain(name)
+}
+
 /// The Secrets that an object names.
 pub fn credentials(manifest: &Manifest) -> Vec<Credential<'_>> {
     match manifest {

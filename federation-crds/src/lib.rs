@@ -30,7 +30,7 @@ mod suggest;
 mod unsupported_kinds;
 mod validate;
 
-pub use credentials::{Credential, credentials, secret_name};
+pub use credentials::{Credential, credentials, is_secret_name, secret_name};
 pub use error::{ManifestError, ManifestErrors};
 pub use fields::fields;
 pub use manifest::{Kind, Manifest, ManifestKey};

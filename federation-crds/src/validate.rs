@@ -26,7 +26,7 @@ use std::collections::BTreeMap;
 use crate::error::{FieldErrors, ManifestError, ManifestErrors};
 use crate::manifest::{Kind, Manifest};
 
-pub(crate) use rules::is_label;
+pub(crate) use rules::{is_label, is_subdomain};
 
 /// Checks an object that [`parse_manifests`](crate::parse_manifests) did not return. `origin` is part of the errors.
 pub fn validate(manifest: &Manifest, origin: &str) -> Result<(), ManifestErrors> {

@@ -1,6 +1,10 @@
-//! The election of the agent that writes, by the Lease `agent`. The holder renews it; the others only watch it.
+//! The election of the agent that writes, by the Lease `agent`. The holder renews it; the others watch it.
+//!
+//! A holder that is cut off from the hub cannot tell whether the others are too. So it offers the Lease in an annotation,
+//! and releases it when a fit agent answers with another.
 
 mod decide;
+mod fitness;
 
 use std::pin::pin;
 use std::time::{Duration, SystemTime};
@@ -18,10 +22,16 @@ use tokio::sync::watch;
 use tokio::time::{Instant, sleep_until, timeout_at};
 use tokio_stream::StreamExt as _;
 
-use decide::{LEASE_DURATION, Observation, RENEW_DEADLINE, RENEW_INTERVAL, next_claim};
+use decide::{LEASE_DURATION, Observation, RENEW_DEADLINE, RENEW_INTERVAL, Step, next_step};
+use fitness::Fitness;
+pub(crate) use fitness::{Health, Phase, note_loss};
 
 /// The Lease.
 const NAME: &str = "agent";
+/// The annotation with the name of a holder that gives way.
+const OFFERED_BY: &str = "isthmus.dev/offered-by";
+/// The annotation with the name of an agent that asks for the Lease.
+const REQUESTED_BY: &str = "isthmus.dev/requested-by";
 /// The least time between two claims; it grows while they fail.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), RENEW_INTERVAL);
 
@@ -33,6 +43,8 @@ pub(crate) struct Standing {
     /// Since when the API server fails. A watch on a server that hangs looks like one on a quiet cluster; the Lease shows the
     /// difference, because it changes all the time.
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
+    /// Where the agent's tasks report.
+    pub(crate) health: watch::Sender<Health>,
 }
 
 /// What an agent does about the Lease.
@@ -46,7 +58,9 @@ pub(crate) enum LeaseRole {
 
 /// Takes part in the election under the name `own`, and releases the Lease when the agent drains.
 pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shutdown) -> Standing {
+    let health = watch::Sender::default();
     let mut candidate = Candidate {
+        health: health.subscribe(),
         leases: Api::namespaced(client, SYSTEM_NAMESPACE),
         own,
         role,
@@ -56,11 +70,11 @@ pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shu
         holds: watch::Sender::new(false),
         away_since: watch::Sender::new(None),
     };
-    let standing = Standing { holds: candidate.holds.subscribe(), away_since: candidate.away_since.subscribe() };
+    let standing =
+        Standing { holds: candidate.holds.subscribe(), away_since: candidate.away_since.subscribe(), health };
     let draining = shutdown.draining();
     shutdown.spawn(async move {
         draining.run_until_cancelled(Box::pin(candidate.run())).await;
-        candidate.set_renewed(None);
         if let Err(error) = candidate.release().await {
             tracing::info!(%error, "the Lease was not released; it expires");
         }
@@ -72,6 +86,7 @@ struct Candidate {
     leases: Api<Lease>,
     own: String,
     role: LeaseRole,
+    health: watch::Receiver<Health>,
     /// As it was seen last; empty if there is none. A claim names its version, so it fails if this is outdated.
     lease: Lease,
     seen_since: Instant,
@@ -87,7 +102,11 @@ impl Candidate {
         let mut changes = pin!(watch_object(self.leases.clone(), NAME).default_backoff().filter_map(Result::ok));
         let (mut backoff, mut not_before) = (BACKOFF, Instant::now());
         loop {
-            let due = next_claim(&self.own, self.observation(), self.renewed).max(not_before);
+            let fitness = match self.role {
+                LeaseRole::Candidate => self.health.borrow_and_update().fitness(Instant::now()),
+                LeaseRole::Observer => Fitness::Unable,
+            };
+            let (step, due) = next_step(&self.own, self.observation(), self.renewed, fitness);
             tokio::select! {
                 biased;
                 () = sleep_until(self.deadline()), if self.renewed.is_some() => self.set_renewed(None),
@@ -98,12 +117,15 @@ impl Candidate {
                         self.observe(lease);
                     }
                 }
-                () = sleep_until(due) => {
-                    match timeout_at(self.deadline(), self.claim()).await {
+                Ok(()) = self.health.changed() => {}
+                () = sleep_until(due.max(not_before)) => {
+                    match timeout_at(self.deadline(), self.take(step, fitness)).await {
                         Ok(Ok(())) => backoff.reset(),
                         failed => self.report(failed.ok().and_then(Result::err)),
                     }
-                    not_before = Instant::now() + backoff.next_delay(&mut rand::rng());
+                    // After a release the others come first.
+                    let pause = if matches!(step, Step::Release | Step::Read) { RENEW_INTERVAL } else { Duration::ZERO };
+                    not_before = Instant::now() + backoff.next_delay(&mut rand::rng()).max(pause);
                 }
             }
         }
@@ -117,7 +139,10 @@ impl Candidate {
     fn observation(&self) -> Observation<'_> {
         let seconds = self.lease.spec.as_ref().and_then(|spec| u64::try_from(spec.lease_duration_seconds?).ok());
         let duration = seconds.map_or(LEASE_DURATION, Duration::from_secs);
-        Observation { holder: holder(&self.lease), duration, since: self.seen_since }
+        let (holder, annotations) = (holder(&self.lease), self.lease.annotations());
+        let is_offered = annotations.get(OFFERED_BY).is_some_and(|name| name == holder);
+        let is_requested = is_offered && annotations.contains_key(REQUESTED_BY);
+        Observation { holder, duration, since: self.seen_since, is_offered, is_requested }
     }
 
     fn observe(&mut self, lease: Lease) {
@@ -147,12 +172,19 @@ impl Candidate {
         }
     }
 
-    /// Acquires or renews the Lease, or reads it if it has changed meanwhile.
-    async fn claim(&mut self) -> kube::Result<()> {
-        if self.role == LeaseRole::Observer {
-            return self.read().await;
+    /// Writes the Lease, or reads it if it has changed meanwhile.
+    async fn take(&mut self, step: Step, fitness: Fitness) -> kube::Result<()> {
+        let (sent, mut lease) = (Instant::now(), self.lease.clone());
+        match step {
+            Step::Claim => lease = claimed(lease, &self.own, fitness, Timestamp::now()),
+            Step::Request => drop(lease.annotations_mut().insert(REQUESTED_BY.to_owned(), self.own.clone())),
+            Step::Read => return self.read().await,
+            Step::Release => {
+                tracing::warn!(health = ?*self.health.borrow(), "this agent cannot do a leader's work and gives way");
+                self.release().await?;
+                return self.read().await;
+            }
         }
-        let (sent, lease) = (Instant::now(), claimed(self.lease.clone(), &self.own, Timestamp::now()));
         let written = match lease.metadata.resource_version {
             Some(_) => self.leases.replace(NAME, &PostParams::default(), &lease).await,
             None => self.leases.create(&PostParams::default(), &lease).await,
@@ -160,7 +192,7 @@ impl Candidate {
         match written {
             Ok(lease) => {
                 self.observe(lease);
-                self.set_renewed(Some(sent));
+                self.set_renewed((step == Step::Claim).then_some(sent));
                 Ok(())
             }
             Err(kube::Error::Api(status))
@@ -179,7 +211,8 @@ impl Candidate {
     }
 
     /// The Lease is read first, because a claim may have been on its way.
-    async fn release(&self) -> kube::Result<()> {
+    async fn release(&mut self) -> kube::Result<()> {
+        self.set_renewed(None);
         let found = self.leases.get_opt(NAME).await?;
         let Some(mut lease) = found.filter(|lease| holder(lease) == self.own) else { return Ok(()) };
         lease.spec.get_or_insert_default().holder_identity = None;
@@ -192,10 +225,12 @@ fn holder(lease: &Lease) -> &str {
 }
 
 /// The Lease in the hands of `own`.
-fn claimed(mut lease: Lease, own: &str, now: Timestamp) -> Lease {
+fn claimed(mut lease: Lease, own: &str, fitness: Fitness, now: Timestamp) -> Lease {
     lease.metadata.name = Some(NAME.to_owned());
     let labels = [("app.kubernetes.io/part-of", "isthmus"), ("app.kubernetes.io/managed-by", "isthmus-agent")];
     lease.labels_mut().extend(labels.map(|(key, value)| (key.to_owned(), value.to_owned())));
+    lease.annotations_mut().retain(|key, _| key != OFFERED_BY && key != REQUESTED_BY);
+    lease.annotations_mut().extend((fitness == Fitness::Impaired).then(|| (OFFERED_BY.to_owned(), own.to_owned())));
     let spec = lease.spec.get_or_insert_default();
     if spec.holder_identity.replace(own.to_owned()).as_deref() != Some(own) {
         spec.acquire_time = Some(MicroTime(now));

@@ -8,7 +8,7 @@ use telemetry::Shutdown;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::lease::{self, LeaseRole, Standing};
+use super::lease::{self, Health, LeaseRole, Standing};
 use super::state::StateSecrets;
 use crate::leadership::{Leadership, until, while_leading};
 
@@ -19,6 +19,8 @@ pub(crate) struct AgentReplica {
     pub(crate) leadership: Leadership,
     /// Since when the API server does not answer.
     pub(crate) away_since: watch::Receiver<Option<SystemTime>>,
+    /// Decides whether it should lead.
+    pub(crate) health: watch::Sender<Health>,
     _tasks: [AbortOnDropHandle<()>; 2],
 }
 
@@ -31,7 +33,7 @@ impl AgentReplica {
         secrets: &Arc<StateSecrets>,
         shutdown: &Shutdown,
     ) -> Self {
-        let Standing { holds, away_since } = lease::start(client, name, role, shutdown);
+        let Standing { holds, away_since, health } = lease::start(client, name, role, shutdown);
         let (leads_tx, leads) = watch::channel(false);
         let followed = Arc::clone(secrets);
         let tasks = [
@@ -39,7 +41,7 @@ impl AgentReplica {
             tokio::spawn(lead(holds, Arc::clone(secrets), leads_tx)),
         ];
         let leadership = Leadership::new(leads.clone(), secrets.versions());
-        Self { leads, leadership, away_since, _tasks: tasks.map(AbortOnDropHandle::new) }
+        Self { leads, leadership, away_since, health, _tasks: tasks.map(AbortOnDropHandle::new) }
     }
 }
 

@@ -12,11 +12,12 @@ use mesh::model::{ClusterName, MeshId, TrustDomain};
 use telemetry::Shutdown;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::imports::{self, ClustersetAddresses, ImportSources};
 use super::join::Joiner;
-use super::lease::LeaseRole;
+use super::lease::{Health, LeaseRole, Phase, note_loss};
 use super::replica::AgentReplica;
 use super::state::{SecretsError, StateSecrets};
 use super::status::{self, InForce, StatusSources};
@@ -87,7 +88,7 @@ impl Cluster {
     /// Restores the agent's state and makes the cluster a member, however long that takes. `None` at shutdown.
     pub(crate) async fn open(config: &Config, shutdown: &Shutdown) -> Result<Option<Self>, ClusterError> {
         let stop = &shutdown.draining();
-        let client = Client::try_default().await.map_err(ClusterError::Client)?;
+        let client = apiserver::infer().await.map_err(ClusterError::Client)?;
         let Some(secrets) = StateSecrets::open(client.clone(), &config.data_dir, stop).await? else { return Ok(None) };
         let state = replicate(&config.data_dir, Arc::<StateSecrets>::clone(&secrets));
         if config.join.is_none() && !hub_client::MemberFile::path(&config.data_dir).exists() {
@@ -101,6 +102,7 @@ impl Cluster {
         let (cluster, data_dir) = (config.cluster.clone(), config.data_dir.clone());
         let joiner = Joiner { cluster, file: config.join.clone().unwrap_or_default(), data_dir, secrets };
         let joined = stop.run_until_cancelled(joiner.run(&replica)).await;
+        replica.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
         Ok(joined.map(|()| Self { client, name, _state: state, replica, objects: watch::Sender::new(Arc::default()) }))
     }
 
@@ -112,6 +114,11 @@ impl Cluster {
     /// The objects as they are read.
     pub(crate) fn objects(&self) -> watch::Receiver<Arc<Objects>> {
         self.objects.subscribe()
+    }
+
+    /// The agent serves. From now on the hub and the watches decide whether it should lead.
+    pub(crate) fn start_serving(&self, hub_answers: watch::Receiver<bool>) {
+        tokio::spawn(report_health(hub_answers, self.objects(), self.replica.health.clone()));
     }
 
     /// What a rotation of the CA reads and writes.
@@ -199,6 +206,25 @@ impl Cluster {
                 tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
             }
         });
+    }
+}
+
+async fn report_health(
+    mut hub_answers: watch::Receiver<bool>,
+    mut objects: watch::Receiver<Arc<Objects>>,
+    health: watch::Sender<Health>,
+) {
+    loop {
+        let (hub, watches) = (*hub_answers.borrow_and_update(), objects.borrow_and_update().lost_since.is_none());
+        health.send_if_modified(|health| {
+            let began = std::mem::replace(&mut health.phase, Phase::Serving) != Phase::Serving;
+            began | note_loss(&mut health.hub_lost, !hub) | note_loss(&mut health.watch_lost, !watches)
+        });
+        tokio::select! {
+            Ok(()) = hub_answers.changed() => {}
+            Ok(()) = objects.changed() => {}
+            else => return,
+        }
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Invariants:
 //! * Lost contact deletes nothing: what was last seen stays in force until a complete list says otherwise.
-//! * Nothing is handed over until every kind was listed once.
+//! * Nothing is handed over until every kind was listed once. Secrets, which users name, delay that only briefly.
 //! * Of Secrets, only those are read that the configuration names.
 //!
 //! [`observed`] is the pure state, [`follow`] feeds it, and [`objects`] is the result.
@@ -16,42 +16,32 @@ mod observed;
 mod pace;
 mod pods;
 mod read;
+mod secrets;
 mod target;
+mod tasks;
 
 use std::collections::BTreeMap;
-use std::future::{Ready, ready};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use config::Inventory;
-use config::mesh_config::ROOT_NAMESPACE;
-use config::resolve::secrets::{self, WantedSecrets};
+use config::resolve::secrets::{WantedSecrets, wanted};
 use federation_crds::Kind;
-use k8s_openapi::api::core::v1::{Node, Pod};
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::core::{DynamicObject, PartialObjectMeta};
-use kube::runtime::watcher::Config;
-use kube::{Api, Client, ResourceExt as _};
+use kube::Client;
 use tokio::sync::{mpsc, watch};
-use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::metrics::Metrics;
-use follow::{Reports, follow};
 use observed::{Change, Content, Observed};
 use pace::Pace;
-use pods::PodRecord;
-use read::Read;
 use target::Watch;
+use tasks::Tasks;
 
 pub(crate) use objects::Objects;
 
-/// Leaves out what the agent itself writes for the imports of other clusters.
-const NOT_OURS: &str = "app.kubernetes.io/managed-by!=isthmus-agent";
-/// Leaves out the Secrets of the mesh itself: no Gateway may serve them.
-const NOT_OF_THE_MESH: &str = "app.kubernetes.io/part-of!=isthmus";
+/// How long the first inventory waits for Secrets once everything else is known.
+const SECRETS_GRACE: Duration = Duration::from_secs(15);
 /// Changes that wait to be taken over. Tasks wait while they are more.
 const PENDING_CHANGES: usize = 256;
 /// How often the metric of the age is renewed while the contact is lost.
@@ -67,7 +57,7 @@ pub(crate) async fn run(
     shutdown: CancellationToken,
 ) {
     let (changes_tx, mut changes) = mpsc::channel(PENDING_CHANGES);
-    let mut tasks = Tasks { client, changes: changes_tx, running: BTreeMap::new(), started: 0 };
+    let mut tasks = Tasks::new(client, changes_tx);
     let mut observed = Observed::default();
     let mut source = Source::default();
     let mut pace = Pace::default();
@@ -93,13 +83,16 @@ pub(crate) async fn run(
             }
             () = pace.due() => {
                 pace.handle_update(Instant::now());
+                if source.is_overdue() {
+                    observed.give_up_on_secrets(source.wanted(&observed).into_keys());
+                }
                 source.update(&mut observed);
                 let wanted = source.wanted(&observed);
                 for watch in tasks.reconcile(&wanted) {
                     observed.remove(&watch);
                     pace.handle_change(Instant::now());
                 }
-                source.complete |= observed.is_complete(wanted.keys());
+                source.check_complete(&observed, &wanted);
                 let next = Objects {
                     inventory: source.complete.then(|| Arc::clone(&source.inventory)),
                     lost_since: observed.lost_since().into_iter().chain(*away_since.borrow()).min(),
@@ -108,7 +101,12 @@ pub(crate) async fn run(
                 objects.send_replace(Arc::new(next));
             }
             Ok(()) = away_since.changed() => pace.handle_change(Instant::now()),
-            _ = age.tick() => metrics.source_age(objects.borrow().lost_since),
+            _ = age.tick() => {
+                metrics.source_age(objects.borrow().lost_since);
+                if source.is_overdue() {
+                    pace.handle_change(Instant::now());
+                }
+            }
         }
     }
 }
@@ -132,6 +130,8 @@ struct Source {
     secrets: WantedSecrets,
     /// Whether everything was known once.
     complete: bool,
+    /// Since when everything but Secrets is known.
+    listed_at: Option<Instant>,
 }
 
 impl Source {
@@ -141,11 +141,26 @@ impl Source {
         }
         self.revision = observed.revision();
         let inventory = objects::inventory(observed, &self.inventory);
-        self.secrets = secrets::wanted(&inventory);
+        self.secrets = wanted(&inventory);
         // Readers compile only if it is another one.
         if inventory != *self.inventory {
             self.inventory = Arc::new(inventory);
         }
+    }
+
+    fn check_complete(&mut self, observed: &Observed, wanted: &BTreeMap<Watch, &'static str>) {
+        if self.complete {
+            return;
+        }
+        self.complete = observed.is_complete(wanted.keys());
+        if observed.is_complete(wanted.keys().filter(|watch| !watch.is_secret())) {
+            self.listed_at.get_or_insert_with(Instant::now);
+        }
+    }
+
+    /// Whether the first inventory has waited long enough for Secrets.
+    fn is_overdue(&self) -> bool {
+        !self.complete && self.listed_at.is_some_and(|at| at.elapsed() >= SECRETS_GRACE)
     }
 
     /// The watches that the agent needs, each with the version in which its objects are read.
@@ -161,94 +176,6 @@ impl Source {
         });
         built_in.chain(secrets).map(|watch| (watch, "v1")).chain(custom).collect()
     }
-}
-
-/// The tasks that follow the API server.
-struct Tasks {
-    client: Client,
-    changes: mpsc::Sender<(u64, Change)>,
-    running: BTreeMap<Watch, Task>,
-    /// How many were ever started.
-    started: u64,
-}
-
-struct Task {
-    id: u64,
-    /// The version in which it reads the objects.
-    version: &'static str,
-    _handle: AbortOnDropHandle<()>,
-}
-
-impl Tasks {
-    /// Starts what is missing and stops what is not wanted; returns the watches that ended.
-    fn reconcile(&mut self, wanted: &BTreeMap<Watch, &'static str>) -> Vec<Watch> {
-        let ended =
-            self.running.extract_if(.., |watch, _| !wanted.contains_key(watch)).map(|(watch, _)| watch).collect();
-        for (watch, version) in wanted {
-            // The objects of another version replace the present ones when they are listed.
-            if self.running.get(watch).is_none_or(|task| task.version != *version) {
-                self.started += 1;
-                let reports = Reports { task: self.started, changes: self.changes.clone() };
-                let handle = AbortOnDropHandle::new(start(watch, version, &self.client, reports));
-                self.running.insert(watch.clone(), Task { id: self.started, version, _handle: handle });
-            }
-        }
-        ended
-    }
-
-    fn watch_of(&self, task: u64) -> Option<&Watch> {
-        self.running.iter().find(|(_, running)| running.id == task).map(|(watch, _)| watch)
-    }
-}
-
-/// Starts the task of a watch.
-fn start(watch: &Watch, version: &str, client: &Client, reports: Reports) -> JoinHandle<()> {
-    let (config, not_ours) = (Config::default(), Config::default().labels(NOT_OURS));
-    let owned = client.clone();
-    match watch {
-        Watch::Definitions => {
-            let read = move |definition: PartialObjectMeta<CustomResourceDefinition>| {
-                let client = owned.clone();
-                async move { follow::definition(&client, &definition.name_any()).await }
-            };
-            tokio::spawn(follow(Api::all(client.clone()), config, reports, read))
-        }
-        Watch::Nodes => {
-            let read = |node: PartialObjectMeta<Node>| Ok(Some(read::node(&node)));
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read)))
-        }
-        Watch::Pods => {
-            let read = |pod: Pod| Ok(PodRecord::read(pod).map(Content::Pod));
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read)))
-        }
-        Watch::Manifests(Kind::Service) => {
-            tokio::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::service)))
-        }
-        Watch::Manifests(Kind::EndpointSlice) => {
-            tokio::spawn(follow(Api::all(owned), not_ours, reports, at_once(read::endpoint_slice)))
-        }
-        Watch::Manifests(Kind::ConfigMap) => {
-            let config = config.fields("metadata.name=istio");
-            tokio::spawn(follow(Api::namespaced(owned, ROOT_NAMESPACE), config, reports, at_once(read::config_map)))
-        }
-        Watch::Manifests(Kind::Namespace) => {
-            tokio::spawn(follow(Api::all(owned), config, reports, at_once(read::namespace)))
-        }
-        Watch::Manifests(kind) => {
-            let (kind, resource) = (*kind, kind.descriptor().resource(version));
-            let read = at_once(move |object: DynamicObject| read::custom(kind, object));
-            tokio::spawn(follow(Api::all_with(owned, &resource), config, reports, read))
-        }
-        Watch::Secret { namespace, name } => {
-            let config = config.fields(&format!("metadata.name={name}")).labels(NOT_OF_THE_MESH);
-            tokio::spawn(follow(Api::namespaced(owned, namespace), config, reports, at_once(read::secret)))
-        }
-    }
-}
-
-/// A reader that needs nothing but the object.
-fn at_once<K>(read: impl Fn(K) -> Read) -> impl Fn(K) -> Ready<Result<Read, kube::Error>> {
-    move |object| ready(Ok(read(object)))
 }
 
 #[cfg(test)]

@@ -14,7 +14,10 @@ pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
     security::dry_run(manifest, errors);
     match manifest {
         Manifest::VirtualService(object) => virtual_service::check(&object.spec, errors),
-        Manifest::DestinationRule(object) => destination_rule::check(&object.spec, errors),
+        Manifest::DestinationRule(object) => {
+            destination_rule::check(&object.spec, errors);
+            destination_rule::secret_names(manifest, errors);
+        }
         Manifest::Gateway(object) => listeners::gateway(&object.spec, errors),
         Manifest::Sidecar(object) => listeners::sidecar(&object.spec, errors),
         Manifest::ServiceEntry(object) => listeners::service_entry(&object.spec, errors),

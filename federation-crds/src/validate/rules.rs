@@ -58,7 +58,7 @@ pub(super) fn subdomain(value: &str) -> ValidationResult {
     )
 }
 
-fn is_subdomain(value: &str) -> bool {
+pub(crate) fn is_subdomain(value: &str) -> bool {
     value.len() <= 253 && value.split('.').all(is_subdomain_part)
 }
 

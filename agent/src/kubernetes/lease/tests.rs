@@ -82,3 +82,47 @@ async fn an_agent_of_a_further_revision_leaves_a_free_lease_alone() {
     assert_eq!(server.object(LEASE), None);
     assert_eq!((*observer.holds.borrow(), *observer.away_since.borrow()), (false, None));
 }
+
+fn serving(server: &ApiServer, name: &str) -> (Standing, Shutdown) {
+    let agent = candidate(server, name);
+    agent.0.health.send_modify(|health| health.phase = Phase::Serving);
+    agent
+}
+
+fn lose_hub(agent: &Standing, is_lost: bool) {
+    agent.health.send_if_modified(|health| note_loss(&mut health.hub_lost, is_lost));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_holder_that_alone_cannot_reach_the_hub_hands_the_lease_over() {
+    let server = ApiServer::default();
+    let (mut first, _first) = serving(&server, "a");
+    time_until(&mut first, true).await;
+    let (mut second, _second) = serving(&server, "b");
+    [&first, &second].into_iter().for_each(|agent| lose_hub(agent, true));
+    sleep(Duration::from_secs(600)).await;
+    assert!(!first.holds.has_changed().expect("it runs"), "nobody would do better");
+
+    lose_hub(&second, false);
+    assert!(time_until(&mut second, true).await < Duration::from_secs(10));
+    assert!(!*first.holds.borrow());
+    lose_hub(&first, false);
+    lose_hub(&second, true);
+    sleep(Duration::from_secs(10)).await;
+    lose_hub(&second, false);
+    sleep(Duration::from_secs(600)).await;
+    assert!(!second.holds.has_changed().expect("it runs"), "a short loss changes nothing");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_agent_that_does_not_become_ready_gives_the_lease_up() {
+    let server = ApiServer::default();
+    let (mut stuck, _stuck) = candidate(&server, "a");
+    time_until(&mut stuck, true).await;
+    stuck.health.send_modify(|health| health.phase = Phase::Starting(Instant::now()));
+    assert!(time_until(&mut stuck, false).await < Duration::from_secs(40));
+    sleep(Duration::from_secs(600)).await;
+    assert!(!stuck.holds.has_changed().expect("it runs"));
+    stuck.health.send_modify(|health| health.phase = Phase::Serving);
+    assert!(time_until(&mut stuck, true).await <= RENEW_INTERVAL);
+}

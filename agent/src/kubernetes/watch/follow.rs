@@ -18,10 +18,10 @@ use super::observed::{Change, Content, Loss};
 use super::read::Read;
 
 /// Delays before a failed watch begins again.
-const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), LONGEST_DELAY);
-const LONGEST_DELAY: Duration = Duration::from_secs(30);
+pub(super) const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), LONGEST_DELAY);
+pub(super) const LONGEST_DELAY: Duration = Duration::from_secs(30);
 /// A server that takes longer for the next page of a list hangs.
-const PAGE_TIMEOUT: Duration = Duration::from_secs(60);
+pub(super) const PAGE_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// Where a task reports to.
 #[derive(Debug, Clone)]
@@ -33,7 +33,7 @@ pub(super) struct Reports {
 
 impl Reports {
     /// Waits while the receiver is busy. Once it is gone, the task is about to be aborted.
-    async fn send(&self, change: Change) {
+    pub(super) async fn send(&self, change: Change) {
         drop(self.changes.send((self.task, change)).await);
     }
 }
@@ -73,9 +73,9 @@ where
             false => Ok(events.next().await),
         };
         let change = match event {
-            Err(_) => return Loss { error: "the API server does not answer".to_owned(), forbidden: false },
-            Ok(None) => return Loss { error: "the API server ended the watch".to_owned(), forbidden: false },
-            Ok(Some(Err(error))) => return describe(&error),
+            Err(_) => return Loss::timed_out(),
+            Ok(None) => return Loss::ended(),
+            Ok(Some(Err(error))) => return Loss::of(&error),
             Ok(Some(Ok(Event::Init))) => {
                 listing = true;
                 Change::List
@@ -89,7 +89,7 @@ where
                 let key = key(&object);
                 match read(object).await {
                     Ok(read) => Change::Set(key, read),
-                    Err(error) => return describe(&watcher::Error::WatchFailed(error)),
+                    Err(error) => return Loss::of_request(error),
                 }
             }
         };
@@ -114,25 +114,39 @@ fn key(object: &impl Resource) -> String {
     }
 }
 
-fn describe(error: &watcher::Error) -> Loss {
-    let status = match error {
-        watcher::Error::InitialListFailed(kube::Error::Api(status))
-        | watcher::Error::WatchStartFailed(kube::Error::Api(status))
-        | watcher::Error::WatchFailed(kube::Error::Api(status))
-        | watcher::Error::WatchError(status) => status,
-        other => {
-            // The errors around the first one only name the layers of the client.
-            let mut cause: &dyn std::error::Error = other;
-            while let Some(source) = cause.source() {
-                cause = source;
+impl Loss {
+    pub(super) fn timed_out() -> Self {
+        Self { error: "the API server does not answer".to_owned(), forbidden: false }
+    }
+
+    pub(super) fn ended() -> Self {
+        Self { error: "the API server ended the watch".to_owned(), forbidden: false }
+    }
+
+    pub(super) fn of_request(error: kube::Error) -> Self {
+        Self::of(&watcher::Error::WatchFailed(error))
+    }
+
+    pub(super) fn of(error: &watcher::Error) -> Self {
+        let status = match error {
+            watcher::Error::InitialListFailed(kube::Error::Api(status))
+            | watcher::Error::WatchStartFailed(kube::Error::Api(status))
+            | watcher::Error::WatchFailed(kube::Error::Api(status))
+            | watcher::Error::WatchError(status) => status,
+            other => {
+                // The errors around the first one only name the layers of the client.
+                let mut cause: &dyn std::error::Error = other;
+                while let Some(source) = cause.source() {
+                    cause = source;
+                }
+                return Self { error: format!("the API server cannot be read: {cause}"), forbidden: false };
             }
-            return Loss { error: format!("the API server cannot be read: {cause}"), forbidden: false };
-        }
-    };
-    let forbidden = status.is_forbidden();
-    let hint = match forbidden {
-        true => "\nhint: give the service account of the agent a role with the verbs get, list and watch for them",
-        false => "",
-    };
-    Loss { error: format!("the API server refuses: {}{hint}", status.message), forbidden }
+        };
+        let forbidden = status.is_forbidden();
+        let hint = match forbidden {
+            true => "\nhint: give the service account of the agent a role with the verbs get, list and watch for them",
+            false => "",
+        };
+        Self { error: format!("the API server refuses: {}{hint}", status.message), forbidden }
+    }
 }

@@ -56,6 +56,11 @@ pub(super) fn inventory(observed: &mut Observed, previous: &Inventory) -> Invent
 fn lost(observed: &Observed) -> Vec<LostObject> {
     let mut lost = Vec::new();
     for (watch, watched) in observed.watches() {
+        if let (Watch::Secret { namespace, name }, true) = (watch, watched.is_overdue) {
+            let object = ObjectRef { kind: "Secret".into(), namespace: namespace.clone(), name: name.clone() };
+            let error = format!("{object} could not be read when the agent started");
+            lost.push(LostObject { object: Some(object), error, is_of_tenant: true });
+        }
         let Watch::Manifests(kind) = watch else { continue };
         lost.extend(watched.objects.iter().filter_map(|(key, object)| {
             let (error, (namespace, name)) = (object.lost()?.to_owned(), key.split_once('/')?);

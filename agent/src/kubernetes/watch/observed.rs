@@ -64,6 +64,8 @@ pub(super) struct Watched {
     pub(super) listed: bool,
     /// Set while the watch fails: since when, and the last reason.
     pub(super) lost: Option<(SystemTime, Loss)>,
+    /// The agent went on without knowing these objects, and does not know them yet.
+    pub(super) is_overdue: bool,
 }
 
 /// An object that the mesh uses, or would.
@@ -89,9 +91,21 @@ impl Observed {
     /// Takes over a change; returns whether anything that readers see is different.
     pub(super) fn handle(&mut self, watch: &Watch, change: Change, now: SystemTime) -> bool {
         let watched = self.watches.entry(watch.clone()).or_default();
-        let (content, status) = watched.handle(change, now);
+        let (mut content, status) = watched.handle(change, now);
+        if watched.is_overdue && watched.is_known(watch) {
+            (watched.is_overdue, content) = (false, true);
+        }
         self.revision += u64::from(content);
         content || status
+    }
+
+    /// Lets those of these Secrets that are not known count as complete.
+    pub(super) fn give_up_on_secrets(&mut self, watches: impl Iterator<Item = Watch>) {
+        for watch in watches.filter(Watch::is_secret) {
+            let watched = self.watches.entry(watch.clone()).or_default();
+            watched.is_overdue = !watched.is_known(&watch);
+            self.revision += 1;
+        }
     }
 
     /// Forgets a watch that nobody needs any more, and its objects.
@@ -128,7 +142,8 @@ impl Observed {
 
     /// Whether everything that these watches read is known. Secrets that nobody lets the agent read count as absent.
     pub(super) fn is_complete<'a>(&self, mut watches: impl Iterator<Item = &'a Watch>) -> bool {
-        watches.all(|watch| self.watches.get(watch).is_some_and(|watched| watched.is_known(watch)))
+        watches
+            .all(|watch| self.watches.get(watch).is_some_and(|watched| watched.is_known(watch) || watched.is_overdue))
     }
 
     /// Since when the agent has lost sight of a part of the cluster.
@@ -205,7 +220,7 @@ impl Watched {
     }
 
     fn is_denied(&self, watch: &Watch) -> bool {
-        matches!(watch, Watch::Secret { .. }) && self.lost.as_ref().is_some_and(|(_, loss)| loss.forbidden)
+        watch.is_secret() && self.lost.as_ref().is_some_and(|(_, loss)| loss.forbidden)
     }
 }
 

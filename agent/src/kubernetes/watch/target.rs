@@ -20,6 +20,12 @@ pub(super) enum Watch {
     },
 }
 
+impl Watch {
+    pub(super) fn is_secret(&self) -> bool {
+        matches!(self, Self::Secret { .. })
+    }
+}
+
 /// The plural of the kind, as in `kubectl get`.
 impl fmt::Display for Watch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use federation_crds::{Credential, Manifest, Secret, credentials, secret_name};
+use federation_crds::{Credential, Manifest, Secret, credentials, is_secret_name, secret_name};
 use mesh::model::SYSTEM_NAMESPACE;
 
 use super::gateways::{Gateways, Proxy};
@@ -42,7 +42,8 @@ pub(crate) struct ResolvedSecret<'a> {
     pub(crate) secret: Option<&'a Secret>,
 }
 
-/// The Secrets that the objects of a cluster name, whether they exist or not. No others need to be read.
+/// The Secrets that the objects of a cluster name, whether they exist or not. No others need to be read, and each
+/// name is one that a Secret can have.
 pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
     let scoping = Scoping::new(&inventory.manifests, &config);
@@ -52,7 +53,8 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let proxies = pods.map(|(key, pod)| Proxy::new(key, &pod.labels, &inventory.pods));
     let mut wanted = WantedSecrets::new();
     let mut add = |namespace: &str, name: String| {
-        if namespace != SYSTEM_NAMESPACE || !OF_THE_CA.contains(&name.as_str()) {
+        let is_of_the_ca = namespace == SYSTEM_NAMESPACE && OF_THE_CA.contains(&name.as_str());
+        if is_secret_name(&name) && !is_of_the_ca {
             wanted.entry(namespace.to_owned()).or_default().insert(name);
         }
     };

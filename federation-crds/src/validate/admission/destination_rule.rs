@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use crate::credentials::{Credential, credentials};
 use crate::error::FieldErrors;
 use crate::istio::destination_rule::{ConnectionPool, DestinationRuleSpec, LoadBalancer};
+use crate::manifest::Manifest;
 use crate::validate::destination_rule::load_balancer::{TOPOLOGY, check_failover};
+use crate::validate::rules;
 
 pub(super) fn check(spec: &DestinationRuleSpec, errors: &mut FieldErrors) {
     for (path, policy) in spec.policies() {
@@ -17,6 +20,14 @@ pub(super) fn check(spec: &DestinationRuleSpec, errors: &mut FieldErrors) {
         {
             balancer(&format!("{path}.loadBalancer"), load_balancer, errors);
             pool(&format!("{path}.connectionPool"), connection_pool, errors);
+        }
+    }
+}
+
+pub(super) fn secret_names(rule: &Manifest, errors: &mut FieldErrors) {
+    for Credential { path, name, .. } in credentials(rule) {
+        if let Err(wrong) = rules::subdomain(name) {
+            errors.add(path, wrong.message, "name one Secret; it can hold the certificate, the key and ca.crt");
         }
     }
 }

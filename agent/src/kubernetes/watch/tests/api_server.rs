@@ -9,7 +9,7 @@ use http::{Request, Response, StatusCode};
 use http_body::Frame;
 use http_body_util::StreamBody;
 use kube::Client;
-use kube::client::Body;
+use kube::client::{Body, ClientBuilder};
 use serde_json::{Value, json};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use tokio_stream::wrappers::UnboundedReceiverStream;
@@ -31,6 +31,10 @@ struct State {
     oldest: usize,
     watchers: Vec<Watcher>,
     forbidden: BTreeSet<String>,
+    /// Names that may be read in a collection that is forbidden.
+    granted: BTreeSet<String>,
+    /// Collections for which the server has an internal error.
+    broken: BTreeSet<String>,
     away: bool,
     /// The paths and queries of all requests.
     requests: Vec<String>,
@@ -53,6 +57,8 @@ struct Query {
     collection: String,
     namespace: Option<String>,
     name: Option<String>,
+    /// It is for one object, not for a list.
+    is_single: bool,
 }
 
 impl ApiServer {
@@ -62,7 +68,7 @@ impl ApiServer {
             let answer = server.answer(&request);
             async move { answer.ok_or_else(|| std::io::Error::from(std::io::ErrorKind::ConnectionRefused)) }
         });
-        Client::new(service, "default")
+        apiserver::build(ClientBuilder::new(service, "default"))
     }
 
     /// Creates or replaces an object, such as one of `/api/v1/pods`.
@@ -90,6 +96,25 @@ impl ApiServer {
             true => drop(state.forbidden.insert(collection.to_owned())),
             false => drop(state.forbidden.remove(collection)),
         }
+    }
+
+    /// Allows requests for one name although its collection is forbidden.
+    pub(super) fn grant(&self, name: &str) {
+        self.state().granted.insert(name.to_owned());
+    }
+
+    /// Answers every request for a collection with 500, or no more.
+    pub(super) fn fail(&self, collection: &str, broken: bool) {
+        let mut state = self.state();
+        match broken {
+            true => drop(state.broken.insert(collection.to_owned())),
+            false => drop(state.broken.remove(collection)),
+        }
+    }
+
+    /// How many watches of a collection are open. Each is a socket.
+    pub(super) fn watches(&self, collection: &str) -> usize {
+        self.state().watchers.iter().filter(|it| it.query.collection == collection && !it.events.is_closed()).count()
     }
 
     /// Cuts all watches and refuses connections, or takes them again.
@@ -123,14 +148,19 @@ impl ApiServer {
         let (events, answer) = unbounded_channel();
         let mut status = StatusCode::OK;
         let query = Query::read(path, arguments);
-        if state.forbidden.contains(&query.collection) {
-            status = StatusCode::FORBIDDEN;
-            let message = format!("{} is forbidden", query.collection);
-            drop(
-                events.send(Ok(line(
-                    &json!({"status": "Failure", "code": 403, "reason": "Forbidden", "message": message}),
-                ))),
-            );
+        let is_granted = query.name.as_ref().is_some_and(|name| state.granted.contains(name));
+        let mut refuse = |code: StatusCode, reason: &str| {
+            status = code;
+            let message = format!("{} is {}", query.collection, reason.to_lowercase());
+            let body = json!({"status": "Failure", "code": code.as_u16(), "reason": reason, "message": message});
+            drop(events.send(Ok(line(&body))));
+        };
+        if query.name.as_ref().is_some_and(|name| name.contains('%')) {
+            refuse(StatusCode::BAD_REQUEST, "BadRequest");
+        } else if state.broken.contains(&query.collection) {
+            refuse(StatusCode::INTERNAL_SERVER_ERROR, "InternalError");
+        } else if state.forbidden.contains(&query.collection) && !is_granted {
+            refuse(StatusCode::FORBIDDEN, "Forbidden");
         } else if let Some(since) = argument(arguments, "resourceVersion").filter(|_| arguments.contains("watch=true"))
         {
             let since: usize = since.parse().expect("a resource version");
@@ -148,17 +178,21 @@ impl ApiServer {
             let objects = state.collections.get(&query.collection).into_iter().flatten();
             let mut objects =
                 objects.filter(|(key, _)| query.matches(&query.collection, key)).map(|(_, object)| object);
-            let answer = match path.starts_with(&format!("{}/", query.collection)) {
-                true => objects.next().expect("an object of that name").clone(),
+            let answer = match query.is_single {
+                true => objects.next().cloned(),
                 false => {
                     let metadata = json!({"resourceVersion": state.history.len().to_string()});
-                    json!({"metadata": metadata, "items": objects.collect::<Vec<_>>()})
+                    Some(json!({"metadata": metadata, "items": objects.collect::<Vec<_>>()}))
                 }
             };
-            drop(events.send(Ok(line(&answer))));
+            match answer {
+                Some(answer) => drop(events.send(Ok(line(&answer)))),
+                None => refuse(StatusCode::NOT_FOUND, "NotFound"),
+            }
         }
         let mut answer = Response::new(StreamBody::new(UnboundedReceiverStream::new(answer)));
         *answer.status_mut() = status;
+        answer.headers_mut().insert("content-type", http::HeaderValue::from_static("application/json"));
         Some(answer)
     }
 
@@ -182,14 +216,18 @@ impl Query {
         let (version, rest) = parts.split_at(if parts[0] == "api" { 2 } else { 3 });
         let (namespace, plural, name) = match rest {
             ["namespaces", namespace, plural] => (Some((*namespace).to_owned()), *plural, None),
+            ["namespaces", namespace, plural, name] => {
+                (Some((*namespace).to_owned()), *plural, Some((*name).to_owned()))
+            }
             [plural, name] => (None, *plural, Some((*name).to_owned())),
             [plural] => (None, *plural, None),
             other => panic!("{other:?} is no path of a list"),
         };
         let selected =
             argument(arguments, "fieldSelector").and_then(|selector| selector.strip_prefix("metadata.name%3D"));
+        let is_single = name.is_some();
         let name = name.or_else(|| selected.map(str::to_owned));
-        Self { collection: format!("/{}/{plural}", version.join("/")), namespace, name }
+        Self { collection: format!("/{}/{plural}", version.join("/")), namespace, name, is_single }
     }
 
     fn matches(&self, collection: &str, key: &str) -> bool {
