@@ -99,11 +99,13 @@ impl Compiler {
         workloads::select(&mut self.local, &self.sources, &keys);
         self.configured = config::compile(&self.input());
         self.listeners = allocate(&unmeshed_ports(&self.configured, &self.sources));
-        let configs = std::mem::take(&mut self.configured.workloads);
+        let mut configs = std::mem::take(&mut self.configured.workloads);
+        let losses = self.sources.content.losses();
+        lost::close(&mut configs, &keys, &losses);
+        self.snapshot.held = lost::held(&losses);
         workloads::put(&mut self.snapshot, &self.sources, &mut self.local, configs, &keys);
         add_configured(&mut self.snapshot, &self.configured);
         self.addresses.touch(addresses_of(&self.sources, &keys));
-        lost::hold(&mut self.snapshot, &self.sources.content.inventory);
         self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect());
     }
 
@@ -113,6 +115,7 @@ impl Compiler {
         if sources.accepted != self.sources.accepted && imported(sources) != self.imported {
             return None;
         }
+        let losses = Some(sources.content.losses()).filter(|losses| lost::held(losses) == self.snapshot.held)?;
         let before = self.configure(&workloads)?;
         self.addresses
             .touch(sources.content.local.pod_addresses.changed_since(&self.sources.content.local.pod_addresses));
@@ -120,7 +123,7 @@ impl Compiler {
         self.sources = sources.clone();
         let touched = services.iter().filter_map(|name| sources.content.local.services.get_key_value(name));
         self.local.services.extend(touched.map(|(name, service)| (name.clone(), service.clone())));
-        let after = self.configure(&workloads).filter(|after| after.findings == before.findings)?;
+        let mut after = self.configure(&workloads).filter(|after| after.findings == before.findings)?;
 
         // Clients learn from its endpoints where a workload accepts no mTLS.
         for key in changed_keys(&before.plain_ports, &after.plain_ports) {
@@ -132,6 +135,7 @@ impl Compiler {
         services.extend(changed_keys(&self.listeners, &listeners).into_iter().map(|(name, _)| name.clone()));
         self.listeners = listeners;
 
+        lost::close(&mut after.workloads, &workloads, &losses);
         workloads::put(&mut self.snapshot, sources, &mut self.local, after.workloads, &workloads);
         self.put_topology_and_services(&services);
         Some(Recompiled::Touched { services: services.len(), workloads: workloads.len() })

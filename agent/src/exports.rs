@@ -15,7 +15,8 @@ use api::trust::{Export, Group, Pod, Port, UnmeshedPod};
 use mesh::model::{ClusterName, Endpoint, HostPort, PortTransport, ServiceName};
 
 use config::local::Unmeshed;
-use config::{Inventory, LocalCluster, LocalService, LostObject};
+use config::resolve::lost::Losses;
+use config::{LocalCluster, LocalService};
 
 /// Groups of one export; the smallest are merged beyond.
 pub const MAX_GROUPS: usize = 32;
@@ -86,9 +87,9 @@ pub fn plan_exports(
 }
 
 /// Leaves exports as they are signed where a lost object may be why they differ: the gateways keep those services too.
-fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName, Export>, inventory: &Inventory) {
-    for (_, scope) in inventory.scopes_of_lost(LostObject::routed) {
-        let is_held = |name: &ServiceName| signed.contains_key(name) && scope.contains(name.namespace().as_str());
+fn keep_while_lost(steps: &mut Vec<ExportChange>, signed: &BTreeMap<ServiceName, Export>, losses: &Losses<'_>) {
+    for (_, reach) in &losses.all {
+        let is_held = |name: &ServiceName| signed.contains_key(name) && reach.services.contains(&name.to_string());
         steps.retain(|step| match step {
             ExportChange::Publish { export, .. } => !name_of(export).is_some_and(|name| is_held(&name)),
             ExportChange::Withdraw(name) => !is_held(name),

@@ -11,6 +11,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use config::resolve::lost::Losses;
 use config::{Inventory, LocalCluster};
 use federation_crds::FILE_MAX;
 use mesh::model::{ServiceName, TrustDomain};
@@ -51,6 +52,11 @@ impl Content {
     pub fn followed_by(&self, inventory: Arc<Inventory>, trust_domain: &TrustDomain) -> Self {
         let local = Arc::new(config::local::update(&self.local, &self.inventory, &inventory, trust_domain));
         Self { inventory, local, ..Self::default() }
+    }
+
+    /// What depends on lost objects.
+    pub(crate) fn losses(&self) -> Losses<'_> {
+        Losses::new(&self.inventory, &self.local)
     }
 
     /// Reads the files.

@@ -100,6 +100,13 @@ macro_rules! kinds {
                 }
             }
 
+            /// The object as JSON, which [`parse_served`](crate::parse_served) reads back.
+            pub fn to_json(&self) -> serde_json::Result<Value> {
+                match self {
+                    $(Self::$kind(object) => serde_json::to_value(object.as_ref()),)+
+                }
+            }
+
             /// Reads an object of a kind, if it matches the kind's schema.
             pub(crate) fn read(kind: Kind, value: &Value, errors: &mut FieldErrors) -> Option<Self> {
                 match kind {

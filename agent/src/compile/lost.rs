@@ -1,49 +1,37 @@
 //! While an object is lost, proxies keep what they have of all that may depend on it. A proxy that has nothing gets what
 //! can be compiled, and denies everything if the object may have kept somebody out.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use config::{Inventory, LostObject, Scope};
+use config::LostObject;
+use config::resolve::lost::{Losses, Names};
 use discovery::Kind;
-use discovery::server::Snapshot;
 use mesh::model::{AuthorizationAction, AuthorizationRule, AuthorizationRules, ObjectRef, Origin, WorkloadConfig};
 
-const WORKLOADS: [Kind; 2] = [Kind::Workload, Kind::UnmeshedWorkload];
-/// Trust and gateways are never held: a cluster can be cut off meanwhile.
-const ROUTING: [Kind; 5] = [Kind::Service, Kind::Address, Kind::Entry, Kind::HostEntry, Kind::Secret];
-
-/// Marks the resources that proxies keep.
-pub(super) fn hold(snapshot: &mut Snapshot, inventory: &Inventory) {
-    let mut hold = |kinds: &[Kind], scope: Scope<'_>| {
-        let prefix = match scope {
-            Scope::Cluster => String::new(),
-            Scope::Namespace(namespace) => format!("{namespace}/"),
-        };
-        for kind in kinds {
-            snapshot.held.entry(*kind).or_default().insert(prefix.clone());
+/// The resources that proxies keep. Trust and gateways are never among them: a cluster can be cut off meanwhile.
+pub(super) fn held(losses: &Losses<'_>) -> BTreeMap<Kind, BTreeSet<String>> {
+    let mut held: BTreeMap<Kind, BTreeSet<String>> = BTreeMap::new();
+    for (_, reach) in &losses.all {
+        let parts: [(&[Kind], &Names); 4] = [
+            (&[Kind::Workload, Kind::UnmeshedWorkload], &reach.workloads),
+            (&[Kind::Service, Kind::Address], &reach.services),
+            (&[Kind::Entry, Kind::HostEntry], &reach.entries),
+            (&[Kind::Secret], &reach.secrets),
+        ];
+        for (kinds, Names(names)) in parts.into_iter().filter(|(_, names)| !names.0.is_empty()) {
+            kinds.iter().for_each(|kind| held.entry(*kind).or_default().extend(names.iter().cloned()));
         }
-    };
-    for (_, scope) in inventory.scopes_of_lost(LostObject::guarded) {
-        hold(&WORKLOADS, scope);
     }
-    for (_, scope) in inventory.scopes_of_lost(LostObject::routed) {
-        hold(&WORKLOADS, scope);
-        hold(&ROUTING, scope);
-    }
+    held
 }
 
 /// Makes those of the workloads (`<namespace>/<name>`) deny everything that a lost object may have guarded.
-pub(super) fn close<'a>(
-    configs: &mut BTreeMap<String, WorkloadConfig>,
-    keys: impl Iterator<Item = &'a String>,
-    inventory: &Inventory,
-) {
-    let guards = inventory.scopes_of_lost(LostObject::guarded);
+pub(super) fn close(configs: &mut BTreeMap<String, WorkloadConfig>, keys: &BTreeSet<String>, losses: &Losses<'_>) {
     for key in keys {
-        let namespace = key.split('/').next().unwrap_or_default();
-        if let Some((lost, _)) = guards.iter().find(|(_, scope)| scope.contains(namespace)) {
-            configs.entry(key.clone()).or_default().inbound.authorization.push(Arc::new(deny_all(lost, namespace)));
+        if let Some((lost, _)) = losses.all.iter().find(|(_, reach)| reach.guarded.contains(key)) {
+            let deny = deny_all(lost, key.split('/').next().unwrap_or_default());
+            configs.entry(key.clone()).or_default().inbound.authorization.push(Arc::new(deny));
         }
     }
 }

@@ -44,7 +44,6 @@ pub(super) fn put(
     mut configs: BTreeMap<String, WorkloadConfig>,
     keys: &BTreeSet<String>,
 ) {
-    super::lost::close(&mut configs, keys.iter(), &sources.content.inventory);
     let deny_revoked = super::trust::deny_policy(sources);
     for key in keys {
         configs.entry(key.clone()).or_default().inbound.authorization.extend(deny_revoked.clone());

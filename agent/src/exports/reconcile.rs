@@ -122,7 +122,7 @@ impl Exporter {
         let now = Instant::now();
         let signed = signed_exports.exports();
         let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &signed, unix);
-        super::keep_while_lost(&mut steps, &signed, &content.inventory);
+        super::keep_while_lost(&mut steps, &signed, &content.losses());
         steps.retain(|step| !is_rate_limited(step, published, now));
         for name in steps.iter().filter_map(published_name) {
             published.insert(name, now);

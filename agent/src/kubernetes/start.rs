@@ -23,7 +23,7 @@ use super::state::{SecretsError, StateSecrets};
 use super::status::{self, InForce, StatusSources};
 use super::token_review::TokenReviewer;
 use super::trust::TrustObjects;
-use super::watch::Objects;
+use super::watch::{Objects, last_valid};
 use super::{accepted, properties, proxy_config, webhook};
 use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::config::{Config, GatewayConfig};
@@ -141,7 +141,12 @@ impl Cluster {
         stop: &CancellationToken,
     ) -> Option<watch::Receiver<Arc<ClusterView>>> {
         let away_since = self.replica.away_since.clone();
-        tokio::spawn(super::watch::run(self.client.clone(), self.objects.clone(), away_since, metrics, stop.clone()));
+        let path = config.state_dir().join("last-valid.json");
+        let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
+        let keep = last_valid::keep(path, self.objects(), self.leadership(), stored);
+        tokio::spawn(stop.clone().run_until_cancelled_owned(keep));
+        let (client, objects) = (self.client.clone(), self.objects.clone());
+        tokio::spawn(super::watch::run(client, objects, away_since, record, metrics, stop.clone()));
         let data_dir = config.data_dir.clone();
         let (client, ended) = (self.client.clone(), stop.clone());
         tokio::spawn(async move { accepted::follow(client, &data_dir, ended).await });

@@ -18,7 +18,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use config::LocalCluster;
-use federation_crds::{Kind, ManifestKey};
+use federation_crds::ManifestKey;
 use k8s_openapi::jiff::Timestamp;
 use kube::Client;
 use tokio::sync::watch;
@@ -29,7 +29,6 @@ use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::kubernetes::retries::Retries;
 use crate::kubernetes::watch::Objects;
-use crate::source::FileStatus;
 pub(crate) use conditions::dated;
 pub(crate) use plan::InForce;
 use plan::{Inputs, plan};
@@ -144,7 +143,7 @@ impl Reporter {
             }
         }
         let Some(known) = &mut self.known else { return later };
-        let refused = refused(&self.sources.objects.borrow_and_update().status);
+        let refused = self.sources.objects.borrow_and_update().refused.clone();
         // An object that was deleted and made again has no conditions, although name and generation are the same.
         let objects =
             in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
@@ -197,17 +196,6 @@ impl Reporter {
         }
         self.warned.len() == warnings.len()
     }
-}
-
-/// The refused objects; their lines are `<plural>/<namespace>/<name>`.
-fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
-    let key = |line: &FileStatus| {
-        let (plural, object) = line.file.split_once('/')?;
-        let (namespace, name) = object.split_once('/')?;
-        let kind = Kind::ALL.iter().copied().find(|kind| kind.descriptor().plural == plural)?;
-        Some(ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() })
-    };
-    lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect()
 }
 
 #[cfg(test)]

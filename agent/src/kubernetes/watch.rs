@@ -3,6 +3,7 @@
 //! Invariants:
 //! * Lost contact deletes nothing: what was last seen stays in force until a complete list says otherwise.
 //! * Nothing is handed over until every kind was listed once. Secrets, which users name, delay that only briefly.
+//! * An object that is refused keeps its last valid content, also across restarts ([`last_valid`]).
 //! * Of Secrets, only those are read that the configuration names.
 //!
 //! [`observed`] is the pure state, [`follow`] feeds it, and [`objects`] is the result.
@@ -10,6 +11,7 @@
 mod definitions;
 mod follow;
 mod gateways;
+pub(crate) mod last_valid;
 mod lost;
 mod objects;
 mod observed;
@@ -33,6 +35,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::metrics::Metrics;
+use last_valid::LastValid;
 use observed::{Change, Content, Observed};
 use pace::Pace;
 use target::Watch;
@@ -53,6 +56,7 @@ pub(crate) async fn run(
     client: Client,
     objects: watch::Sender<Arc<Objects>>,
     mut away_since: watch::Receiver<Option<SystemTime>>,
+    mut last_valid: watch::Receiver<Arc<LastValid>>,
     metrics: Metrics,
     shutdown: CancellationToken,
 ) {
@@ -86,6 +90,8 @@ pub(crate) async fn run(
                 if source.is_overdue() {
                     observed.give_up_on_secrets(source.wanted(&observed).into_keys());
                 }
+                let record = Arc::clone(&last_valid.borrow());
+                observed.restore(|key, uid| record.find(key, uid));
                 source.update(&mut observed);
                 let wanted = source.wanted(&observed);
                 for watch in tasks.reconcile(&wanted) {
@@ -101,6 +107,7 @@ pub(crate) async fn run(
                 objects.send_replace(Arc::new(next));
             }
             Ok(()) = away_since.changed() => pace.handle_change(Instant::now()),
+            Ok(()) = last_valid.changed() => pace.handle_change(Instant::now()),
             _ = age.tick() => {
                 metrics.source_age(objects.borrow().lost_since);
                 if source.is_overdue() {
@@ -115,7 +122,7 @@ pub(crate) async fn run(
 fn failure(change: &Change) -> Option<String> {
     match change {
         Change::Lost(loss) => Some(loss.error.clone()),
-        Change::Set(_, Err(error)) => Some(error.clone()),
+        Change::Set(_, Err(refusal)) => Some(refusal.error.clone()),
         _ => None,
     }
 }

@@ -128,7 +128,7 @@ impl Files {
         let unknown = unread.chain(&self.directory_error).filter(|_| self.is_record_damaged).map(|error| LostObject {
             object: None,
             error: format!("state/manifests.json is damaged, and {error}"),
-            is_of_tenant: false,
+            outline: None,
         });
         known.chain(unknown).collect()
     }
@@ -212,6 +212,6 @@ fn lost_objects(mut errors: Vec<ManifestError>) -> Vec<LostObject> {
     errors.dedup_by(|a, b| a.document == b.document && a.object == b.object);
     errors
         .iter()
-        .map(|error| LostObject { object: reference(&error.object), error: error.to_string(), is_of_tenant: false })
+        .map(|error| LostObject { object: reference(&error.object), error: error.to_string(), outline: None })
         .collect()
 }

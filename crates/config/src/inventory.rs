@@ -10,8 +10,7 @@ use federation_crds::Manifest;
 use imbl::OrdMap;
 use mesh::model::{Labels, MtlsMode};
 
-use crate::mesh_config::MeshConfig;
-pub use lost::{LostObject, Scope};
+pub use lost::{LostObject, Outline};
 
 /// The objects of one cluster. A directory of manifests and the Kubernetes API both come down to it.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -56,18 +55,6 @@ impl Inventory {
         std::ptr::eq(self, other)
             || (self.lost == other.lost
                 && self.manifests.iter().filter(is_configuration).eq(other.manifests.iter().filter(is_configuration)))
-    }
-
-    /// The lost objects that have a scope of one sort: [`LostObject::guarded`] or [`LostObject::routed`].
-    pub fn scopes_of_lost<'a>(
-        &'a self,
-        scope: impl Fn(&'a LostObject, &str) -> Option<Scope<'a>>,
-    ) -> Vec<(&'a LostObject, Scope<'a>)> {
-        if self.lost.is_empty() {
-            return Vec::new();
-        }
-        let root = MeshConfig::read(&self.manifests, &mut Vec::new()).root_namespace;
-        self.lost.iter().filter_map(|lost| Some((lost, scope(lost, &root)?))).collect()
     }
 }
 

@@ -37,7 +37,7 @@ pub use compile::compile;
 pub use compiled::{Compiled, SharedSecret};
 pub use finding::{Code, Finding, Severity};
 pub use input::{ImportedGroup, ImportedService, Input};
-pub use inventory::{Inventory, LostObject, Pod, Scope};
+pub use inventory::{Inventory, LostObject, Outline, Pod};
 pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};
 pub use object::{key_of, reference_of};
 pub use resolve::gateways::GATEWAY_ROLE_LABEL;

@@ -11,12 +11,14 @@
 //! | backend to host | [`hosts`] | where `exportTo` allows it |
 //! | object to Secret | [`secrets`] | a Secret goes only to proxies of its own namespace |
 //! | namespace to object | [`scoping`] | as `exportTo`, its defaults and `discoverySelectors` say |
+//! | lost object to what it configured | [`lost`] | on Kubernetes only from the root namespace |
 //! | address to pod | [`addresses`] | the endpoint gets the pod's identity, and the pod gets nothing |
 
 pub mod addresses;
 pub(crate) mod gateway_names;
 pub(crate) mod gateways;
 pub(crate) mod hosts;
+pub mod lost;
 pub(crate) mod policies;
 pub(crate) mod routes;
 pub(crate) mod scoping;

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
-use config::{Inventory, LocalCluster, Pod};
-use federation_crds::{Manifest, parse_manifests};
+use config::{Inventory, LocalCluster, LostObject, Outline, Pod};
+use federation_crds::{Kind, Manifest, parse_manifests};
+use mesh::model::{ObjectRef, Workload};
 use proptest::prelude::*;
 use proptest::{bool::weighted, collection::vec, option};
 use serde_json::json;
@@ -37,6 +38,8 @@ enum Change {
     /// fifth service. The pod [`PODS`] is a bare address.
     Endpoint(usize, usize, Option<(u8, usize)>),
     ReverseSlices,
+    /// Whether a policy for the label `app: a1` is lost.
+    Lose(bool),
     Registration(usize, Option<u8>),
     /// Adds or removes one of [`OBJECTS`].
     Object(usize),
@@ -55,6 +58,7 @@ fn change() -> impl Strategy<Value = Change> {
         8 => (0..PODS, 1..9_u8).prop_map(|(pod, last)| Change::PodAddress(pod, last)),
         16 => endpoint.prop_map(|(slice, pod, is)| Change::Endpoint(slice, pod, is)),
         1 => Just(Change::ReverseSlices),
+        1 => any::<bool>().prop_map(Change::Lose),
         2 => (0..PODS, option::of(0..7_u8)).prop_map(|(pod, app)| Change::Registration(pod, app)),
         1 => (0..OBJECTS.len()).prop_map(Change::Object),
         4 => (0..2_usize, option::weighted(0.8, 0..3_u32)).prop_map(|(index, healthy)| Change::Export(index, healthy)),
@@ -71,6 +75,7 @@ struct Cluster {
     pods: BTreeMap<String, Pod>,
     slices: BTreeMap<usize, BTreeMap<usize, (u8, usize)>>,
     reversed: bool,
+    has_lost: bool,
     first_listener: u16,
     sources: Sources,
     compiler: Compiler,
@@ -79,9 +84,9 @@ struct Cluster {
 impl Cluster {
     fn new(mut objects: Vec<bool>) -> Self {
         objects[..SERVICES].fill(true);
-        let (pods, slices) = Default::default();
+        let (pods, slices, reversed, has_lost) = Default::default();
         let compiler = Compiler::new(START.clone(), &mut super::allocate);
-        Self { objects, pods, slices, reversed: false, first_listener: 20_000, sources: START.clone(), compiler }
+        Self { objects, pods, slices, reversed, has_lost, first_listener: 20_000, sources: START.clone(), compiler }
     }
 
     /// Compiles some changes together, and compares with a compilation of everything.
@@ -122,6 +127,7 @@ impl Cluster {
                 set(self.slices.entry(slice).or_default(), pod, is);
                 self.slices.retain(|_, endpoints| !endpoints.is_empty());
             }
+            Change::Lose(is_lost) => self.has_lost = is_lost,
             Change::ReverseSlices => self.reversed ^= true,
             Change::Registration(pod, app) => {
                 let (namespace, account, locality) = ("default".parse().unwrap(), "own".to_owned(), String::new());
@@ -157,7 +163,16 @@ impl Cluster {
             manifests.reverse();
         }
         manifests.extend(OBJECTS.iter().zip(&self.objects).filter(|(_, has)| **has).map(|(object, _)| object.clone()));
-        Inventory { manifests, pods: self.pods.clone().into(), ..Inventory::default() }
+        let object = ObjectRef { kind: "AuthorizationPolicy".into(), namespace: "default".into(), name: "lost".into() };
+        let outline = Outline::of(Kind::AuthorizationPolicy, &json!({"selector": {"matchLabels": {"app": "a1"}}}));
+        let lost =
+            self.has_lost.then(|| LostObject { object: Some(object), error: String::new(), outline: Some(outline) });
+        Inventory {
+            manifests,
+            pods: self.pods.clone().into(),
+            lost: lost.into_iter().collect(),
+            ..Inventory::default()
+        }
     }
 }
 
@@ -222,6 +237,23 @@ fn a_meshed_pod_of_no_service_is_known_by_its_address() {
     assert_eq!(identity(&cluster).as_deref(), Some("spiffe://east.demo/ns/default/sa/default"));
     cluster.check([Change::Endpoint(3, PODS, None), Change::Pod(1, None)]);
     assert_eq!(identity(&cluster), None);
+}
+
+#[test]
+fn a_lost_policy_closes_and_holds_only_the_pods_that_it_selects() {
+    let mut cluster = Cluster::new(vec![false; OBJECTS.len()]);
+    cluster.check([Change::Lose(true), Change::Pod(1, Some((1, true)))]);
+    for change in [Change::Pod(2, Some((1, true))), Change::Pod(3, Some((0, true)))] {
+        cluster.check([change]);
+    }
+    let snapshot = cluster.compiler.snapshot();
+    for (pod, is_selected) in [("default/p1", true), ("default/p2", true), ("default/p3", false)] {
+        let bytes = &snapshot.get(discovery::Kind::Workload, pod).unwrap().bytes[..];
+        let workload =
+            Workload::try_from(&<api::discovery::Workload as prost::Message>::decode(bytes).unwrap()).unwrap();
+        let is_closed = !workload.config.inbound.authorization.is_empty();
+        assert_eq!((is_closed, snapshot.is_held(discovery::Kind::Workload, pod)), (is_selected, is_selected), "{pod}");
+    }
 }
 
 proptest! {

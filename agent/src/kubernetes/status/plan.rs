@@ -4,9 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api::trust::Export;
+use config::analyze::codes;
+use config::resolve::lost::Losses;
 use config::{Finding, Inventory, LocalCluster, LostObject};
-use federation_crds::ManifestKey;
 use federation_crds::descriptor::StatusShape;
+use federation_crds::{Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
 use mesh::model::ServiceName;
@@ -66,13 +68,13 @@ pub(crate) fn plan(
     let findings = findings(&inputs.in_force.findings);
     let in_force =
         inputs.in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
-    let in_force = in_force.map(|manifest| (manifest.key(), manifest.metadata().generation));
+    let in_force = in_force.map(|manifest| (manifest.key(), Some(manifest)));
     // Which generation is refused is not known, and perhaps an earlier one is in force.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));
-    let generations: BTreeMap<ManifestKey, Option<i64>> = in_force.chain(refused).collect();
-    let mut held = inputs.in_force.inventory.scopes_of_lost(LostObject::guarded);
-    held.extend(inputs.in_force.inventory.scopes_of_lost(LostObject::routed));
-    let change = |(key, generation): (ManifestKey, Option<i64>)| {
+    let objects: BTreeMap<ManifestKey, Option<&Manifest>> = in_force.chain(refused).collect();
+    let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
+    let change = |(key, manifest): (ManifestKey, Option<&Manifest>)| {
+        let generation = manifest.and_then(|manifest| manifest.metadata().generation);
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
         let states = match (inputs.refused.get(&key), key.kind.descriptor().status) {
             (Some(why), StatusShape::Export) => vec![ConditionState::new("Valid", false, "Invalid", why)],
@@ -80,11 +82,15 @@ pub(crate) fn plan(
             (None, StatusShape::Export) => export_states(inputs, &exports, &key),
             (None, _) => {
                 let revision = format!("since revision {}", inputs.in_force.revision);
-                let programmed = match held.iter().find(|(_, scope)| scope.contains(&key.namespace)) {
-                    Some((lost, _)) if !is_programmed(previous, generation) => held_state(lost),
-                    _ => ConditionState::new("Programmed", true, "Programmed", &revision),
+                let findings = findings.get(&key).map_or(&[][..], Vec::as_slice);
+                let ignored = findings.iter().find(|finding| finding.code == codes::NOT_DISCOVERED);
+                let edited = manifest.filter(|_| !is_programmed(previous, generation));
+                let programmed = match (ignored, edited.and_then(|manifest| losses.holding_up(manifest))) {
+                    (Some(finding), _) => ConditionState::new("Programmed", false, "NotDiscovered", &finding.message),
+                    (None, Some(lost)) => held_state(lost),
+                    (None, None) => ConditionState::new("Programmed", true, "Programmed", &revision),
                 };
-                vec![programmed, findings_state(findings.get(&key).map_or(&[], Vec::as_slice))]
+                vec![programmed, findings_state(findings)]
             }
         };
         let mut conditions = dated(&states, previous, generation, now);
@@ -92,7 +98,7 @@ pub(crate) fn plan(
         let is_new = conditions.iter().any(|condition| !previous.contains(condition));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
-    generations.into_iter().filter(|(key, _)| key.kind.descriptor().is_configuration()).filter_map(change).collect()
+    objects.into_iter().filter(|(key, _)| key.kind.descriptor().is_configuration()).filter_map(change).collect()
 }
 
 fn is_programmed(conditions: &[Condition], generation: Option<i64>) -> bool {

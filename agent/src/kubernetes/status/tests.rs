@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::plan::StatusChange;
 use super::*;
 use crate::kubernetes::imports::tests::api_server::{ApiServer, State};
+use federation_crds::Kind;
 
 const ROUTES: &str = "
 apiVersion: networking.istio.io/v1
@@ -54,17 +55,19 @@ fn changes(
     known: &mut Conditions,
     second: i64,
 ) -> Vec<(String, Vec<String>, Vec<String>)> {
-    let lines: Vec<FileStatus> = refused
-        .iter()
-        .map(|(file, why)| FileStatus { file: (*file).into(), objects: 0, error: Some((*why).into()) })
-        .collect();
+    let key = |file: &str| {
+        let [plural, namespace, name] = file.split('/').collect::<Vec<_>>()[..] else { panic!("{file}") };
+        let kind = *Kind::ALL.iter().find(|kind| kind.descriptor().plural == plural).expect("a kind");
+        ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() }
+    };
+    let refused = refused.iter().map(|(file, why)| (key(file), (*why).to_owned())).collect();
     let content = config::LocalCluster {
         invalid_exports: [("default/nothing".parse().expect("a name"), config::InvalidExport::NoService)].into(),
         ..config::LocalCluster::default()
     };
     let inputs = Inputs {
         in_force,
-        refused: &super::refused(&lines),
+        refused: &refused,
         local: &content,
         signed_exports: &no_exports(),
         accepted: &Default::default(),
@@ -110,7 +113,7 @@ fn check(found: &[(String, Vec<String>, Vec<String>)], expect: &[(&str, &[&str],
 fn an_edit_is_not_programmed_while_proxies_keep_what_they_have() {
     let with_loss = |text: &str| {
         let mut in_force = in_force(text, 8, &[]);
-        let lost = config::LostObject { object: None, error: "no".into(), is_of_tenant: true };
+        let lost = config::LostObject { object: None, error: "no".into(), outline: None };
         Arc::make_mut(&mut in_force.inventory).lost.push(lost);
         in_force
     };
@@ -178,7 +181,6 @@ fn a_refused_object_says_why_also_if_it_was_never_in_force() {
     check(&found, &[("Gateway default/edge", &[condition], &["Warning Invalid"])]);
     check(&changes(&in_force("", 8, &[]), &refused, &mut known, 2), &[]);
     // The line of a watch as a whole is about no object.
-    check(&changes(&in_force("", 9, &[]), &[("gateways", "forbidden")], &mut known, 3), &[]);
 }
 
 #[test]

@@ -103,7 +103,7 @@ pub(super) async fn definition(client: &Client, name: &str) -> Result<Read, kube
     let definition = Api::<CustomResourceDefinition>::all(client.clone()).get_opt(name).await?;
     // One that is gone by now is reported by the watch, too.
     let version = definition.map_or(Ok(None), |definition| definitions::version(kind, &definition));
-    Ok(version.map(|version| version.map(|version| Content::Definition(kind, version))))
+    Ok(version.map(|version| version.map(|version| Content::Definition(kind, version))).map_err(Into::into))
 }
 
 /// `<namespace>/<name>`, or the name of an object without a namespace.

@@ -1,5 +1,5 @@
-//! Whether a refused object was in force before. An agent that starts has no earlier content, so the condition that its
-//! predecessor wrote on the object is the record. One that was never in force takes nothing away by being refused.
+//! Whether a refused object was in force before. Where no earlier content was stored, the condition that an agent
+//! wrote on the object tells. One that was never in force takes nothing away by being refused.
 
 use serde_json::Value;
 

@@ -1,13 +1,15 @@
 //! What the Kubernetes source hands over.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use config::{Inventory, LostObject};
+use config::{Inventory, LostObject, Outline};
+use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::model::ObjectRef;
 
 use super::gateways::gateways;
-use super::observed::{Content, Observed, Watched};
+use super::observed::{Content, Observed, Refusal, Watched};
 use super::pods::PodRecord;
 use super::target::Watch;
 use crate::config::GatewayConfig;
@@ -23,6 +25,8 @@ pub(crate) struct Objects {
     pub(crate) gateways: Vec<GatewayConfig>,
     /// Each kind with the number of its objects, and each object that is refused, in the form of `/debug/source`.
     pub(crate) status: Vec<FileStatus>,
+    /// Why each refused object is refused. An earlier content of it may be in force.
+    pub(crate) refused: BTreeMap<ManifestKey, String>,
     /// Since when the agent has lost sight of the API server or of a part of the cluster. What it last saw stays in force.
     pub(crate) lost_since: Option<SystemTime>,
 }
@@ -59,13 +63,13 @@ fn lost(observed: &Observed) -> Vec<LostObject> {
         if let (Watch::Secret { namespace, name }, true) = (watch, watched.is_overdue) {
             let object = ObjectRef { kind: "Secret".into(), namespace: namespace.clone(), name: name.clone() };
             let error = format!("{object} could not be read when the agent started");
-            lost.push(LostObject { object: Some(object), error, is_of_tenant: true });
+            lost.push(LostObject { object: Some(object), error, outline: Some(Outline::default()) });
         }
         let Watch::Manifests(kind) = watch else { continue };
         lost.extend(watched.objects.iter().filter_map(|(key, object)| {
-            let (error, (namespace, name)) = (object.lost()?.to_owned(), key.split_once('/')?);
+            let (Refusal { error, outline, .. }, (namespace, name)) = (object.lost()?.clone(), key.split_once('/')?);
             let object = ObjectRef { kind: kind.to_string(), namespace: namespace.into(), name: name.into() };
-            Some(LostObject { object: Some(object), error, is_of_tenant: true })
+            Some(LostObject { object: Some(object), error, outline: Some(outline) })
         }));
     }
     lost
@@ -88,23 +92,30 @@ pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Object
     let system = format!("{}/", mesh::model::SYSTEM_NAMESPACE);
     let gateway_pods =
         pods(observed, &system).filter_map(|(key, pod)| Some((key.rsplit('/').next()?, pod.gateway.as_ref()?)));
-    let services =
-        observed.contents(&Watch::Manifests(federation_crds::Kind::Service)).filter_map(|(_, content)| match content {
-            Content::Manifest(federation_crds::Manifest::Service(service)) => Some(service.as_ref()),
-            _ => None,
-        });
+    let services = observed.contents(&Watch::Manifests(Kind::Service)).filter_map(|(_, content)| match content {
+        Content::Manifest(Manifest::Service(service)) => Some(service.as_ref()),
+        _ => None,
+    });
     let (gateways, unreachable) = gateways(gateway_pods, services, previous);
     let unreachable = unreachable.into_iter().map(|(pod, why)| FileStatus {
         file: format!("pods/{}/{pod}", mesh::model::SYSTEM_NAMESPACE),
         objects: 0,
         error: Some(format!("the gateway is left out: {why}")),
     });
-    Objects {
-        inventory: None,
-        gateways,
-        status: observed.watches().flat_map(|(watch, watched)| status(watch, watched)).chain(unreachable).collect(),
-        lost_since: observed.lost_since(),
-    }
+    let status = observed.watches().flat_map(|(watch, watched)| status(watch, watched));
+    let status: Vec<FileStatus> = status.chain(unreachable).collect();
+    Objects { inventory: None, gateways, refused: refused(&status), status, lost_since: observed.lost_since() }
+}
+
+/// The refused objects; their lines are `<plural>/<namespace>/<name>`.
+fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
+    let key = |line: &FileStatus| {
+        let (plural, object) = line.file.split_once('/')?;
+        let (namespace, name) = object.split_once('/')?;
+        let kind = Kind::ALL.iter().copied().find(|kind| kind.descriptor().plural == plural)?;
+        Some(ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() })
+    };
+    lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect()
 }
 
 /// One line for the watch, and one for each object that is refused.
@@ -120,7 +131,7 @@ fn status(watch: &Watch, watched: &Watched) -> Vec<FileStatus> {
         FileStatus {
             file: format!("{watch}/{key}"),
             objects: usize::from(object.in_force.is_some()),
-            error: object.refused.clone(),
+            error: object.refused.as_ref().map(|refusal| refusal.error.clone()),
         }
     }));
     lines
@@ -128,7 +139,7 @@ fn status(watch: &Watch, watched: &Watched) -> Vec<FileStatus> {
 
 #[cfg(test)]
 mod tests {
-    use federation_crds::{EndpointSlice, Kind, Service};
+    use federation_crds::{EndpointSlice, Service};
     use k8s_openapi::api::core::v1::{Node, Pod};
     use kube::core::{DynamicObject, ObjectMeta};
     use serde::de::DeserializeOwned;

@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
-use federation_crds::{Kind, Manifest};
+use config::Outline;
+use federation_crds::{Kind, Manifest, ManifestKey};
 
 use super::lost;
 use super::pods::PodRecord;
@@ -26,13 +27,28 @@ pub(super) enum Change {
     /// A list of all objects begins.
     List,
     /// An object exists, with this content; `None`: the mesh has no use for it. Or it is refused.
-    Set(String, Result<Option<Content>, String>),
+    Set(String, Result<Option<Content>, Refusal>),
     /// An object is gone.
     Remove(String),
     /// The list is complete.
     Listed,
     /// The watch failed, and will begin again with a list.
     Lost(Loss),
+}
+
+/// Why the content of an object is not in force.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(super) struct Refusal {
+    pub(super) error: String,
+    /// An earlier content counts only if it had the same UID. Otherwise it is of an object that was deleted.
+    pub(super) uid: Option<String>,
+    pub(super) outline: Outline,
+}
+
+impl From<String> for Refusal {
+    fn from(error: String) -> Self {
+        Self { error, ..Self::default() }
+    }
 }
 
 /// Why a watch failed.
@@ -73,13 +89,20 @@ pub(super) struct Watched {
 pub(super) struct Object {
     pub(super) in_force: Option<Content>,
     /// Why the newest content is not in force.
-    pub(super) refused: Option<String>,
+    pub(super) refused: Option<Refusal>,
 }
 
 impl Object {
     /// Its refusal, if it was in force before this agent started and nothing of it is now.
-    pub(super) fn lost(&self) -> Option<&str> {
-        self.refused.as_deref().filter(|refusal| self.in_force.is_none() && lost::is_marked(refusal))
+    pub(super) fn lost(&self) -> Option<&Refusal> {
+        self.refused.as_ref().filter(|refusal| self.in_force.is_none() && lost::is_marked(&refusal.error))
+    }
+
+    fn uid(&self) -> Option<&String> {
+        match (&self.in_force, &self.refused) {
+            (Some(Content::Manifest(manifest)), _) => manifest.metadata().uid.as_ref(),
+            (_, refused) => refused.as_ref()?.uid.as_ref(),
+        }
     }
 
     fn was_in_force(&self) -> bool {
@@ -97,6 +120,23 @@ impl Observed {
         }
         self.revision += u64::from(content);
         content || status
+    }
+
+    /// Gives refused objects that have no content in force the one that `find` has for their key and UID.
+    pub(super) fn restore(&mut self, find: impl Fn(&ManifestKey, &str) -> Option<Manifest>) {
+        for (watch, watched) in &mut self.watches {
+            let Watch::Manifests(kind) = *watch else { continue };
+            for (key, object) in watched.objects.iter_mut().filter(|(_, object)| object.in_force.is_none()) {
+                let (Some(refusal), Some((namespace, name))) = (&mut object.refused, key.split_once('/')) else {
+                    continue;
+                };
+                let key = ManifestKey { kind, namespace: namespace.to_owned(), name: name.to_owned() };
+                let Some(manifest) = refusal.uid.as_ref().and_then(|uid| find(&key, uid)) else { continue };
+                refusal.error = lost::marked(std::mem::take(&mut refusal.error));
+                object.in_force = Some(Content::Manifest(manifest));
+                self.revision += 1;
+            }
+        }
     }
 
     /// Lets those of these Secrets that are not known count as complete.
@@ -191,14 +231,20 @@ impl Watched {
         (false, false)
     }
 
-    fn set(&mut self, key: String, read: Result<Option<Content>, String>) -> (bool, bool) {
-        let (content, refused) = match read {
+    fn set(&mut self, key: String, read: Result<Option<Content>, Refusal>) -> (bool, bool) {
+        let (content, mut refused) = match read {
             Ok(None) => return self.forget(&key),
             Ok(content) => (content, None),
             Err(error) => (None, Some(error)),
         };
         let object = self.objects.entry(key.clone()).or_default();
-        let refused = if object.was_in_force() { refused.map(lost::marked) } else { refused };
+        let was_in_force = object.was_in_force();
+        let is_replaced = refused.as_ref().is_some_and(|refusal| refusal.uid.as_ref() != object.uid());
+        if is_replaced {
+            *object = Object::default();
+        } else if let Some(refusal) = refused.as_mut().filter(|_| was_in_force) {
+            refusal.error = lost::marked(std::mem::take(&mut refusal.error));
+        }
         let status = object.refused != refused;
         object.refused = refused;
         let changed = content.is_some() && object.in_force != content;
@@ -206,7 +252,7 @@ impl Watched {
             object.in_force = content;
             self.changed.insert(key);
         }
-        (changed || (status && object.lost().is_some()), status)
+        (changed || (is_replaced && was_in_force) || (status && object.lost().is_some()), status)
     }
 
     fn forget(&mut self, key: &str) -> (bool, bool) {
@@ -271,7 +317,7 @@ mod tests {
     #[test]
     fn a_refused_object_keeps_its_previous_content() {
         let mut observed = Observed::default();
-        let refuse = || Change::Set("a".to_owned(), Err("no".to_owned()));
+        let refuse = || Change::Set("a".to_owned(), Err("no".to_owned().into()));
         assert_eq!(handle(&mut observed, [set("a", "eu"), refuse(), refuse()]), [true, true, false]);
         assert_eq!((nodes(&observed), observed.revision()), (vec![("a", "eu")], 1));
         assert_eq!(handle(&mut observed, [set("a", "eu")]), [true], "it is no longer refused");

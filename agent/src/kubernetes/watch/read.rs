@@ -1,5 +1,6 @@
 //! From an object of the API server to what the mesh reads of it.
 
+use config::Outline;
 use federation_crds::{ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Secret, Service, parse_served, validate};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::core::{DynamicObject, PartialObjectMeta};
@@ -8,7 +9,7 @@ use serde_json::Value;
 
 use super::gateways::is_gateway_service;
 use super::lost;
-use super::observed::Content;
+use super::observed::{Content, Refusal};
 use super::pods::locality;
 
 /// What errors say of an object's origin.
@@ -20,7 +21,7 @@ const HISTORY: [&str; 2] =
 const OWN_PREFIX: &str = "isthmus.dev/";
 
 /// The content of an object, or why it is refused.
-pub(super) type Read = Result<Option<Content>, String>;
+pub(super) type Read = Result<Option<Content>, Refusal>;
 
 pub(super) fn service(mut service: Service) -> Read {
     if !is_gateway_service(&service) {
@@ -61,17 +62,19 @@ pub(super) fn node(node: &impl Resource) -> Content {
 pub(super) fn custom(kind: Kind, object: DynamicObject) -> Read {
     let mut value = object.data;
     let was_in_force = lost::was_in_force(&value["status"]);
+    let (uid, outline) = (object.metadata.uid.clone(), Outline::of(kind, &value["spec"]));
     let metadata = serde_json::to_value(metadata(object.metadata)).map_err(|error| error.to_string())?;
     if let Value::Object(members) = &mut value {
         members.insert("metadata".to_owned(), metadata);
     }
     let manifest = parse_served(kind, value, ORIGIN).map_err(|errors| errors.to_string());
-    let manifest = manifest.map_err(|refusal| if was_in_force { lost::marked(refusal) } else { refusal })?;
-    Ok(Some(Content::Manifest(manifest)))
+    let manifest = manifest.map_err(|error| if was_in_force { lost::marked(error) } else { error });
+    Ok(Some(Content::Manifest(manifest.map_err(|error| Refusal { error, uid, outline })?)))
 }
 
 fn checked(manifest: Manifest) -> Read {
-    validate(&manifest, ORIGIN).map_err(|errors| errors.to_string())?;
+    let refusal = |error: String| Refusal { uid: manifest.metadata().uid.clone(), ..error.into() };
+    validate(&manifest, ORIGIN).map_err(|errors| refusal(errors.to_string()))?;
     Ok(Some(Content::Manifest(manifest)))
 }
 

@@ -1,6 +1,7 @@
 //! The whole source against an API server in memory, with paused time.
 
 mod api_server;
+mod restarts;
 mod tenants;
 
 use std::time::Duration;
@@ -25,11 +26,15 @@ struct Running {
 }
 
 fn start_on(server: ApiServer) -> Running {
+    start_with(server, watch::channel(Arc::default()).1)
+}
+
+fn start_with(server: ApiServer, last_valid: watch::Receiver<Arc<LastValid>>) -> Running {
     let (objects_tx, objects) = watch::channel(Arc::default());
     let shutdown = CancellationToken::new();
     let registry = Registry::new("agent");
     let metrics = Metrics::register(&registry);
-    tokio::spawn(run(server.client(), objects_tx, watch::channel(None).1, metrics, shutdown.clone()));
+    tokio::spawn(run(server.client(), objects_tx, watch::channel(None).1, last_valid, metrics, shutdown.clone()));
     Running { server, objects, registry, _stop: shutdown.drop_guard() }
 }
 
@@ -102,6 +107,7 @@ async fn objects_come_once_all_are_listed_and_follow_the_server() {
             source.until("refused", |objects| error(objects, "nodes").is_some_and(|why| why.contains("hint: "))).await
         }
     };
+    assert!(partial.refused.is_empty(), "a kind is no object");
     assert!(partial.inventory.is_none() && partial.lost_since.is_some(), "{partial:#?}");
 
     source.server.forbid("/api/v1/nodes", false);

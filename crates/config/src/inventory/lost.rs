@@ -1,7 +1,10 @@
-//! Objects that were in force and that this build cannot read, and what depends on them.
+//! Objects that were in force and that this build cannot read.
 
 use federation_crds::Kind;
-use mesh::model::ObjectRef;
+use federation_crds::istio::PolicyTargetReference;
+use mesh::model::{Labels, ObjectRef};
+use serde::Deserialize as _;
+use serde_json::Value;
 
 /// An object that was in force and cannot be read any more. It stays lost until somebody mends or deletes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -10,91 +13,52 @@ pub struct LostObject {
     pub object: Option<ObjectRef>,
     /// Where it is, and what is wrong with it.
     pub error: String,
-    /// Whoever wrote it may own only its namespace, as on Kubernetes, and must not be able to hold up the others.
-    pub is_of_tenant: bool,
+    /// Set on Kubernetes. Whoever wrote it there may own only its namespace, and must not be able to hold up more than the
+    /// object could configure.
+    pub outline: Option<Outline>,
 }
 
-/// A part of a cluster.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Scope<'a> {
-    /// All namespaces.
-    Cluster,
-    /// One of them.
-    Namespace(&'a str),
-}
-
-impl Scope<'_> {
-    /// Whether the namespace is a part of it.
-    pub fn contains(self, namespace: &str) -> bool {
-        self == Scope::Cluster || self == Scope::Namespace(namespace)
-    }
+/// What an object applies to, as far as that can be read. Whatever cannot is left out, and that only widens it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Outline {
+    pub(crate) labels: Labels,
+    pub(crate) targets: Vec<PolicyTargetReference>,
+    /// Empty: any.
+    pub(crate) hosts: Vec<String>,
 }
 
 impl LostObject {
-    /// Where workloads might let more in without it. `root` is the root namespace.
-    pub fn guarded(&self, root: &str) -> Option<Scope<'_>> {
-        match self.kind() {
-            Some(
-                Kind::VirtualService
-                | Kind::DestinationRule
-                | Kind::ServiceEntry
-                | Kind::Gateway
-                | Kind::Secret
-                | Kind::ServiceExport
-                | Kind::ServiceImport
-                | Kind::ClusterTrafficPolicy
-                | Kind::RateLimitPolicy,
-            ) => None,
-            // MeshConfig names the root namespace, the authorizers and how paths are compared.
-            Some(Kind::ConfigMap) => Some(self.own_scope(crate::mesh_config::ROOT_NAMESPACE)),
-            // Policies find their workloads by Services, EndpointSlices and WorkloadEntries.
-            _ => Some(self.own_scope(root)),
-        }
-    }
-
-    /// Where services, their endpoints and their routes might differ without it.
-    pub fn routed(&self, root: &str) -> Option<Scope<'_>> {
-        match self.kind() {
-            Some(Kind::AuthorizationPolicy | Kind::RequestAuthentication) => None,
-            _ if self.is_of_tenant => Some(self.own_scope(root)),
-            _ => Some(Scope::Cluster),
-        }
-    }
-
-    fn kind(&self) -> Option<Kind> {
+    pub(crate) fn kind(&self) -> Option<Kind> {
         Some(crate::key_of(self.object.as_ref()?)?.kind)
-    }
-
-    fn own_scope(&self, root: &str) -> Scope<'_> {
-        match &self.object {
-            Some(object) if object.namespace != root => Scope::Namespace(&object.namespace),
-            _ => Scope::Cluster,
-        }
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_depends_on_an_object_follows_from_its_kind_and_namespace() {
-        let (all, shop) = (Some(Scope::Cluster), Some(Scope::Namespace("shop")));
-        for (name, is_of_tenant, guarded, routed) in [
-            ("AuthorizationPolicy shop", false, shop, None),
-            ("AuthorizationPolicy root", true, all, None),
-            ("PeerAuthentication shop", true, shop, shop),
-            ("VirtualService shop", true, None, shop),
-            ("VirtualService shop", false, None, all),
-            ("ConfigMap istio-system", false, all, all),
-            ("KindOfANewerRelease shop", false, shop, all),
-            ("", false, all, all),
-        ] {
-            let object = name.split_once(' ');
-            let object =
-                object.map(|(kind, at)| ObjectRef { kind: kind.into(), namespace: at.into(), name: "a".into() });
-            let lost = LostObject { object, error: String::new(), is_of_tenant };
-            assert_eq!((lost.guarded("root"), lost.routed("root")), (guarded, routed), "{name}");
+impl Outline {
+    /// Reads a `spec` of any content.
+    pub fn of(kind: Kind, spec: &Value) -> Self {
+        let labels = match kind {
+            Kind::Gateway => &spec["selector"],
+            Kind::Sidecar => &spec["workloadSelector"]["labels"],
+            _ => &spec["selector"]["matchLabels"],
+        };
+        let label = |(key, value): (&String, &Value)| Some((key.clone(), value.as_str()?.to_owned()));
+        let labels: Labels = labels.as_object().into_iter().flatten().filter_map(label).collect();
+        let targets = match (&spec["targetRef"], &spec["targetRefs"]) {
+            (Value::Null, several) => Vec::deserialize(several).ok(),
+            (one, Value::Null) => PolicyTargetReference::deserialize(one).ok().map(|one| vec![one]),
+            _ => None,
+        };
+        let hosts = match kind {
+            Kind::DestinationRule => spec["host"].as_str().map(|host| vec![host.to_owned()]),
+            Kind::ClusterTrafficPolicy => Vec::deserialize(&spec["services"]).ok(),
+            _ => Vec::deserialize(&spec["hosts"]).ok(),
+        };
+        let hosts = hosts.unwrap_or_default();
+        let names_targets = !spec["targetRef"].is_null() || !spec["targetRefs"].is_null();
+        // With both, it is unknown which of them was in force.
+        if names_targets && !labels.is_empty() {
+            return Self { hosts, ..Self::default() };
         }
+        Self { labels, targets: targets.unwrap_or_default(), hosts }
     }
 }

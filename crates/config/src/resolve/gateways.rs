@@ -25,7 +25,7 @@ pub(crate) struct Proxy<'a> {
     /// `<namespace>/<pod>`.
     key: &'a str,
     labels: &'a Labels,
-    is_sidecar: bool,
+    pub(super) is_sidecar: bool,
 }
 
 /// All Gateways and their pods.

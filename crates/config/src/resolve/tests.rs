@@ -1,6 +1,7 @@
 //! References between namespaces. `isolation` has the properties that hold for any objects.
 
 mod isolation;
+mod lost;
 mod scoping;
 
 use std::collections::BTreeMap;

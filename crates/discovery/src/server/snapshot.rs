@@ -26,14 +26,16 @@ pub struct Snapshot {
     pub secret_readers: BTreeMap<String, BTreeSet<String>>,
     /// Of each entry the namespaces that see it; one that is missing here is seen by all.
     pub entry_readers: BTreeMap<String, BTreeSet<String>>,
-    /// Of each kind, how the names begin of which a client keeps the version that it has. One that has none gets this one.
+    /// Of each kind, the names of which a client keeps the version that it has. One that has none gets this one.
+    /// `<namespace>/` stands for all names of a namespace, and the empty name for all.
     pub held: BTreeMap<Kind, BTreeSet<String>>,
 }
 
 impl Snapshot {
     /// Whether a resource is [held](Self::held).
     pub fn is_held(&self, kind: Kind, name: &str) -> bool {
-        self.held.get(&kind).is_some_and(|prefixes| prefixes.iter().any(|prefix| name.starts_with(prefix)))
+        let namespace = name.split_inclusive('/').next().unwrap_or_default();
+        self.held.get(&kind).is_some_and(|held| ["", namespace, name].iter().any(|element| held.contains(*element)))
     }
 
     /// The resources of one kind.

@@ -1,0 +1,77 @@
+//! A typo in a working policy, and then an agent that starts.
+
+use std::path::Path;
+
+use config::resolve::lost::Losses;
+
+use super::*;
+use crate::leadership::Leadership;
+
+const POLICIES: &str = "/apis/security.istio.io/v1/authorizationpolicies";
+const POLICY: &str = "AuthorizationPolicy shop/a";
+
+fn policy(uid: &str, field: &str) -> Value {
+    let spec =
+        json!({"selector": {"matchLabels": {"app": "pay"}}, "rules": [{"to": [{"operation": {field: ["/a"]}}]}]});
+    json!({"metadata": {"name": "a", "namespace": "shop", "uid": uid}, "spec": spec})
+}
+
+fn server() -> ApiServer {
+    let server = ApiServer::default();
+    server.set(DEFINITIONS, definition("authorizationpolicies", "security.istio.io", &["v1"]));
+    server.set(POLICIES, policy("1", "paths"));
+    server
+}
+
+/// The source of a sole agent, and what it has stored.
+fn agent(server: &ApiServer, state: &Path) -> (Running, watch::Receiver<Arc<LastValid>>) {
+    let path = state.join("last-valid.json");
+    let (stored, record) = watch::channel(Arc::new(last_valid::load(&path)));
+    let source = start_with(server.clone(), record.clone());
+    tokio::spawn(last_valid::keep(path, source.objects.clone(), Leadership::sole(), stored));
+    (source, record)
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_last_valid_content_survives_restarts_even_if_no_agent_saw_the_typo() {
+    let (server, state) = (server(), tempfile::tempdir().expect("a directory"));
+    let (mut first, mut record) = agent(&server, state.path());
+    let valid = first.until_names(&[POLICY]).await.inventory.clone();
+    record.changed().await.expect("stored");
+    drop(first);
+    server.set(POLICIES, policy("1", "path"));
+    for _ in 0..2 {
+        let (mut next, _) = agent(&server, state.path());
+        let objects = next.until("complete", |objects| objects.inventory.is_some()).await;
+        assert_eq!(objects.inventory, valid);
+        assert!(error(&objects, "authorizationpolicies/shop/a").is_some_and(|why| why.contains("operation.path")));
+        tokio::time::sleep(Duration::from_secs(10)).await;
+    }
+    server.set(POLICIES, policy("2", "path"));
+    let objects = agent(&server, state.path()).0.until_names(&[]).await;
+    assert_eq!(objects.inventory.as_ref().expect("complete").lost, [], "another object of that name");
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_object_that_was_replaced_unseen_does_not_inherit_the_content() {
+    let mut source = start_on(server());
+    source.until_names(&[POLICY]).await;
+    source.server.set(POLICIES, policy("2", "path"));
+    source.until_names(&[]).await;
+}
+
+#[tokio::test(start_paused = true)]
+async fn without_a_stored_content_only_the_selected_workloads_are_closed() {
+    let server = server();
+    let mut broken = policy("1", "path");
+    broken["status"] = json!({"conditions": [{"type": "Programmed", "status": "True"}]});
+    server.set(POLICIES, broken);
+    for app in ["pay", "web"] {
+        let metadata = json!({"name": app, "namespace": "shop", "labels": {"app": app, "isthmus.dev/meshed": "true"}});
+        server.set("/api/v1/pods", json!({"metadata": metadata, "spec": {"containers": []}}));
+    }
+    let inventory = start_on(server).until_names(&[]).await.inventory.clone().expect("complete");
+    let local = config::local::build(&inventory, &"east.demo".parse().expect("a trust domain"));
+    let guarded = &Losses::new(&inventory, &local).all[0].1.guarded;
+    assert!(guarded.contains("shop/pay") && !guarded.contains("shop/web"), "{guarded:?}");
+}

@@ -1,0 +1,218 @@
+//! Lost object to what may depend on it. Proxies keep what they have of that.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use federation_crds::{Kind, Manifest};
+use mesh::model::{Host, Namespace, ObjectRef, ServiceName};
+
+use super::addresses::own_workload_key;
+use super::gateways::{Gateways, Proxy};
+use super::hosts::Hosts;
+use super::policies::{Selection, TargetResolver, Targets};
+use super::scoping::Scoping;
+use crate::input::ImportedService;
+use crate::inventory::{Inventory, LostObject, Outline};
+use crate::local::LocalCluster;
+use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
+use crate::object::{has_labels, namespace_of_key, reference_of};
+
+static NO_IMPORTS: BTreeMap<ServiceName, ImportedService> = BTreeMap::new();
+
+/// The lost objects of a cluster, each with its reach.
+pub struct Losses<'a> {
+    /// In the order of the inventory.
+    pub all: Vec<(&'a LostObject, Reach)>,
+    /// `None` if nothing is lost, which costs nothing then.
+    lookup: Option<Lookup<'a>>,
+}
+
+/// What may depend on one object.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Reach {
+    /// Workloads that might let more in without it.
+    pub guarded: Names,
+    /// Workloads whose configuration might differ.
+    pub workloads: Names,
+    /// Services whose endpoints or routes might differ.
+    pub services: Names,
+    /// Hosts outside the mesh.
+    pub entries: Names,
+    /// Secrets that proxies might lose.
+    pub secrets: Names,
+}
+
+/// Some of the names `<namespace>/<name>`. An element `<namespace>/` stands for all of a namespace, and an empty one for all.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Names(pub BTreeSet<String>);
+
+struct Lookup<'a> {
+    local: &'a LocalCluster,
+    gateways: Gateways<'a>,
+    hosts: Hosts<'a>,
+    root: String,
+}
+
+impl Names {
+    /// Whether it has a name.
+    pub fn contains(&self, name: &str) -> bool {
+        ["", &format!("{}/", namespace_of_key(name)), name].iter().any(|element| self.0.contains(*element))
+    }
+
+    fn overlaps(&self, other: &Self) -> bool {
+        self.0.iter().any(|name| other.contains(name)) || other.0.iter().any(|name| self.contains(name))
+    }
+
+    fn one(element: String) -> Self {
+        Self([element].into())
+    }
+
+    /// A namespace, or all if it is `root`.
+    fn scope(object: Option<&ObjectRef>, root: &str) -> Self {
+        Self::one(object.filter(|it| it.namespace != root).map(|it| format!("{}/", it.namespace)).unwrap_or_default())
+    }
+
+    fn only(&self, names: impl IntoIterator<Item = String>) -> Self {
+        Self(names.into_iter().filter(|name| self.contains(name)).collect())
+    }
+}
+
+impl<'a> Losses<'a> {
+    /// Resolves them.
+    pub fn new(inventory: &'a Inventory, local: &'a LocalCluster) -> Self {
+        if inventory.lost.is_empty() {
+            return Self { all: Vec::new(), lookup: None };
+        }
+        let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
+        let manifests: Vec<&Manifest> = inventory.manifests.iter().collect();
+        let hosts = Hosts::new(&manifests, local, &NO_IMPORTS, &Scoping::new(&inventory.manifests, &config));
+        let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
+        let root = config.root_namespace;
+        let lookup = Lookup { local, gateways: Gateways::resolve(&manifests, proxies, &root), hosts, root };
+        let reach = |lost: &LostObject| match (lost.kind(), &lost.object, &lost.outline) {
+            (Some(kind), Some(object), Some(outline)) => lookup.of_outline(kind, object, outline),
+            (kind, object, _) => of_kind(kind, object.as_ref(), &lookup.root),
+        };
+        Self { all: inventory.lost.iter().map(|lost| (lost, reach(lost))).collect(), lookup: Some(lookup) }
+    }
+
+    /// A lost object because of which a change of `manifest` may not reach running proxies.
+    pub fn holding_up(&self, manifest: &Manifest) -> Option<&'a LostObject> {
+        let lookup = self.lookup.as_ref()?;
+        let outline = Outline::of(manifest.kind(), &manifest.to_json().ok()?["spec"]);
+        let own = lookup.of_outline(manifest.kind(), &reference_of(manifest.key()), &outline);
+        let overlaps = |held: &Reach| {
+            own.workloads.overlaps(&held.workloads)
+                || own.services.overlaps(&held.services)
+                || own.entries.overlaps(&held.entries)
+        };
+        self.all.iter().find(|(_, held)| overlaps(held)).map(|(lost, _)| *lost)
+    }
+}
+
+/// The reach of an object of which only kind and namespace are known, or not even those.
+fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach {
+    let guarded = match kind {
+        Some(
+            Kind::VirtualService
+            | Kind::DestinationRule
+            | Kind::ServiceEntry
+            | Kind::Gateway
+            | Kind::Secret
+            | Kind::ServiceExport
+            | Kind::ServiceImport
+            | Kind::ClusterTrafficPolicy
+            | Kind::RateLimitPolicy,
+        ) => Names::default(),
+        // MeshConfig names the root namespace, the authorizers and how paths are compared.
+        Some(Kind::ConfigMap) => Names::scope(object, ROOT_NAMESPACE),
+        // Policies find their workloads by Services, EndpointSlices and WorkloadEntries.
+        _ => Names::scope(object, root),
+    };
+    let all = || Names::scope(None, root);
+    match kind {
+        Some(Kind::AuthorizationPolicy | Kind::RequestAuthentication) => {
+            Reach { workloads: guarded.clone(), guarded, ..Reach::default() }
+        }
+        _ => Reach { guarded, workloads: all(), services: all(), entries: all(), secrets: all() },
+    }
+}
+
+impl Lookup<'_> {
+    fn of_outline(&self, kind: Kind, object: &ObjectRef, outline: &Outline) -> Reach {
+        let (scope, none) = (Names::scope(Some(object), &self.root), Reach::default());
+        let itself = Names::one(format!("{}/{}", object.namespace, object.name));
+        match kind {
+            Kind::AuthorizationPolicy | Kind::RequestAuthentication | Kind::Sidecar => {
+                let workloads = self.selected(object, outline, scope);
+                Reach { guarded: workloads.clone(), workloads, ..none }
+            }
+            // Clients learn from a service's endpoints where mTLS is switched off.
+            Kind::PeerAuthentication => {
+                let workloads = self.selected(object, outline, scope);
+                Reach { services: self.services_of(&workloads), guarded: workloads.clone(), workloads, ..none }
+            }
+            Kind::RateLimitPolicy => Reach { workloads: self.selected(object, outline, scope), ..none },
+            Kind::Gateway => Reach { workloads: self.gateway_pods(outline, &scope), secrets: scope, ..none },
+            Kind::VirtualService | Kind::DestinationRule => {
+                let workloads = self.gateway_pods(&Outline::default(), &scope);
+                let secrets = if kind == Kind::DestinationRule { scope.clone() } else { Names::default() };
+                Reach { workloads, secrets, ..self.of_hosts(object, outline, scope) }
+            }
+            Kind::ServiceEntry | Kind::ClusterTrafficPolicy => self.of_hosts(object, outline, scope),
+            Kind::WorkloadEntry => Reach { guarded: itself.clone(), workloads: itself, entries: scope, ..none },
+            Kind::ServiceExport | Kind::ServiceImport | Kind::Service => Reach { services: itself, ..none },
+            Kind::Secret => Reach { secrets: itself, ..none },
+            Kind::EndpointSlice | Kind::ConfigMap | Kind::Namespace => none,
+        }
+    }
+
+    fn selected(&self, object: &ObjectRef, outline: &Outline, scope: Names) -> Names {
+        let resolver = TargetResolver { local: self.local, gateways: &self.gateways, root: &self.root };
+        let targets = Targets { labels: Some(&outline.labels), target_refs: &outline.targets, ..Targets::default() };
+        match resolver.selection(&targets, object, &mut Vec::new()) {
+            Selection::Pods(pods) => Names(pods),
+            Selection::Labels { labels, .. } if labels.is_empty() => scope,
+            selection => {
+                let stand_ins = self.local.unmeshed_workloads.iter().map(|(key, pod)| (key, &pod.workload));
+                let selected = self.local.workloads.iter().chain(stand_ins).filter(|it| selection.selects(it.0, it.1));
+                Names(selected.map(|(key, _)| key.clone()).collect())
+            }
+        }
+    }
+
+    /// The pods that may run a Gateway with this selector. Not only those that run one: theirs may be what is lost.
+    fn gateway_pods(&self, outline: &Outline, scope: &Names) -> Names {
+        let pods = self.local.workloads.iter().filter(|(key, workload)| {
+            !Proxy::new(key, &workload.labels, &self.local.pods).is_sidecar
+                && has_labels(&workload.labels, &outline.labels)
+        });
+        scope.only(pods.map(|(key, _)| key.clone()))
+    }
+
+    fn services_of(&self, workloads: &Names) -> Names {
+        let services = self.local.services.iter().filter(|(name, service)| {
+            let mut pods = service.endpoints.iter().filter_map(|it| own_workload_key(name.namespace(), it));
+            pods.any(|pod| workloads.contains(&pod))
+        });
+        Names(services.map(|(name, _)| name.to_string()).collect())
+    }
+
+    fn of_hosts(&self, object: &ObjectRef, outline: &Outline, scope: Names) -> Reach {
+        let Ok(namespace) = Namespace::new(&object.namespace) else { return Reach::default() };
+        let mut reach = Reach::default();
+        let mut has_any_service = outline.hosts.is_empty();
+        for host in &outline.hosts {
+            match self.hosts.host(host, &namespace) {
+                Host::Cluster(name) | Host::Clusterset(name) => {
+                    reach.services.0.extend(scope.only([name.to_string()]).0)
+                }
+                Host::External(name) => {
+                    has_any_service |= name == "*" || (name.starts_with('*') && name.ends_with(".local"));
+                    reach.entries = scope.clone();
+                }
+                Host::Pod { .. } | Host::Address(_) | Host::Invalid(_) => has_any_service = true,
+            }
+        }
+        if has_any_service { Reach { services: scope.clone(), entries: scope, ..reach } } else { reach }
+    }
+}
