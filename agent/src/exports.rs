@@ -5,6 +5,7 @@
 
 pub(crate) mod conditions;
 mod outbox;
+mod quota;
 pub(crate) mod reconcile;
 mod refused;
 pub(crate) mod signed_exports;

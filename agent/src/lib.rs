@@ -36,6 +36,7 @@ mod revisions;
 mod revocations;
 mod rotation;
 mod run;
+mod shares;
 mod state;
 
 pub use config::Config;

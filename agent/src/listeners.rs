@@ -10,6 +10,7 @@ use mesh::model::ServiceName;
 use serde::{Deserialize, Serialize};
 
 use crate::leadership::Leadership;
+use crate::shares::Shares;
 use crate::state::{self, StateError};
 
 /// The ports of gateways for unmeshed clients.
@@ -40,7 +41,8 @@ pub struct PortAssignments {
 
 impl PortAssignments {
     /// Allocates a port for every wanted key, the previous one if it is still reserved, and frees those that are not
-    /// wanted and past their reuse delay. Returns the wanted keys without a port, because all are taken. `now` is in
+    /// wanted and past their reuse delay. Returns the wanted keys without a port, because all are taken or their namespace has its
+    /// share, released ports included. `now` is in
     /// Unix seconds; a clock that goes back only extends the delay.
     pub fn assign(&mut self, wanted: &BTreeSet<ServicePortKey>, now: u64) -> Vec<ServicePortKey> {
         let by_name = |(service, port): &ServicePortKey| (service.to_string(), *port);
@@ -54,11 +56,17 @@ impl PortAssignments {
             self.assignments.iter().map(|held| (held.service.clone(), held.service_port)).collect();
         let taken: BTreeSet<u16> = self.assignments.iter().map(|held| held.port).collect();
         let mut free = LISTENER_PORTS.filter(|port| !taken.contains(port));
+        let mut shares = Shares::new(LISTENER_PORTS.len() as u64);
+        self.assignments.iter().for_each(|held| shares.add(held.service.split('/').next().unwrap_or_default(), 1));
         let mut without = Vec::new();
         for key in wanted.iter().filter(|key| !have.contains(&by_name(key))) {
             let (service, service_port) = by_name(key);
-            match free.next() {
-                Some(port) => self.assignments.push(PortAssignment { service, service_port, port, released_at: None }),
+            let namespace = key.0.namespace().as_str();
+            match shares.exceeded(namespace, 1).is_none().then(|| free.next()).flatten() {
+                Some(port) => {
+                    shares.add(namespace, 1);
+                    self.assignments.push(PortAssignment { service, service_port, port, released_at: None });
+                }
                 None => without.push(key.clone()),
             }
         }
@@ -119,8 +127,10 @@ impl PortAllocator {
             return Ok(());
         }
         let mut next = self.ports.clone();
-        for (service, port) in next.assign(wanted, now) {
-            tracing::error!(%service, port, "no port is left for unmeshed clients; hint: allow them for fewer services");
+        for without in next.assign(wanted, now).chunk_by(|one, other| one.0.namespace() == other.0.namespace()) {
+            let [(service, port), others @ ..] = without else { continue };
+            let message = "no port for unmeshed clients is left to this namespace; hint: allow them for fewer services";
+            tracing::error!(%service, port, more = others.len(), "{message}");
         }
         if next != self.ports {
             state::write(&self.path, &next)?;
@@ -181,21 +191,29 @@ mod tests {
         assert_eq!(port(&ports, "b"), Some(20_000));
     }
 
+    fn many(namespace: &str, ports: RangeInclusive<u16>) -> BTreeSet<ServicePortKey> {
+        ports.map(|port| (format!("{namespace}/a").parse().expect("a name"), port)).collect()
+    }
+
     #[test]
     fn no_port_is_allocated_beyond_the_range() {
         let mut ports = PortAssignments::default();
-        let names: Vec<String> = (0..8_003).map(|number| format!("s{number:05}")).collect();
-        let names: Vec<&str> = names.iter().map(String::as_str).collect();
-        let without = ports.assign(&keys(&names), 0);
-        assert_eq!((without.len(), ports.in_use().len()), (3, 8_000));
+        let all: BTreeSet<_> = ["b", "c", "d", "e", "f"].iter().flat_map(|it| many(it, 1..=8_000)).collect();
+        ports.assign(&all, 0);
         let distinct: BTreeSet<u16> = ports.in_use().into_values().collect();
         assert_eq!((distinct.len(), distinct.first(), distinct.last()), (8_000, Some(&20_000), Some(&27_999)));
         // Those that have one keep it, whoever else comes first in the order.
         let before = ports.in_use();
-        let mut more = keys(&names);
-        more.extend(keys(&["aaa"]));
-        assert_eq!(ports.assign(&more, 1).len(), 4);
+        assert_eq!(ports.assign(&(&all | &many("a", 1..=1)), 1).len(), 32_001);
         assert_eq!(ports.in_use(), before);
+    }
+
+    #[test]
+    fn one_namespace_cannot_use_up_the_range_even_by_changing_its_ports() {
+        let mut ports = PortAssignments::default();
+        assert_eq!(ports.assign(&many("greedy", 1..=9_000), 0).len(), 1_800);
+        assert_eq!(ports.assign(&many("greedy", 10_001..=19_000), 1).len(), 9_000);
+        assert_eq!(ports.assign(&many("shop", 1..=700), 2), []);
     }
 
     #[test]

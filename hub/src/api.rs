@@ -113,11 +113,12 @@ impl Hub for HubService {
         let cluster = self.require_agent(&request)?;
         let request = request.into_inner();
         let version = negotiate(request.min_version, request.max_version)?;
-        self.node.consensus().execute(NodeRequest::RenewLease { cluster }).await?;
+        self.node.consensus().execute(NodeRequest::RenewLease { cluster: cluster.clone() }).await?;
         Ok(Response::new(pb::RenewLeaseResponse {
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             version,
+            quota: Some(self.node.replica().read(|state| quotas::quota_of(state, &cluster))),
         }))
     }
 

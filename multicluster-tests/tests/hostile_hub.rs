@@ -56,7 +56,12 @@ impl Hub for HostileHub {
     }
 
     async fn renew_lease(&self, _request: Request<hub::RenewLeaseRequest>) -> Answer<hub::RenewLeaseResponse> {
-        Ok(Response::new(hub::RenewLeaseResponse { ttl_ms: 10_000, hub_addresses: Vec::new(), version: 1 }))
+        Ok(Response::new(hub::RenewLeaseResponse {
+            ttl_ms: 10_000,
+            hub_addresses: Vec::new(),
+            quota: None,
+            version: 1,
+        }))
     }
 
     async fn read(&self, _request: Request<hub::ReadRequest>) -> Answer<hub::ReadResponse> {

@@ -141,3 +141,18 @@ async fn refused_exports_say_why_hold_up_no_other_and_pass_when_the_quota_is_rai
     let audit = scenario.json(&["audit", "--cluster", "west", "--action", "quota", "-o", "json"]).await;
     assert_eq!(audit.as_array().unwrap().len(), 3, "{audit}");
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn one_namespace_cannot_use_up_the_quota_of_its_cluster() {
+    let scenario = &Scenario::up(SMALL).await;
+    scenario.ok(&["quota", "set", "west", "--exports", "10"]).await;
+    let in_namespace = |namespace: &str, name: &str| {
+        exported(name, &json!({})).replace(&format!("name: {name}"), &format!("namespace: {namespace}, name: {name}"))
+    };
+    let greedy: String = (10..30).map(|index| in_namespace("greedy", &format!("s{index}"))).collect();
+    write_manifest(scenario, &greedy);
+    let message = ready(scenario, "greedy/s29", "False").await;
+    assert!(message.contains("namespace greedy would exceed its share") && message.contains("hint: "), "{message}");
+    write_manifest(scenario, &(greedy + &in_namespace("shop", "web")));
+    agent_shows(scenario, "east", "/debug/imports", "shop/web").await;
+}

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use api::hub::TransactRequest;
+use api::hub::{ClusterQuota, TransactRequest};
 use hub_client::{HubClient, HubError};
 use mesh::model::{ClusterName, ServiceName};
 use rand::RngExt;
@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::outbox::{Outbox, Subject};
+use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, name_of, plan_exports};
@@ -53,7 +54,7 @@ impl Exporter {
         let mut published: BTreeMap<ServiceName, Instant> = BTreeMap::new();
         let mut timer = tokio::time::interval(COUNT_UPDATE_INTERVAL);
         timer.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
-        let mut outbox = Outbox::default();
+        let (mut outbox, mut quota) = (Outbox::default(), None);
         let mut backoff = BACKOFF;
         // The timer runs only while something is left to do: a round costs as much as there are exports.
         let mut is_settled = false;
@@ -77,9 +78,9 @@ impl Exporter {
                 if !leads {
                     return Ok(true);
                 }
-                self.sign(&mut published).await?;
+                let unsigned = self.sign(&mut published, quota.as_ref()).await?;
                 // Changes are held back only for exports in `published`.
-                self.write(&mut outbox).await.map(|in_sync| in_sync && published.is_empty())
+                self.write(&mut outbox, &mut quota, unsigned).await.map(|in_sync| in_sync && published.is_empty())
             };
             let outcome = tokio::select! {
                 () = shutdown.cancelled() => return,
@@ -109,8 +110,12 @@ impl Exporter {
         Ok(())
     }
 
-    /// Signs what the manifests request and is not signed yet.
-    async fn sign(&self, published: &mut BTreeMap<ServiceName, Instant>) -> Result<(), ReconcileError> {
+    /// Signs what the manifests request and is not signed yet. Returns what it left out.
+    async fn sign(
+        &self,
+        published: &mut BTreeMap<ServiceName, Instant>,
+        quota: Option<&ClusterQuota>,
+    ) -> Result<Reasons, ReconcileError> {
         let content = Arc::clone(&self.content.borrow());
         let mirror = self.mirror.borrow().clone();
         let ca = Arc::clone(&self.authority.borrow().ca);
@@ -123,6 +128,7 @@ impl Exporter {
         let signed = signed_exports.exports();
         let mut steps = plan_exports(&self.cluster, &self.group_labels, &content.local, &signed, unix);
         super::keep_while_lost(&mut steps, &signed, &content.losses());
+        let unsigned = quota::hold_back_signing(&mut steps, &signed, quota);
         steps.retain(|step| !is_rate_limited(step, published, now));
         for name in steps.iter().filter_map(published_name) {
             published.insert(name, now);
@@ -133,17 +139,22 @@ impl Exporter {
         signed_exports.set_gateways(&ca, &content.gateways, revoked, now_ms()).map_err(SignedExportsError::Sign)?;
         signed_exports.sign_anew(&ca, now_ms()).map_err(SignedExportsError::Sign)?;
         if signed_exports == **self.signed_exports.borrow() {
-            return Ok(());
+            return Ok(unsigned);
         }
         // A task that cannot finish means that the runtime ends.
         if let Ok(outcome) = tokio::task::spawn_blocking(move || signed_exports.save_or_reload()).await {
             self.signed_exports.send_replace(Arc::new(outcome.map_err(SignedExportsError::State)?));
         }
-        Ok(())
+        Ok(unsigned)
     }
 
     /// Writes to the hub what differs there; returns whether there was nothing to write.
-    async fn write(&mut self, outbox: &mut Outbox) -> Result<bool, ReconcileError> {
+    async fn write(
+        &mut self,
+        outbox: &mut Outbox,
+        quota: &mut Option<ClusterQuota>,
+        unsigned: Reasons,
+    ) -> Result<bool, ReconcileError> {
         let (client, mirror) = (self.client.borrow().clone(), self.mirror.borrow().clone());
         let mut reasons = self.signed_exports.borrow().beyond_limits();
         let (Some(client), Some(mirror)) = (client, mirror) else {
@@ -155,6 +166,16 @@ impl Exporter {
         let mut operations = self.signed_exports.borrow().hub_operations(&mirror);
         operations.retain(|it| Subject::of(it).service().is_none_or(|name| !reasons.contains_key(&name)));
         let in_sync = operations.is_empty();
+        // Nothing announces a new limit, and one that is out of date would let a namespace take all of a lowered quota.
+        let is_refusing = !self.signed_exports.borrow().refused.reasons.is_empty();
+        let is_adding = operations.iter().any(|it| quota::adds_export(it, &self.cluster, &mirror));
+        if is_adding || (!in_sync && (is_refusing || quota.is_none())) {
+            // A hub of an earlier release names no quota, and then nothing is shared.
+            *quota = Some(client.renew_lease().await?.quota.unwrap_or_default());
+        }
+        reasons
+            .extend(quota.iter().flat_map(|it| quota::hold_back_writes(&mut operations, &self.cluster, &mirror, it)));
+        reasons.extend(unsigned);
         outbox.begin_round(operations, Instant::now());
         let revision = self.send(&client, outbox).await?;
         reasons.extend(outbox.refused_exports().map(|(name, why)| (name, format!("the hub refuses it: {why}"))));

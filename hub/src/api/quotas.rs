@@ -42,7 +42,7 @@ impl HubService {
     }
 }
 
-fn quota_of(state: &State, cluster: &ClusterName) -> pb::ClusterQuota {
+pub(super) fn quota_of(state: &State, cluster: &ClusterName) -> pb::ClusterQuota {
     let (used, limit) = (state.usage(cluster), state.quota(cluster));
     let amounts = |exports: usize, bytes: usize, addresses: usize| {
         Some(pb::QuotaAmounts { exports: exports as u64, bytes: bytes as u64, addresses: addresses as u64 })
