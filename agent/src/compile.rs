@@ -14,6 +14,7 @@ mod workloads;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
+use std::sync::Arc;
 
 use config::incremental::compile_workloads;
 use config::{Compiled, Finding, ImportedService, LocalCluster};
@@ -38,7 +39,7 @@ pub struct Compiler {
     sources: Sources,
     /// Every service, but only the workloads that are being compiled.
     local: LocalCluster,
-    imported: BTreeMap<ServiceName, ImportedService>,
+    imported: Arc<BTreeMap<ServiceName, ImportedService>>,
     /// Without the workloads: nothing reads them again.
     configured: Compiled,
     listeners: BTreeMap<ServicePortKey, u16>,
@@ -65,7 +66,7 @@ impl Compiler {
     pub fn new(sources: Sources, allocate: AllocatePorts<'_>) -> Self {
         let mut compiler = Self {
             local: LocalCluster { services: sources.content.local.services.clone(), ..LocalCluster::default() },
-            imported: imported(&sources),
+            imported: Arc::new(imported(&sources)),
             sources,
             configured: Compiled::default(),
             listeners: BTreeMap::new(),
@@ -87,6 +88,11 @@ impl Compiler {
     /// What proxies get, at revision 0.
     pub fn snapshot(&self) -> &Snapshot {
         &self.snapshot
+    }
+
+    /// The services that other clusters export to this one.
+    pub(crate) fn imported(&self) -> Arc<BTreeMap<ServiceName, ImportedService>> {
+        Arc::clone(&self.imported)
     }
 
     /// What is wrong with the configuration.
@@ -112,7 +118,7 @@ impl Compiler {
     /// `None` if that is not enough; the compiler is then of no further use.
     fn compile_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
         let Changes { mut services, workloads } = Changes::between(&self.sources, sources)?;
-        if sources.accepted != self.sources.accepted && imported(sources) != self.imported {
+        if sources.accepted != self.sources.accepted && imported(sources) != *self.imported {
             return None;
         }
         let losses = Some(sources.content.losses()).filter(|losses| lost::held(losses) == self.snapshot.held)?;

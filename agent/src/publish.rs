@@ -144,8 +144,9 @@ impl Publisher {
     fn compile(&mut self, from: CompiledInputs) {
         let CompiledInputs { content, facts, trust, registrations } = &from;
         let hub = &facts.hub_facts;
+        let mesh = self.mesh();
         let sources = Sources {
-            mesh: self.mesh(),
+            mesh: mesh.clone(),
             content: Arc::clone(content),
             registrations: registrations.clone(),
             accepted: trust.without_revoked(&facts.accepted),
@@ -177,7 +178,8 @@ impl Publisher {
         }
         let revision = self.snapshots.borrow().as_ref().map_or(0, |snapshot| snapshot.revision);
         let (inventory, findings) = (Arc::clone(&content.inventory), Arc::clone(&self.findings.borrow()));
-        self.compiled.send_replace(Some(Arc::new(InForce { revision, inventory, findings })));
+        let (local, imported, mesh) = (Arc::clone(&content.local), compiler.imported(), Some(mesh));
+        self.compiled.send_replace(Some(Arc::new(InForce { revision, inventory, findings, local, imported, mesh })));
         // After the snapshot: a file that is listed here is in effect there.
         self.in_force.send_if_modified(|current| {
             let changed = **current != content.digests;

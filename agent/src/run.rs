@@ -59,7 +59,7 @@ pub struct Listeners {
     pub ca: TcpListener,
     /// Health, metrics and debug.
     pub admin: TcpListener,
-    /// The webhook that adds sidecars to pods.
+    /// The webhooks that add sidecars to pods and validate configuration.
     pub webhook: Option<TcpListener>,
 }
 
@@ -143,7 +143,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     if let Some(cluster) = &cluster {
         cluster.start_properties(&config.cluster, &mesh_id, &stop);
         let (facts, local) = (facts.clone(), local.clone());
-        let state = AgentState { snapshots, in_force: compiled, facts, signed_exports, local };
+        let state = AgentState { snapshots, in_force: compiled.clone(), facts, signed_exports, local };
         let view = sendable(cluster.start(&config, &authority, state, metrics.clone(), &stop)).await;
         let Some(view) = view else { return Ok(()) };
         let compile = move |view: &ClusterView, current: &Content| view.compile(current, &trust_domain);
@@ -204,7 +204,7 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     tokio::spawn(stop.clone().run_until_cancelled_owned(sendable(rotator.run(Instant::now()))));
 
     if let (Some(cluster), Some(webhook)) = (&cluster, listeners.webhook.take()) {
-        cluster.start_webhook(webhook, &config, &authority, &stop);
+        cluster.start_webhook(webhook, &config, &authority, compiled, &stop);
     }
     let authority = CaService::new(authority, &config.data_dir, config.svid_ttl, named).with_revocations(trust.clone());
     let authority = match &cluster {

@@ -13,7 +13,17 @@ spec:
     singular: ratelimitpolicy
   scope: Namespaced
   versions:
-  - name: v1alpha1
+  - additionalPrinterColumns:
+    - jsonPath: .status.conditions[?(@.type=='Programmed')].status
+      name: Programmed
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Findings')].status
+      name: Findings
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
     schema:
       openAPIV3Schema:
         description: RateLimitPolicy limits how many requests workloads and gateways take.

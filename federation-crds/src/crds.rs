@@ -1,12 +1,16 @@
 //! The CRDs as they are installed into a cluster, generated from the types.
 
+mod schema;
+
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::{
-    CustomResourceDefinition, CustomResourceDefinitionVersion, CustomResourceValidation, JSONSchemaProps,
+    CustomResourceColumnDefinition, CustomResourceDefinition, CustomResourceDefinitionVersion, CustomResourceValidation,
 };
 use kube::CustomResourceExt as _;
+use serde_json::{Value, json};
 
 use crate::about::ClusterProperty;
 use crate::cluster_traffic_policy::ClusterTrafficPolicy;
+use crate::descriptor::StatusShape;
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
     VirtualService, WorkloadEntry,
@@ -15,22 +19,23 @@ use crate::manifest::Kind;
 use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
 
+pub use schema::Strictness;
+
 /// The MCS API release that the schemas follow; implementations compare it before they replace a CRD.
 const MCS_RELEASE: &str = "v0.5.2";
 
 /// All CRDs with the names of their files under `crds/`.
 pub fn crds() -> Vec<(&'static str, CustomResourceDefinition)> {
     vec![
-        ("isthmus.dev_clustertrafficpolicies.yaml", ClusterTrafficPolicy::crd()),
-        ("isthmus.dev_ratelimitpolicies.yaml", RateLimitPolicy::crd()),
-        ("multicluster.x-k8s.io_serviceexports.yaml", mcs(ServiceExport::crd())),
+        ("isthmus.dev_clustertrafficpolicies.yaml", with_columns(ClusterTrafficPolicy::crd())),
+        ("isthmus.dev_ratelimitpolicies.yaml", with_columns(RateLimitPolicy::crd())),
+        ("multicluster.x-k8s.io_serviceexports.yaml", mcs(with_columns(ServiceExport::crd()))),
         ("multicluster.x-k8s.io_serviceimports.yaml", mcs(ServiceImport::crd())),
     ]
 }
 
-/// The CRDs of Istio's kinds, for clusters in which Istio was never installed. They admit whatever Istio's own admit: an
-/// object that the agent refuses gets the reason into its status, and keeps its previous content in force.
-pub fn istio_crds() -> Vec<CustomResourceDefinition> {
+/// The CRDs of Istio's kinds, for clusters in which Istio was never installed.
+pub fn istio_crds(strictness: Strictness) -> Vec<CustomResourceDefinition> {
     let kinds = [
         (Kind::VirtualService, VirtualService::crd()),
         (Kind::DestinationRule, DestinationRule::crd()),
@@ -42,7 +47,23 @@ pub fn istio_crds() -> Vec<CustomResourceDefinition> {
         (Kind::RequestAuthentication, RequestAuthentication::crd()),
         (Kind::AuthorizationPolicy, AuthorizationPolicy::crd()),
     ];
-    kinds.into_iter().map(|(kind, crd)| istio(kind, crd)).collect()
+    kinds.into_iter().map(|(kind, crd)| istio(kind, with_columns(crd), strictness)).collect()
+}
+
+/// Of each stored `spec`, the first field that an API server would drop or refuse once it has this CRD.
+pub fn misfits<'a>(crd: &CustomResourceDefinition, specs: impl IntoIterator<Item = &'a Value>) -> Vec<Option<String>> {
+    let schema = spec_schema(crd);
+    specs.into_iter().map(|spec| schema::misfit(&schema, spec, "spec").filter(|_| !spec.is_null())).collect()
+}
+
+/// Whether a CRD leaves the `spec` of objects as it is written.
+pub fn is_lenient(crd: &CustomResourceDefinition) -> bool {
+    spec_schema(crd)["x-kubernetes-preserve-unknown-fields"] == true
+}
+
+fn spec_schema(crd: &CustomResourceDefinition) -> Value {
+    let stored = crd.spec.versions.iter().find(|version| version.storage);
+    json!(stored.map(|version| &version.schema))["openAPIV3Schema"]["properties"]["spec"].take()
 }
 
 /// The CRD of the About API.
@@ -89,33 +110,52 @@ fn with_v1alpha1(mut crd: CustomResourceDefinition) -> CustomResourceDefinition 
     crd
 }
 
-/// Serves all versions of the kind, the newest one stored, with a schema that leaves the content to the agent.
-fn istio(kind: Kind, mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
+/// Serves all versions of the kind, the newest one stored.
+fn istio(kind: Kind, mut crd: CustomResourceDefinition, strictness: Strictness) -> CustomResourceDefinition {
+    let schema = serde_json::from_value(schema::of_object(&spec_schema(&crd), strictness)).ok();
     let names = kind.api_versions().iter().filter_map(|version| version.split_once('/'));
     let versions = crd.spec.versions.iter().flat_map(|template| {
         names.clone().enumerate().map(|(index, (_, name))| CustomResourceDefinitionVersion {
             name: name.to_owned(),
             served: true,
             storage: index == 0,
-            schema: Some(any_content()),
+            schema: Some(CustomResourceValidation { open_api_v3_schema: schema.clone() }),
             ..template.clone()
         })
     });
     crd.spec.versions = versions.collect();
+    // Those of Istio: `kubectl get istio-io`.
+    crd.spec.names.categories = Some(vec!["istio-io".to_owned(), crd.spec.group.replace('.', "-")]);
     crd
 }
 
-fn any_content() -> CustomResourceValidation {
-    let any = || JSONSchemaProps {
-        type_: Some("object".to_owned()),
-        x_kubernetes_preserve_unknown_fields: Some(true),
-        ..JSONSchemaProps::default()
+/// What `kubectl get` shows: what an object is about, and its conditions.
+fn with_columns(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
+    let Some(kind) = Kind::find(&crd.spec.group, &crd.spec.names.kind) else { return crd };
+    let fields: &[(&str, &str)] = match kind {
+        Kind::VirtualService => &[("Gateways", "gateways"), ("Hosts", "hosts")],
+        Kind::DestinationRule => &[("Host", "host")],
+        Kind::ServiceEntry => &[("Hosts", "hosts"), ("Resolution", "resolution")],
+        Kind::WorkloadEntry => &[("Address", "address")],
+        Kind::PeerAuthentication => &[("Mode", "mtls.mode")],
+        Kind::AuthorizationPolicy => &[("Action", "action")],
+        Kind::ClusterTrafficPolicy => &[("Mode", "mode")],
+        _ => &[],
     };
-    let properties = ["spec", "status"].map(|name| (name.to_owned(), any())).into();
-    let schema = JSONSchemaProps {
-        type_: Some("object".to_owned()),
-        properties: Some(properties),
-        ..JSONSchemaProps::default()
+    let conditions: &[&str] = match kind.descriptor().status {
+        StatusShape::Export => &["Valid", "Ready", "Conflict"],
+        _ => &["Programmed", "Findings"],
     };
-    CustomResourceValidation { open_api_v3_schema: Some(schema) }
+    let column = |name: &str, type_: &str, json_path| CustomResourceColumnDefinition {
+        name: name.to_owned(),
+        type_: type_.to_owned(),
+        json_path,
+        ..CustomResourceColumnDefinition::default()
+    };
+    let fields = fields.iter().map(|(name, path)| column(name, "string", format!(".spec.{path}")));
+    let status = |name: &&str| column(name, "string", format!(".status.conditions[?(@.type=='{name}')].status"));
+    let age = column("Age", "date", ".metadata.creationTimestamp".to_owned());
+    let columns: Vec<_> = fields.chain(conditions.iter().map(status)).chain([age]).collect();
+    crd.spec.versions.iter_mut().for_each(|version| version.additional_printer_columns = Some(columns.clone()));
+    crd
 }

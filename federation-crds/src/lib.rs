@@ -39,8 +39,8 @@ pub use mcs::{
     export_to, unmeshed,
 };
 pub use parse::{
-    FILE_MAX, Purpose, Reading, decode, is_of_other_kind, parse_manifests, parse_served, parse_untyped, read_manifests,
-    split_json, too_large, yaml_options,
+    FILE_MAX, Purpose, Reading, admit_served, decode, is_of_other_kind, parse_manifests, parse_served, parse_untyped,
+    read_manifests, split_json, too_large, yaml_options,
 };
 pub use suggest::nearest;
 pub use validate::{validate, validate_manifest_set};

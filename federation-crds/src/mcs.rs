@@ -89,8 +89,7 @@ pub fn unmeshed(export: &ServiceExport) -> Unmeshed<'_> {
     shortname = "svcex",
     shortname = "svcexport",
     derive = "PartialEq",
-    doc = "ServiceExport declares that the Service with the same name and namespace as this export should be consumable from other clusters.",
-    printcolumn = r#"{"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}"#
+    doc = "ServiceExport declares that the Service with the same name and namespace as this export should be consumable from other clusters."
 )]
 pub struct ServiceExportFields {
     /// Labels and annotations to export.

@@ -3,7 +3,8 @@
 use std::path::Path;
 
 use federation_crds::Kind;
-use federation_crds::crds::{crds, istio_crds, to_yaml};
+use federation_crds::crds::{Strictness, crds, is_lenient, istio_crds, misfits, to_yaml};
+use serde_json::json;
 
 /// Set to write the files instead of comparing them.
 const WRITE: &str = "ISTHMUS_WRITE_CRDS";
@@ -34,22 +35,45 @@ fn both_versions_are_served_and_the_newer_is_stored() {
 }
 
 #[test]
-fn istios_crds_serve_every_version_that_is_read_and_leave_the_content_alone() {
+fn istios_crds_serve_every_version_that_is_read() {
     let istio = |kind: &&Kind| kind.api_versions()[0].contains(".istio.io/");
     let mut expected: Vec<_> = Kind::ALL.iter().filter(istio).map(|kind| kind.as_str()).collect();
     let mut found = Vec::new();
-    for crd in istio_crds() {
+    for crd in istio_crds(Strictness::Strict) {
         let kind = Kind::ALL.iter().find(|kind| kind.as_str() == crd.spec.names.kind).expect("a kind that is read");
         let versions: Vec<_> =
             crd.spec.versions.iter().map(|version| format!("{}/{}", crd.spec.group, version.name)).collect();
         assert_eq!(versions, kind.api_versions());
         assert_eq!(crd.spec.versions.iter().filter(|version| version.storage).count(), 1, "one version is stored");
-        let schema = serde_json::to_value(&crd.spec.versions[0].schema).unwrap();
-        let spec = &schema["openAPIV3Schema"]["properties"]["spec"];
-        assert_eq!(*spec, serde_json::json!({"type": "object", "x-kubernetes-preserve-unknown-fields": true}));
+        assert!(crd.spec.names.short_names.as_ref().is_some_and(|names| !names.is_empty()), "{kind} has a short name");
+        let columns = json!(crd.spec.versions[0].additional_printer_columns).to_string();
+        assert!(columns.contains("Programmed") && !is_lenient(&crd), "{kind}");
+        // `kubectl apply` copies an object into an annotation.
+        assert!(json!(crd).to_string().len() < 256 * 1024, "{kind}");
         found.push(kind.as_str());
     }
     found.sort_unstable();
     expected.sort_unstable();
     assert_eq!(found, expected);
+}
+
+#[test]
+fn a_strict_crd_keeps_every_valid_object_and_a_lenient_one_every_object() {
+    let misfit = |strictness, kind: &str, spec: &str| {
+        let crd = istio_crds(strictness).into_iter().find(|crd| crd.spec.names.kind == kind)?;
+        misfits(&crd, [&serde_saphyr::from_str(spec).unwrap()]).remove(0)
+    };
+    for line in include_str!("admission.txt").lines().filter(|line| line.starts_with("ok ")) {
+        let (kind, spec) = line["ok ".len()..].split_once(' ').unwrap();
+        assert_eq!(misfit(Strictness::Strict, kind, spec), None, "{line}");
+    }
+    for (spec, expected) in [
+        ("{rules: [{to: [{operation: {path: [/a]}}]}]}", Some("spec.rules[0].to[0].operation.path")),
+        ("{selector: {matchLabels: {app: 1}}}", Some("spec.selector.matchLabels.app")),
+        ("{rules: {}}", Some("spec.rules")),
+        ("{action: BLOCK, selector: null}", None),
+    ] {
+        assert_eq!(misfit(Strictness::Strict, "AuthorizationPolicy", spec).as_deref(), expected);
+        assert_eq!(misfit(Strictness::Lenient, "AuthorizationPolicy", spec), None);
+    }
 }

@@ -121,10 +121,9 @@ impl Installation {
                             "write the directory that its agent reads, or a copy, into the file of --installation";
                         Hint::error(format!("`manifests` of {} names no directory", cluster.name), hint)
                     })?;
-                    let present = manifests::directory_manifests(directory);
                     let mesh = kubernetes::mesh_info(cluster)?;
-                    let on_top = if of.is_none_or(|name| *name == mesh.cluster) { newer.to_vec() } else { Vec::new() };
-                    Ok(ClusterManifests::new(mesh, manifests::overlay(present, on_top)))
+                    let on_top = if of.is_none_or(|name| *name == mesh.cluster) { newer } else { &[] };
+                    Ok(manifests::of_directory(mesh, directory, on_top))
                 };
                 self.clusters.iter().map(read).collect()
             }

@@ -9,6 +9,7 @@ pub(crate) mod charts;
 pub(crate) mod client;
 pub(crate) mod cluster_dns;
 pub(crate) mod corefile;
+pub(crate) mod crds;
 pub(crate) mod gateway_address;
 pub(crate) mod health;
 pub(crate) mod home;

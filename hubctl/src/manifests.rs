@@ -129,10 +129,7 @@ pub(crate) fn single_cluster(manifests: Vec<Manifest>, others: &[Value]) -> Resu
 /// What is in the directories of all clusters of a fleet, with `newer` on top of those of one of them.
 pub(crate) fn fleet_manifests(fleet: &Fleet, newer: Option<(&ClusterName, &[Manifest])>) -> Vec<ClusterManifests> {
     let of = |cluster: &ClusterPlan| {
-        let mut manifests = directory_manifests(&fleet.layout.manifests(cluster.name.as_str()));
-        if let Some((_, newer)) = newer.filter(|(name, _)| **name == cluster.name) {
-            manifests = overlay(manifests, newer.to_vec());
-        }
+        let newer = newer.filter(|(name, _)| **name == cluster.name).map_or(&[][..], |(_, newer)| newer);
         let mesh = MeshInfo {
             mesh_id: fleet.plan().mesh.clone(),
             cluster: cluster.name.clone(),
@@ -140,7 +137,7 @@ pub(crate) fn fleet_manifests(fleet: &Fleet, newer: Option<(&ClusterName, &[Mani
             roots: Vec::new(),
             bundle_serial: 0,
         };
-        let mut read = ClusterManifests::new(mesh, manifests);
+        let mut read = of_directory(mesh, &fleet.layout.manifests(cluster.name.as_str()), newer);
         add_clients(&mut read, cluster);
         read
     };
@@ -164,18 +161,18 @@ fn add_clients(read: &mut ClusterManifests, cluster: &ClusterPlan) {
     }
 }
 
-/// Every object of a directory source. Objects that the agent does not understand are not in force, and are left out.
-pub(crate) fn directory_manifests(directory: &Path) -> Vec<Manifest> {
-    let (mut manifests, mut seen) = (Vec::new(), BTreeSet::new());
+/// Every object of a directory source, with `newer` on top. A file that the agent rejects is left out, and is a finding.
+pub(crate) fn of_directory(mesh: MeshInfo, directory: &Path, newer: &[Manifest]) -> ClusterManifests {
+    let (mut manifests, mut seen, mut found) = (Vec::new(), BTreeSet::new(), Vec::new());
     for path in files_of(directory, &["yaml", "yml"]) {
         let Ok(bytes) = std::fs::read(&path) else { continue };
         let origin = path.display().to_string();
         match decode(&bytes, &origin).and_then(|text| read_manifests(&text, &origin, Purpose::Run).into_manifests()) {
             Ok(parsed) => manifests.extend(parsed.into_iter().filter(|manifest| seen.insert(manifest.key()))),
-            Err(errors) => note(&format!("warning: not analyzed: {errors}")),
+            Err(errors) => found.extend(errors.0.iter().map(config::analyze::rejected)),
         }
     }
-    manifests
+    ClusterManifests::new(mesh, overlay(manifests, newer.to_vec())).with_found(found, newer)
 }
 
 #[cfg(test)]

@@ -194,12 +194,13 @@ impl Cluster {
         tokio::spawn(stop.clone().run_until_cancelled_owned(while_leading(self.replica.leads.clone(), write)));
     }
 
-    /// Starts the webhook that adds sidecars to pods.
+    /// Starts the webhooks that add sidecars to pods and validate configuration.
     pub(crate) fn start_webhook(
         &self,
         listener: TcpListener,
         config: &Config,
         authority: &LiveAuthority,
+        in_force: watch::Receiver<Option<Arc<InForce>>>,
         stop: &CancellationToken,
     ) {
         let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
@@ -207,7 +208,7 @@ impl Cluster {
         let chosen = injection::Options { resources, capture: config.capture, revision, ..injection::Options::new("") };
         let leads = self.replica.leads.clone();
         tokio::spawn(async move {
-            if let Err(error) = webhook::run(client, (listener, chosen), authority, leads, stop).await {
+            if let Err(error) = webhook::run(client, (listener, chosen), authority, (leads, in_force), stop).await {
                 tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
             }
         });

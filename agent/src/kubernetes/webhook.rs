@@ -1,11 +1,13 @@
-//! The webhook by which the API server has sidecars added to pods.
+//! The webhooks by which the API server has sidecars added to pods, and configuration validated.
 //!
-//! Its certificate comes from the cluster's CA and is replaced at half of its life. The API server finds the CA's root in
-//! the MutatingWebhookConfiguration, where this module keeps it.
+//! Their certificate comes from the cluster's CA and is replaced at half of its life. The API server finds the CA's root in
+//! their configurations, where this module keeps it.
 
 mod ca_bundle;
 mod review;
 mod serve;
+mod validator;
+mod verdict;
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -21,6 +23,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use super::status::InForce;
 use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::leadership::while_leading;
 use crate::own_svid::{self, ACCOUNT};
@@ -49,7 +52,7 @@ pub(crate) async fn run(
     client: Client,
     (listener, chosen): (TcpListener, Options),
     authority: LiveAuthority,
-    leads: watch::Receiver<bool>,
+    (leads, in_force): (watch::Receiver<bool>, watch::Receiver<Option<Arc<InForce>>>),
     shutdown: CancellationToken,
 ) -> Result<(), WebhookError> {
     let host = agent_host(chosen.revision.as_ref());
@@ -63,8 +66,9 @@ pub(crate) async fn run(
     let work = async {
         let serving = async {
             let Options { image, image_pull_policy, native_sidecar, .. } = options(&client).await;
-            let options = Options { image, image_pull_policy, native_sidecar, ..chosen };
-            serve::serve(listener, tls, Arc::new(options), shutdown.clone()).await;
+            let injection = Options { image, image_pull_policy, native_sidecar, ..chosen };
+            let webhooks = serve::Webhooks { injection, validator: validator::Validator::new(in_force) };
+            serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()).await;
         };
         let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());
         tokio::join!(serving, own_svid::renew(authority.clone(), svid_tx, issue).boxed(), keeping);

@@ -4,11 +4,13 @@
 //! module. Findings never change what is compiled.
 
 mod aliases;
+mod candidate;
 mod captures;
 mod checks;
 mod clusters;
 pub mod codes;
 mod credentials;
+mod effect;
 mod entries;
 mod excerpt;
 mod findings;
@@ -22,8 +24,10 @@ mod rules;
 mod selectors;
 mod subsets;
 
+pub use candidate::of_candidate;
 pub use clusters::{ClusterManifests, analyze_mesh, imports};
 pub use credentials::check_key_pairs;
+pub use effect::{not_in_effect, rejected};
 pub use excerpt::Gaps;
 
 #[cfg(test)]

@@ -23,6 +23,7 @@ mod proxy_config;
 mod refusal;
 mod resources;
 mod revision;
+mod validator;
 mod webhook;
 
 pub use containers::{SIDECAR_CONFIG, capture_arguments};
@@ -38,4 +39,5 @@ pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason, has_
 pub use refusal::Refusal;
 pub use resources::{Resources, ResourcesError};
 pub use revision::{Revision, RevisionError, agent_host, agent_name, is_agent_label};
+pub use validator::{Resource, VALIDATE_PATH, VALIDATOR_CONFIGURATION, validator_configuration};
 pub use webhook::{Scope, WEBHOOK_CONFIGURATION, is_istios_injector, webhook_configuration};

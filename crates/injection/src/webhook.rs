@@ -53,16 +53,29 @@ impl NamespacePolicy {
 pub fn webhook_configuration(scope: &Scope) -> MutatingWebhookConfiguration {
     let revisions = [None].into_iter().chain(scope.revisions.iter().map(Some));
     let of_revision = |revision| selections(scope, revision).into_iter().map(move |it| it.webhook(revision));
+    let webhooks = Some(revisions.flat_map(of_revision).collect());
+    MutatingWebhookConfiguration { metadata: metadata(WEBHOOK_CONFIGURATION), webhooks }
+}
+
+pub(crate) fn metadata(name: &str) -> ObjectMeta {
     let labels = [("app.kubernetes.io/name", "isthmus-agent"), ("app.kubernetes.io/part-of", "isthmus")];
     let labels = labels.into_iter().chain([("app.kubernetes.io/managed-by", "hubctl")]);
-    MutatingWebhookConfiguration {
-        metadata: ObjectMeta {
-            name: Some(WEBHOOK_CONFIGURATION.to_owned()),
-            labels: Some(labels.map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<BTreeMap<_, _>>()),
-            ..ObjectMeta::default()
-        },
-        webhooks: Some(revisions.flat_map(of_revision).collect()),
+    ObjectMeta {
+        name: Some(name.to_owned()),
+        labels: Some(labels.map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<BTreeMap<_, _>>()),
+        ..ObjectMeta::default()
     }
+}
+
+/// A path at the agents of a revision.
+pub(crate) fn client_config(revision: Option<&Revision>, path: &str) -> WebhookClientConfig {
+    let (name, namespace) = (agent_name(revision), "isthmus-system".to_owned());
+    let service = ServiceReference { name, namespace, path: Some(path.to_owned()), port: Some(443) };
+    WebhookClientConfig { ca_bundle: None, service: Some(service), url: None }
+}
+
+pub(crate) fn selector(requirements: Vec<LabelSelectorRequirement>) -> LabelSelector {
+    LabelSelector { match_expressions: Some(requirements), match_labels: None }
 }
 
 /// The pods of one revision. No pod is in two selections, of whichever revisions.
@@ -107,20 +120,13 @@ impl Selection {
     fn webhook(self, revision: Option<&Revision>) -> MutatingWebhook {
         let mut namespace = self.namespace;
         namespace.push(requirement("kubernetes.io/metadata.name", "NotIn", &SYSTEM_NAMESPACES));
-        let service = ServiceReference {
-            name: agent_name(revision),
-            namespace: "isthmus-system".to_owned(),
-            path: Some(self.policy.webhook_path().to_owned()),
-            port: Some(443),
-        };
-        let selector = |requirements| LabelSelector { match_expressions: Some(requirements), match_labels: None };
         MutatingWebhook {
             name: match revision {
                 None => format!("{}.sidecar.isthmus.dev", self.name),
                 Some(revision) => format!("{}.{revision}.sidecar.isthmus.dev", self.name),
             },
             admission_review_versions: vec!["v1".to_owned()],
-            client_config: WebhookClientConfig { ca_bundle: None, service: Some(service), url: None },
+            client_config: client_config(revision, self.policy.webhook_path()),
             failure_policy: Some("Fail".to_owned()),
             match_conditions: None,
             match_policy: Some("Equivalent".to_owned()),
@@ -140,7 +146,7 @@ impl Selection {
     }
 }
 
-fn requirement(label: &str, operator: &str, values: &[&str]) -> LabelSelectorRequirement {
+pub(crate) fn requirement(label: &str, operator: &str, values: &[&str]) -> LabelSelectorRequirement {
     LabelSelectorRequirement {
         key: label.to_owned(),
         operator: operator.to_owned(),

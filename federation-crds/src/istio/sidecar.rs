@@ -13,7 +13,7 @@ use super::virtual_service::Destination;
 
 message! {
     /// The specification of a Sidecar.
-    kube(kind = "Sidecar")
+    kube(kind = "Sidecar", shortname = "sdc")
     struct SidecarSpec {
         workload_selector: Option<LabelSelector>,
         ingress: Vec<IngressListener>,

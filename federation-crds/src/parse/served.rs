@@ -11,6 +11,20 @@ use crate::{schema, validate};
 /// status, and `metadata` of any content. In a list, objects of Kubernetes' own kinds have neither `apiVersion` nor `kind`.
 /// `origin` is part of the errors.
 pub fn parse_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest, ManifestErrors> {
+    parse(kind, object, origin, FieldErrors::is_usable)
+}
+
+/// As [`parse_served`], for an object that is not stored yet: admission rules hold too.
+pub fn admit_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest, ManifestErrors> {
+    parse(kind, object, origin, |errors| errors.0.is_empty())
+}
+
+fn parse(
+    kind: Kind,
+    object: Value,
+    origin: &str,
+    passes: fn(&FieldErrors) -> bool,
+) -> Result<Manifest, ManifestErrors> {
     let mut object = schema::without_nulls(object);
     if let Value::Object(members) = &mut object {
         members.remove("status");
@@ -27,7 +41,7 @@ pub fn parse_served(kind: Kind, object: Value, origin: &str) -> Result<Manifest,
         validate::check(manifest, &mut errors);
     }
     match manifest {
-        Some(manifest) if errors.is_usable() => Ok(manifest),
+        Some(manifest) if passes(&errors) => Ok(manifest),
         _ => Err(errors.of_object(origin, &describe(&object))),
     }
 }

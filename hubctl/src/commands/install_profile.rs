@@ -23,10 +23,10 @@ use crate::context::Context;
 use crate::kubernetes::changes::{self, Action, Change};
 use crate::kubernetes::client::{connect, current_context, explain};
 use crate::kubernetes::home::{self, Home};
-use crate::kubernetes::manifests::{CNI_NAMESPACE, Member, all_crds};
+use crate::kubernetes::manifests::{CNI_NAMESPACE, Member};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{self, Request};
-use crate::kubernetes::{apply, neighbours, wait};
+use crate::kubernetes::{apply, crds, neighbours, wait};
 use crate::manifests;
 use crate::output::{self, Format, note};
 
@@ -103,8 +103,9 @@ impl Plan {
         let mut plan =
             Self { crds: Vec::new(), cni: Vec::new(), control_plane: Vec::new(), revision: None, proxies: Vec::new() };
         if !is_new {
-            plan.crds = changes::of_applying(client, &apply::own_crds(client, all_crds()).await?).await?;
-            plan.control_plane = changes::of_applying(client, &member.control_plane(None)?).await?;
+            plan.crds = changes::of_applying(client, &crds::own(client).await?).await?;
+            let control_plane = apply::only_served(client, member.control_plane(None)?).await?;
+            plan.control_plane = changes::of_applying(client, &control_plane).await?;
             plan.proxies = changes::of_applying(client, &member.proxies()?).await?;
         }
         let objects = member.profile_objects()?;
@@ -121,12 +122,13 @@ impl Plan {
     /// The other agents, and all proxies, stay as they are. Pods are sent to the new agents once these are ready.
     async fn of_revision(client: &Client, member: &Member, revision: &Revision) -> Result<Self> {
         let control_plane = [member.record_and_roles()?, member.agents_of(revision)?].concat();
+        let control_plane = apply::only_served(client, control_plane).await?;
         Ok(Self {
-            crds: changes::of_applying(client, &apply::own_crds(client, all_crds()).await?).await?,
+            crds: changes::of_applying(client, &crds::own(client).await?).await?,
             control_plane: changes::of_applying(client, &control_plane).await?,
             cni: Vec::new(),
             revision: Some(revision.clone()),
-            proxies: changes::of_applying(client, &[member.webhooks()?]).await?,
+            proxies: changes::of_applying(client, &member.webhooks()?).await?,
         })
     }
 
@@ -154,7 +156,7 @@ impl Plan {
 
     async fn execute(&self, client: &Client, member: &Member, deadline: Instant) -> Result<()> {
         changes::execute(client, &self.crds).await?;
-        apply::until_served(client, &self.crds.iter().map(|change| change.object.clone()).collect::<Vec<_>>()).await?;
+        crds::until_served(client, &self.crds.iter().map(|change| change.object.clone()).collect::<Vec<_>>()).await?;
         changes::execute(client, &self.cni).await?;
         if member.profile.cni.enabled {
             wait::until_ready(client, &["cni"], deadline).await?;

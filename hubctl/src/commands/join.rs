@@ -17,9 +17,9 @@ use crate::context::Context;
 use crate::installation::recorded;
 use crate::kubernetes::charts::{self, ClusterValues};
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, ServiceType, all_crds};
+use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, ServiceType};
 use crate::kubernetes::object::to_yaml;
-use crate::kubernetes::{apply, changes, cluster_dns, gateway_address, hub_address, neighbours, wait};
+use crate::kubernetes::{apply, changes, cluster_dns, crds, gateway_address, hub_address, neighbours, wait};
 use crate::output::{self, note};
 
 pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
@@ -78,8 +78,8 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
         return Ok(0);
     }
     neighbours::refuse_helm(client, "agent", "change it with `helm upgrade`; --helm-values prints values").await?;
-    let crds = apply::own_crds(client, all_crds()).await?;
-    let control_plane = member.control_plane(Some(&grants))?;
+    let crds = crds::own(client).await?;
+    let control_plane = apply::only_served(client, member.control_plane(Some(&grants))?).await?;
     let mut proxies = member.proxies()?;
     // They follow the image.
     proxies.extend(changes::of_applying(client, &member.profile_objects()?).await?.into_iter().map(|it| it.object));
@@ -93,7 +93,7 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
     }
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
     apply::apply(client, &crds).await?;
-    apply::until_served(client, &crds).await?;
+    crds::until_served(client, &crds).await?;
     apply::apply(client, &control_plane).await?;
     if !options.no_dns {
         // CoreDNS takes its time to load it, so that goes on beside the rest.

@@ -32,7 +32,7 @@ pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8
     let agents = member.agents_of(revision)?.into_iter().rev().map(|object| Change::new(Action::Delete, object));
     member.revisions.remove(revision);
     // The record last, so that the command can be run again.
-    apply::apply(client, &[member.webhooks()?]).await?;
+    apply::apply(client, &member.webhooks()?).await?;
     changes::execute(client, &agents.collect::<Vec<_>>()).await?;
     apply::apply(client, &[member.record()?]).await?;
     note(&format!("the revision {revision} is removed"));

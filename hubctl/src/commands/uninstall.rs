@@ -5,7 +5,10 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use federation_crds::about::ClusterProperty;
 use fleet::Hint;
-use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
+use k8s_openapi::api::admissionregistration::v1::{
+    MutatingWebhookConfiguration, ValidatingAdmissionPolicy, ValidatingAdmissionPolicyBinding,
+    ValidatingWebhookConfiguration,
+};
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Service};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
@@ -47,11 +50,21 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     // First what others wait for: without an agent, neither the webhook nor the DNS shim answers.
     let ours = ListParams::default().labels(&format!("{}={},{}={}", PART_OF.0, PART_OF.1, MANAGED_BY.0, MANAGED_BY.1));
     delete_all::<MutatingWebhookConfiguration>(&client, &ours).await?;
+    delete_all::<ValidatingWebhookConfiguration>(&client, &ours).await?;
     if cluster_dns::restore(&client).await? {
         note("the cluster's DNS is as it was");
     }
     changes::execute(&client, &changes::of_pruning(&client, &[]).await?).await?;
     Box::pin(remove_member(&client)).await?;
+    // Older clusters lack these two kinds.
+    deleted(
+        Api::<ValidatingAdmissionPolicyBinding>::all(client.clone())
+            .delete_collection(&DeleteParams::default(), &ours)
+            .await,
+    )?;
+    deleted(
+        Api::<ValidatingAdmissionPolicy>::all(client.clone()).delete_collection(&DeleteParams::default(), &ours).await,
+    )?;
     delete_all::<ClusterRoleBinding>(&client, &ours).await?;
     delete_all::<ClusterRole>(&client, &ours).await?;
     remove_namespace(&client, SYSTEM_NAMESPACE).await?;

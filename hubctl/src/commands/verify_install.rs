@@ -1,8 +1,9 @@
 //! `hubctl verify-install`: whether what was installed is there and ready. `hubctl check` sends probes over it.
 
 use anyhow::Result;
-use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
+use k8s_openapi::api::admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration};
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::rbac::v1::ClusterRole;
 use kube::Client;
 use kube::api::Api;
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
@@ -13,8 +14,8 @@ use crate::cli::VerifyInstall;
 use crate::context::Context;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, ZoneState};
-use crate::kubernetes::manifests::{HUB_NAMESPACE, all_crds};
-use crate::kubernetes::{apply, gateway_address, wait};
+use crate::kubernetes::manifests::HUB_NAMESPACE;
+use crate::kubernetes::{crds, gateway_address, wait};
 use crate::output::{self, Table};
 
 /// One thing that was looked at.
@@ -56,6 +57,7 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
     }
     findings.push(crds(client).await?);
     findings.push(webhook(client).await?);
+    findings.extend(validator(client).await?);
     findings.push(zone(client).await?);
     Ok(findings)
 }
@@ -68,8 +70,7 @@ async fn gateway_addresses(client: &Client, gateways: &StatefulSet) -> Result<Fi
 }
 
 async fn crds(client: &Client) -> Result<Finding> {
-    let absent = apply::absent_crds(client, all_crds()).await?;
-    let names: Vec<_> = absent.iter().filter_map(|crd| crd.metadata.name.as_deref()).collect();
+    let names = crds::absent(client).await?;
     let detail =
         if names.is_empty() { "all are installed".to_owned() } else { format!("missing: {}", names.join(", ")) };
     Ok(Finding { what: "CRDs".to_owned(), ok: names.is_empty(), detail })
@@ -87,6 +88,22 @@ async fn webhook(client: &Client) -> Result<Finding> {
         },
     };
     Ok(Finding { what: "webhook".to_owned(), ok, detail: detail.to_owned() })
+}
+
+/// `None` if an earlier release is installed, which has neither this webhook nor the roles for users.
+async fn validator(client: &Client) -> Result<Option<Finding>> {
+    let configurations: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
+    let configuration = configurations.get_opt(injection::VALIDATOR_CONFIGURATION).await.map_err(explain)?;
+    let role = Api::<ClusterRole>::all(client.clone()).get_metadata_opt("isthmus-edit").await.map_err(explain)?;
+    let (ok, detail) = match configuration {
+        None if role.is_none() => return Ok(None),
+        None => (false, "is not installed: the API server stores invalid objects"),
+        Some(found) => match found.webhooks.iter().flatten().all(|webhook| webhook.client_config.ca_bundle.is_some()) {
+            true => (true, "rejects invalid objects"),
+            false => (false, "has no caBundle yet: the default revision's agent writes it"),
+        },
+    };
+    Ok(Some(Finding { what: "validation".to_owned(), ok, detail: detail.to_owned() }))
 }
 
 async fn zone(client: &Client) -> Result<Finding> {

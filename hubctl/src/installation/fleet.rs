@@ -91,7 +91,7 @@ pub(super) fn manifests(fleet: &Fleet, newer: &[Manifest], of: Option<&ClusterNa
         for (name, workload) in cluster.local.workloads {
             with.local.workloads.entry(name).or_insert(workload);
         }
-        with
+        with.with_found(cluster.found, newer)
     };
     manifests::fleet_manifests(fleet, None).into_iter().map(with).collect()
 }

@@ -154,13 +154,14 @@ pub(super) async fn manifests(
     for cluster in clusters {
         let Some(client) = clients.0.get(&cluster.name) else { continue };
         let inventory = objects::inventory(client).await;
-        let mut inventory = inventory.with_context(|| format!("the objects of {} cannot be read", cluster.name))?;
-        if of.is_none_or(|name| name.as_str() == cluster.name) {
-            inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
-        }
+        let (mut inventory, found) =
+            inventory.with_context(|| format!("the objects of {} cannot be read", cluster.name))?;
+        let newer = if of.is_none_or(|name| name.as_str() == cluster.name) { newer } else { &[] };
+        inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
         let mesh = mesh_info(cluster)?;
         let local = config::local::build(&inventory, &mesh.trust_domain);
-        all.push(ClusterManifests { mesh, manifests: inventory.manifests, local, gaps: Default::default() });
+        let (manifests, gaps) = (inventory.manifests, Default::default());
+        all.push(ClusterManifests { mesh, manifests, local, gaps, found: Vec::new() }.with_found(found, newer));
     }
     Ok(all)
 }

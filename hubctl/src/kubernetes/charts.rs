@@ -43,6 +43,8 @@ pub(crate) struct ClusterValues {
     beside_istio: bool,
     /// Whether CRDs are installed and upgraded. Those that others installed stay as they are, and none is ever deleted.
     crds: bool,
+    /// Whether the CRDs of Istio's kinds reject unknown fields. By default each does unless that would change a stored object. `helm template` cannot look, so there none does.
+    strict_crds: Option<bool>,
     #[serde(flatten)]
     profile: Profile,
 }
@@ -87,6 +89,7 @@ impl ClusterValues {
             revisions,
             beside_istio,
             crds: true,
+            strict_crds: None,
             profile,
         }
     }

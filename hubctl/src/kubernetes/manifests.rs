@@ -1,5 +1,6 @@
 //! The objects of an installation, as a pure function of what the operator chose.
 
+mod admission;
 mod agent;
 mod cni;
 mod dns;
@@ -17,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Result;
 use config::mesh_config::ROOT_NAMESPACE;
-use federation_crds::crds;
+use federation_crds::crds::{self, Strictness};
 use injection::{Revision, Scope};
 use k8s_openapi::api::core::v1::ConfigMap;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
@@ -80,7 +81,7 @@ impl Member {
         for revision in self.revisions.keys() {
             objects.extend(self.agents_of(revision)?);
         }
-        objects.push(self.webhooks()?);
+        objects.extend(self.webhooks()?);
         // Its address is known before anything answers there.
         objects.push(Object::new(&dns::service())?);
         Ok(objects)
@@ -93,7 +94,8 @@ impl Member {
 
     /// What the agents of all revisions share.
     pub(crate) fn record_and_roles(&self) -> Result<Vec<Object>> {
-        Ok([vec![self.record()?], roles::objects()?].concat())
+        Ok([vec![self.record()?], roles::objects()?, roles::aggregated(self.beside_istio)?, admission::agent_policy()?]
+            .concat())
     }
 
     /// Nothing if there is no such revision.
@@ -102,10 +104,10 @@ impl Member {
         self.revisions.get(revision).map_or(Ok(Vec::new()), objects)
     }
 
-    /// Which agents add sidecars to which pods.
-    pub(crate) fn webhooks(&self) -> Result<Object> {
+    /// Which agents add sidecars to which pods, and which validate which objects.
+    pub(crate) fn webhooks(&self) -> Result<Vec<Object>> {
         let scope = Scope { beside_istio: self.beside_istio, revisions: self.revisions.keys().cloned().collect() };
-        Object::new(&injection::webhook_configuration(&scope))
+        Ok(vec![Object::new(&injection::webhook_configuration(&scope))?, admission::validator(&scope)?])
     }
 
     /// What starts once the cluster is a member: the agent writes the credentials that these pods mount.
@@ -141,14 +143,21 @@ impl Member {
 
 /// Ours, those of the MCS API, and Istio's.
 pub(crate) fn all_crds() -> Vec<CustomResourceDefinition> {
-    let crds = crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds());
-    let crds = crds.chain([crds::cluster_property_crd()]);
-    let (label, value) = MANAGED_BY;
-    let ours = |mut crd: CustomResourceDefinition| {
-        crd.metadata.labels.get_or_insert_default().insert(label.to_owned(), value.to_owned());
-        crd
-    };
-    crds.map(ours).collect()
+    let crds = crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds(Strictness::Strict));
+    crds.chain([crds::cluster_property_crd()]).map(labelled).collect()
+}
+
+/// The variant of one of [`all_crds`] that stores any content, if there is one.
+pub(crate) fn lenient_crd(name: &str) -> Option<CustomResourceDefinition> {
+    crds::istio_crds(Strictness::Lenient)
+        .into_iter()
+        .find(|crd| crd.metadata.name.as_deref() == Some(name))
+        .map(labelled)
+}
+
+fn labelled(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
+    crd.metadata.labels.get_or_insert_default().insert(MANAGED_BY.0.to_owned(), MANAGED_BY.1.to_owned());
+    crd
 }
 
 #[cfg(test)]

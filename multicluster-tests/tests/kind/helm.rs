@@ -33,6 +33,21 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let renamed = scenario.try_sh(&typed(&format!("{upgrade} --set cluster=north"))).await.expect_err("another name");
     assert!(renamed.contains("a member under another name"), "{renamed}");
 
+    step("a stored mistake keeps its CRD lenient");
+    let keep = format!("{upgrade} --reuse-values");
+    let schema = "west get crd authorizationpolicies.security.istio.io \
+        -o 'jsonpath=[{.spec.versions[0].schema.openAPIV3Schema.properties.spec.type}]'";
+    assert_eq!(scenario.sh(schema).await, "[object]");
+    scenario.sh(&typed(&format!("{keep} --set strictCrds=false"))).await;
+    scenario.sh("west delete validatingwebhookconfiguration isthmus-validator").await;
+    scenario.until(&format!("west apply -f - <<'END'\n{}\nEND", crate::tenants::policy("path")), "created").await;
+    let automatic = typed(&format!("{upgrade} --set cluster=west -f - <<END\n{values}END"));
+    scenario.sh(&automatic).await;
+    assert!(scenario.sh("west get ap a -o 'jsonpath={.spec}'").await.contains(r#""path":["/open"]"#));
+    scenario.sh(&format!("west apply -f - <<'END'\n{}\nEND", crate::tenants::policy("paths"))).await;
+    scenario.sh(&automatic).await;
+    assert_eq!(scenario.sh(schema).await, "[object]");
+
     step("a node of the hub is replaced");
     scenario.sh("hubctl hub replace 2").await;
     let outdated = "helm --kube-context kind-east upgrade hub $charts/isthmus-hub -n isthmus-hub -f hub.yaml";

@@ -16,6 +16,7 @@ mod rejoin;
 mod restricted;
 mod revocation;
 mod support;
+mod tenants;
 mod trust;
 mod unusual;
 mod upgrades;

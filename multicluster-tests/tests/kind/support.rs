@@ -39,7 +39,8 @@ pub(crate) async fn until_rolled_out(scenario: &KindScenario, cluster: &str, nam
 
 /// Fails if a cluster has anything of Isthmus but CRDs.
 pub(crate) async fn assert_nothing_is_left(scenario: &KindScenario, cluster: &str) {
-    let kinds = "all,namespaces,configmaps,secrets,clusterroles,clusterrolebindings,mutatingwebhookconfigurations,serviceimports";
+    let kinds = "all,namespaces,configmaps,secrets,clusterroles,clusterrolebindings,mutatingwebhookconfigurations,\
+        validatingwebhookconfigurations,validatingadmissionpolicies,validatingadmissionpolicybindings,serviceimports";
     let all = scenario.sh(&format!("{cluster} get {kinds} -A -o name")).await;
     let ours = |name: &&str| ["isthmus", "derived-", "serviceimport"].iter().any(|word| name.contains(word));
     let left: Vec<_> = all.lines().filter(|name| !name.ends_with("-control-plane")).filter(ours).collect();

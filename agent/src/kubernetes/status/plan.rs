@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use api::trust::Export;
-use config::analyze::codes;
+use config::analyze::{codes, of_candidate};
 use config::resolve::lost::Losses;
-use config::{Finding, Inventory, LocalCluster, LostObject};
+use config::{Finding, ImportedService, Inventory, LocalCluster, LostObject};
 use federation_crds::descriptor::StatusShape;
 use federation_crds::{Manifest, ManifestKey};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use k8s_openapi::jiff::Timestamp;
-use mesh::model::ServiceName;
+use mesh::model::{MeshInfo, ServiceName};
 
 use super::conditions::{StatusEvent, dated, events};
 use crate::exports::conditions::{ConditionState, conditions, invalid};
@@ -30,6 +30,20 @@ pub(crate) struct InForce {
     pub(crate) inventory: Arc<Inventory>,
     /// What analysis says about them.
     pub(crate) findings: Arc<Vec<Finding>>,
+    /// The services and workloads among them.
+    pub(crate) local: Arc<LocalCluster>,
+    /// What other clusters export.
+    pub(crate) imported: Arc<BTreeMap<ServiceName, ImportedService>>,
+    /// `None` before anything is compiled.
+    pub(crate) mesh: Option<MeshInfo>,
+}
+
+impl InForce {
+    /// What analysis would say about an object if it were applied now.
+    pub(crate) fn findings_of(&self, candidate: &Manifest) -> Vec<Finding> {
+        let analyze = |mesh| of_candidate(candidate, (&self.inventory, &self.local), mesh, &self.imported);
+        self.mesh.as_ref().map(analyze).unwrap_or_default()
+    }
 }
 
 /// What conditions are made of.
@@ -136,6 +150,7 @@ fn export_states(
     if let Some(why) = name.as_ref().and_then(|name| inputs.local.invalid_exports.get(name)) {
         return invalid(*why);
     }
+    let refused = name.as_ref().and_then(|name| inputs.signed_exports.refused.reasons.get(name));
     match name.and_then(|name| exports.get_key_value(&name)) {
         Some((name, export)) => {
             let mut states = conditions(inputs.signed_exports, name, export, inputs.accepted);
@@ -145,8 +160,9 @@ fn export_states(
             states
         }
         None => {
-            let why = "the agent has not published it yet";
-            vec![ConditionState::new("Valid", true, "Valid", ""), ConditionState::new("Ready", false, "Pending", why)]
+            let (reason, why) =
+                refused.map_or(("Pending", "the agent has not published it yet"), |why| ("Refused", why));
+            vec![ConditionState::new("Valid", true, "Valid", ""), ConditionState::new("Ready", false, reason, why)]
         }
     }
 }

@@ -40,7 +40,7 @@ fn in_force(text: &str, revision: u64, findings: &[&'static str]) -> InForce {
     };
     let manifests = parse_manifests(text, "test.yaml").expect("valid");
     let inventory = Arc::new(Inventory { manifests, ..Inventory::default() });
-    InForce { revision, inventory, findings: Arc::new(findings.iter().map(finding).collect()) }
+    InForce { revision, inventory, findings: Arc::new(findings.iter().map(finding).collect()), ..InForce::default() }
 }
 
 fn no_exports() -> SignedExports {

@@ -59,7 +59,7 @@ mod tests {
         assert_eq!(found("authorizationpolicies.security.istio.io"), Some("AuthorizationPolicy"));
         assert_eq!(found("gateways.gateway.networking.k8s.io"), None);
         let own = federation_crds::crds::crds().into_iter().map(|(_, definition)| definition);
-        for definition in own.chain(federation_crds::crds::istio_crds()) {
+        for definition in own.chain(federation_crds::crds::istio_crds(federation_crds::crds::Strictness::Strict)) {
             let name = definition.metadata.name.expect("a name");
             let written_here = name == "serviceimports.multicluster.x-k8s.io";
             assert_eq!(found(&name).is_none(), written_here, "{name}");

@@ -10,7 +10,7 @@ use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview
 pub(super) enum ReviewError {
     /// The body is no review.
     #[error(
-        "the body is no AdmissionReview of a pod: {0}\nhint: the MutatingWebhookConfiguration isthmus-sidecar-injector must send pods as admission.k8s.io/v1"
+        "the body is no AdmissionReview that can be read: {0}\nhint: the webhook's configuration must send admission.k8s.io/v1"
     )]
     Malformed(#[source] serde_json::Error),
     /// The review has no request.

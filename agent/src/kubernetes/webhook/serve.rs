@@ -14,12 +14,13 @@ use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use identity::HandshakeLimits;
-use injection::{NamespacePolicy, Options};
+use injection::{NamespacePolicy, Options, VALIDATE_PATH};
 use tokio::net::TcpListener;
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
 use super::review::review;
+use super::validator::Validator;
 
 /// Only API servers call, and each keeps a few connections.
 const LIMITS: ConnectionLimits = ConnectionLimits {
@@ -36,11 +37,18 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a review in bytes. An API server accepts objects of up to 3 MiB.
 const MAX_BODY: usize = 8 * 1024 * 1024;
 
+/// What answers.
+#[derive(Debug)]
+pub(super) struct Webhooks {
+    pub(super) injection: Options,
+    pub(super) validator: Validator,
+}
+
 /// Serves until shutdown.
 pub(super) async fn serve(
     listener: TcpListener,
     tls: Arc<tokio_rustls::rustls::ServerConfig>,
-    options: Arc<Options>,
+    webhooks: Arc<Webhooks>,
     shutdown: CancellationToken,
 ) {
     let config = ListenerConfig {
@@ -54,15 +62,15 @@ pub(super) async fn serve(
     let mut connections = grpc_listener::accept(listener, config);
     while let Some(connection) = connections.next().await {
         if let Ok(connection) = connection {
-            tokio::spawn(serve_connection(connection, Arc::clone(&options), shutdown.clone()));
+            tokio::spawn(serve_connection(connection, Arc::clone(&webhooks), shutdown.clone()));
         }
     }
 }
 
-async fn serve_connection(connection: Connection, options: Arc<Options>, shutdown: CancellationToken) {
+async fn serve_connection(connection: Connection, webhooks: Arc<Webhooks>, shutdown: CancellationToken) {
     let service = service_fn(|request| {
-        let options = Arc::clone(&options);
-        async move { Ok::<_, Infallible>(answer(request, &options).await) }
+        let webhooks = Arc::clone(&webhooks);
+        async move { Ok::<_, Infallible>(answer(request, &webhooks).await) }
     });
     let mut builder = http1::Builder::new();
     let builder = builder.timer(TokioTimer::new()).header_read_timeout(CONNECTION_AGE);
@@ -79,10 +87,11 @@ async fn serve_connection(connection: Connection, options: Arc<Options>, shutdow
     }
 }
 
-async fn answer(request: Request<Incoming>, options: &Options) -> Response<Full<Bytes>> {
-    let Some(policy) = NamespacePolicy::from_webhook_path(request.uri().path()) else {
+async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Full<Bytes>> {
+    let policy = NamespacePolicy::from_webhook_path(request.uri().path());
+    if policy.is_none() && request.uri().path() != VALIDATE_PATH {
         return text(StatusCode::NOT_FOUND, "there is nothing here");
-    };
+    }
     if request.method() != Method::POST {
         let mut response = text(StatusCode::METHOD_NOT_ALLOWED, "only POST is allowed");
         response.headers_mut().insert(ALLOW, HeaderValue::from_static("POST"));
@@ -94,7 +103,11 @@ async fn answer(request: Request<Incoming>, options: &Options) -> Response<Full<
         Ok(Err(error)) => return text(StatusCode::PAYLOAD_TOO_LARGE, &error.to_string()),
         Err(_) => return text(StatusCode::REQUEST_TIMEOUT, "the body did not arrive in time"),
     };
-    match review(&body, policy, options).map(|review| serde_json::to_vec(&review)) {
+    let reviewed = match policy {
+        Some(policy) => review(&body, policy, &webhooks.injection),
+        None => webhooks.validator.review(body).await,
+    };
+    match reviewed.map(|review| serde_json::to_vec(&review)) {
         Ok(Ok(review)) => respond(StatusCode::OK, "application/json", review),
         Ok(Err(error)) => text(StatusCode::INTERNAL_SERVER_ERROR, &error.to_string()),
         Err(error) => text(StatusCode::BAD_REQUEST, &error.to_string()),

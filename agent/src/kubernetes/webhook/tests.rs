@@ -1,3 +1,5 @@
+mod validation;
+
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use http_body_util::{BodyExt as _, Full};
@@ -37,8 +39,9 @@ impl World {
         let (address, shutdown) = (listener.local_addr().expect("an address"), CancellationToken::new());
         let credentials = Credentials::fixed(issue(&ca, WEBHOOK_HOST).expect("a certificate"), TrustBundles::new());
         let tls = credentials.server_config_without_client_cert(&[]).expect("TLS");
-        let options = Options::new("isthmus:1");
-        tokio::spawn(serve::serve(listener, tls, Arc::new(options), shutdown.clone()));
+        let validator = validator::Validator::new(watch::channel(Some(Arc::new(validation::cluster()))).1);
+        let webhooks = serve::Webhooks { injection: Options::new("isthmus:1"), validator };
+        tokio::spawn(serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()));
         tokio::spawn(ca_bundle::keep(api_server.client(), identity::files::certs_to_pem([ca.root_der()]).into_bytes()));
         Self { api_server, address, roots, bundle, shutdown, _directory: directory }
     }
@@ -65,6 +68,10 @@ impl World {
             "uid": "7", "kind": {"group": "", "version": "v1", "kind": "Pod"}, "resource": resource,
             "namespace": "shop", "operation": "CREATE", "userInfo": {}, "object": pod,
         });
+        self.ask(path, request).await
+    }
+
+    async fn ask(&self, path: &str, request: Value) -> Value {
         let review = json!({"apiVersion": "admission.k8s.io/v1", "kind": "AdmissionReview", "request": request});
         let (status, body) = self.post(path, review.to_string()).await;
         assert_eq!(status, 200, "{body}");

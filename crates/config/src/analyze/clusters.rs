@@ -26,6 +26,8 @@ pub struct ClusterManifests {
     pub local: LocalCluster,
     /// What is not known of it.
     pub gaps: Gaps,
+    /// What was found while the objects were read.
+    pub found: Vec<Finding>,
 }
 
 impl ClusterManifests {
@@ -33,14 +35,21 @@ impl ClusterManifests {
     pub fn new(mesh: MeshInfo, manifests: Vec<Manifest>) -> Self {
         let inventory = Inventory::from_manifests(manifests);
         let local = crate::local::build(&inventory, &mesh.trust_domain);
-        Self { mesh, manifests: inventory.manifests, local, gaps: Gaps::default() }
+        Self { mesh, manifests: inventory.manifests, local, gaps: Gaps::default(), found: Vec::new() }
     }
 
     /// The cluster that a chart or a dump describes. `others` are its objects of other kinds, among them pods and workloads.
     pub fn of_files(mesh: MeshInfo, manifests: Vec<Manifest>, others: &[serde_json::Value]) -> Self {
         let (inventory, gaps) = excerpt::inventory(manifests, others);
         let local = crate::local::build(&inventory, &mesh.trust_domain);
-        Self { mesh, manifests: inventory.manifests, local, gaps }
+        Self { mesh, manifests: inventory.manifests, local, gaps, found: Vec::new() }
+    }
+
+    /// Keeps what was found of stored objects, unless one of `newer` replaces the object.
+    pub fn with_found(self, mut found: Vec<Finding>, newer: &[Manifest]) -> Self {
+        let replaced: BTreeSet<ManifestKey> = newer.iter().map(Manifest::key).collect();
+        found.retain(|finding| crate::key_of(&finding.object).is_none_or(|key| !replaced.contains(&key)));
+        Self { found, ..self }
     }
 
     /// Adds the pods that a chart would start, so that the selectors and subsets beside them find them.
@@ -98,6 +107,7 @@ pub fn analyze_mesh(clusters: &[ClusterManifests]) -> BTreeMap<ClusterName, Vec<
         let (manifests, local, mesh) = (&cluster.manifests, &cluster.local, &cluster.mesh);
         let mut findings = checks::run(&Input { manifests, local, mesh, imported: &imported }, &cluster.gaps);
         findings.extend(between.remove(&cluster.mesh.cluster).unwrap_or_default());
+        findings.extend(cluster.found.iter().cloned());
         findings.sort();
         (cluster.mesh.cluster.clone(), findings)
     };

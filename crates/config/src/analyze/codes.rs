@@ -100,6 +100,10 @@ codes! {
         "A VirtualService or ServiceEntry claims a host or address of another namespace, and clients outside its own namespace see it.";
     NOT_DISCOVERED = "ISM0010", "NamespaceNotDiscovered", Info:
         "An object is ignored because no discoverySelector of MeshConfig matches its namespace.";
+    REJECTED = "ISM0011", "ObjectRejected", Error:
+        "The cluster has an object that is not valid. Its last valid version, if there is one, stays in force.";
+    NOT_IN_EFFECT = "ISM0012", "ObjectNotInEffect", Error:
+        "An object is valid, and the agent reports that it is not in effect: it is held, or it is an export that is refused or has no Service.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "A part of an object could not be turned into configuration and has no effect; a defect of the validator, please report it.";
 }

@@ -80,6 +80,15 @@ ClusterRole isthmus-agent:
     - ""
     resourceNames:
     - istio
+    resources:
+    - configmaps
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - ""
+    resourceNames:
     - isthmus-proxy
     resources:
     - configmaps
@@ -87,15 +96,10 @@ ClusterRole isthmus-agent:
     - get
     - list
     - watch
+    - create
     - patch
     - update
     - delete
-  - apiGroups:
-    - ""
-    resources:
-    - configmaps
-    verbs:
-    - create
   - apiGroups:
     - ""
     resources:
@@ -137,6 +141,17 @@ ClusterRole isthmus-agent:
     - patch
     - update
   - apiGroups:
+    - admissionregistration.k8s.io
+    resourceNames:
+    - isthmus-validator
+    resources:
+    - validatingwebhookconfigurations
+    verbs:
+    - get
+    - list
+    - watch
+    - update
+  - apiGroups:
     - multicluster.x-k8s.io
     resources:
     - serviceimports
@@ -170,8 +185,8 @@ ClusterRole isthmus-agent:
   - apiGroups:
     - isthmus.dev
     resources:
-    - clustertrafficpolicies
     - ratelimitpolicies
+    - clustertrafficpolicies
     verbs:
     - get
     - list
@@ -179,8 +194,8 @@ ClusterRole isthmus-agent:
   - apiGroups:
     - isthmus.dev
     resources:
-    - clustertrafficpolicies/status
     - ratelimitpolicies/status
+    - clustertrafficpolicies/status
     verbs:
     - get
     - patch
@@ -323,6 +338,189 @@ RoleBinding agent:
   - kind: ServiceAccount
     name: agent
     namespace: isthmus-system
+ClusterRole isthmus-view:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+      rbac.authorization.k8s.io/aggregate-to-admin: "true"
+      rbac.authorization.k8s.io/aggregate-to-edit: "true"
+      rbac.authorization.k8s.io/aggregate-to-view: "true"
+    name: isthmus-view
+  rules:
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - ratelimitpolicies
+    - clustertrafficpolicies
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports
+    - serviceimports
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - networking.istio.io
+    resources:
+    - virtualservices
+    - destinationrules
+    - gateways
+    - serviceentries
+    - workloadentries
+    - sidecars
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - security.istio.io
+    resources:
+    - peerauthentications
+    - requestauthentications
+    - authorizationpolicies
+    verbs:
+    - get
+    - list
+    - watch
+ClusterRole isthmus-edit:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+      rbac.authorization.k8s.io/aggregate-to-admin: "true"
+      rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    name: isthmus-edit
+  rules:
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - ratelimitpolicies
+    - clustertrafficpolicies
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+  - apiGroups:
+    - networking.istio.io
+    resources:
+    - virtualservices
+    - destinationrules
+    - gateways
+    - serviceentries
+    - workloadentries
+    - sidecars
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+  - apiGroups:
+    - security.istio.io
+    resources:
+    - peerauthentications
+    - requestauthentications
+    - authorizationpolicies
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+ValidatingAdmissionPolicy isthmus-agent:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicy
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-agent
+  spec:
+    failurePolicy: Fail
+    matchConditions:
+    - expression: request.userInfo.username == 'system:serviceaccount:isthmus-system:agent'
+      name: agent
+    matchConstraints:
+      resourceRules:
+      - apiGroups:
+        - ""
+        apiVersions:
+        - "*"
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - services
+      - apiGroups:
+        - discovery.k8s.io
+        apiVersions:
+        - "*"
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - endpointslices
+    validations:
+    - expression: >-
+        oldObject == null ||
+        oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent'
+      message: >-
+        the agent may write only the Services and EndpointSlices that it derives from
+        imports
+      reason: Forbidden
+    - expression: >-
+        object == null ||
+        object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent'
+      message: >-
+        the agent may write only the Services and EndpointSlices that it derives from
+        imports
+      reason: Forbidden
+    - expression: "object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-'))"
+      message: >-
+        the agent may write only the Services and EndpointSlices that it derives from
+        imports
+      reason: Forbidden
+ValidatingAdmissionPolicyBinding isthmus-agent:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingAdmissionPolicyBinding
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-agent
+  spec:
+    policyName: isthmus-agent
+    validationActions:
+    - Deny
 Role isthmus-secret-reader:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: Role
@@ -1408,7 +1606,7 @@ HorizontalPodAutoscaler the-gateway:
       apiVersion: apps/v1
       kind: Deployment
       name: the-gateway
-webhooks:
+MutatingWebhookConfiguration isthmus-sidecar-injector:
   apiVersion: admissionregistration.k8s.io/v1
   kind: MutatingWebhookConfiguration
   metadata:
@@ -1807,7 +2005,541 @@ webhooks:
       scope: Namespaced
     sideEffects: None
     timeoutSeconds: 10
-webhooks beside Istio:
+ValidatingWebhookConfiguration isthmus-validator:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingWebhookConfiguration
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-validator
+  webhooks:
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: istio.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - virtualservices
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - destinationrules
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - gateways
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - workloadentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - sidecars
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - peerauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - requestauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - authorizationpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: multicluster.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - multicluster.x-k8s.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceexports
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - ratelimitpolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - clustertrafficpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: >-
+        (has(object.metadata.labels) && object.metadata.labels.exists(key,
+        key.startsWith('isthmus.dev/'))) || (has(object.metadata.annotations) &&
+        object.metadata.annotations.exists(key, key.startsWith('isthmus.dev/') ||
+        key.startsWith('networking.istio.io/')))
+      name: service
+    matchPolicy: Equivalent
+    name: service.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - services
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: object.metadata.name == 'istio'
+      name: mesh-config
+    matchPolicy: Equivalent
+    name: mesh-config.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values:
+        - istio-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - configmaps
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: istio.the-revision.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - virtualservices
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - destinationrules
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - gateways
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - workloadentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - sidecars
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - peerauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - requestauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - authorizationpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: multicluster.the-revision.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - multicluster.x-k8s.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceexports
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - ratelimitpolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - clustertrafficpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: >-
+        (has(object.metadata.labels) && object.metadata.labels.exists(key,
+        key.startsWith('isthmus.dev/'))) || (has(object.metadata.annotations) &&
+        object.metadata.annotations.exists(key, key.startsWith('isthmus.dev/') ||
+        key.startsWith('networking.istio.io/')))
+      name: service
+    matchPolicy: Equivalent
+    name: service.the-revision.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - services
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: object.metadata.name == 'istio'
+      name: mesh-config
+    matchPolicy: Equivalent
+    name: mesh-config.the-revision.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values:
+        - istio-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - configmaps
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+MutatingWebhookConfiguration isthmus-sidecar-injector beside Istio:
   apiVersion: admissionregistration.k8s.io/v1
   kind: MutatingWebhookConfiguration
   metadata:
@@ -1913,3 +2645,629 @@ webhooks beside Istio:
       scope: Namespaced
     sideEffects: None
     timeoutSeconds: 10
+ValidatingWebhookConfiguration isthmus-validator beside Istio:
+  apiVersion: admissionregistration.k8s.io/v1
+  kind: ValidatingWebhookConfiguration
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-validator
+  webhooks:
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: istio.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - virtualservices
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - destinationrules
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - gateways
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - workloadentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - sidecars
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - peerauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - requestauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - authorizationpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: multicluster.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - multicluster.x-k8s.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceexports
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - ratelimitpolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - clustertrafficpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: >-
+        (has(object.metadata.labels) && object.metadata.labels.exists(key,
+        key.startsWith('isthmus.dev/'))) || (has(object.metadata.annotations) &&
+        object.metadata.annotations.exists(key, key.startsWith('isthmus.dev/') ||
+        key.startsWith('networking.istio.io/')))
+      name: service
+    matchPolicy: Equivalent
+    name: service.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - services
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: object.metadata.name == 'istio'
+      name: mesh-config
+    matchPolicy: Equivalent
+    name: mesh-config.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values:
+        - istio-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: NotIn
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - configmaps
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: istio.the-revision.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - virtualservices
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - destinationrules
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - gateways
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - workloadentries
+      scope: Namespaced
+    - apiGroups:
+      - networking.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - sidecars
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - peerauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - requestauthentications
+      scope: Namespaced
+    - apiGroups:
+      - security.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - authorizationpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchPolicy: Equivalent
+    name: multicluster.the-revision.validation.isthmus.dev
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - multicluster.x-k8s.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - serviceexports
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - ratelimitpolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - clustertrafficpolicies
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: >-
+        (has(object.metadata.labels) && object.metadata.labels.exists(key,
+        key.startsWith('isthmus.dev/'))) || (has(object.metadata.annotations) &&
+        object.metadata.annotations.exists(key, key.startsWith('isthmus.dev/') ||
+        key.startsWith('networking.istio.io/')))
+      name: service
+    matchPolicy: Equivalent
+    name: service.the-revision.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: kubernetes.io/metadata.name
+        operator: NotIn
+        values:
+        - isthmus-cni
+        - isthmus-system
+        - kube-node-lease
+        - kube-public
+        - kube-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - services
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+  - admissionReviewVersions:
+    - v1
+    clientConfig:
+      service:
+        name: agent-the-revision
+        namespace: isthmus-system
+        path: /validate
+        port: 443
+    failurePolicy: Ignore
+    matchConditions:
+    - expression: object.metadata.name == 'istio'
+      name: mesh-config
+    matchPolicy: Equivalent
+    name: mesh-config.the-revision.validation.isthmus.dev
+    namespaceSelector:
+      matchExpressions:
+      - key: isthmus.dev/injection
+        operator: In
+        values:
+        - enabled
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values:
+        - istio-system
+    objectSelector:
+      matchExpressions:
+      - key: app.kubernetes.io/managed-by
+        operator: NotIn
+        values:
+        - isthmus-agent
+      - key: istio.io/rev
+        operator: In
+        values:
+        - the-revision
+    rules:
+    - apiGroups:
+      - ""
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - configmaps
+      scope: Namespaced
+    sideEffects: None
+    timeoutSeconds: 5
+ClusterRole isthmus-view beside Istio:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+      rbac.authorization.k8s.io/aggregate-to-admin: "true"
+      rbac.authorization.k8s.io/aggregate-to-edit: "true"
+      rbac.authorization.k8s.io/aggregate-to-view: "true"
+    name: isthmus-view
+  rules:
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - ratelimitpolicies
+    - clustertrafficpolicies
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports
+    - serviceimports
+    verbs:
+    - get
+    - list
+    - watch
+ClusterRole isthmus-edit beside Istio:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: ClusterRole
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+      rbac.authorization.k8s.io/aggregate-to-admin: "true"
+      rbac.authorization.k8s.io/aggregate-to-edit: "true"
+    name: isthmus-edit
+  rules:
+  - apiGroups:
+    - isthmus.dev
+    resources:
+    - ratelimitpolicies
+    - clustertrafficpolicies
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+  - apiGroups:
+    - multicluster.x-k8s.io
+    resources:
+    - serviceexports
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection

@@ -12,6 +12,16 @@
   {{- include "isthmus.print" (get $objects .) }}
 {{- end }}
 
+{{- range list "ClusterRole isthmus-view" "ClusterRole isthmus-edit" }}
+  {{- include "isthmus.print" (get $objects (print . (include "isthmus.besideIstio" $ | empty | ternary "" " beside Istio"))) }}
+{{- end }}
+
+{{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
+  {{- range list "ValidatingAdmissionPolicy" "ValidatingAdmissionPolicyBinding" }}
+    {{- include "isthmus.print" (get $objects (print . " isthmus-agent")) }}
+  {{- end }}
+{{- end }}
+
 {{- range $namespace := uniq .Values.secretsIn }}
   {{- range list "Role" "RoleBinding" }}
     {{- $object := get $objects (print . " isthmus-secret-reader") }}

@@ -1,7 +1,8 @@
 //! The objects of a cluster that concern the mesh, for analysis.
 
 use anyhow::{Context as _, Result};
-use config::Inventory;
+use config::analyze::{not_in_effect, rejected};
+use config::{Finding, Inventory, reference_of};
 use federation_crds::{Kind, Manifest, parse_served};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{DynamicObject, ListParams};
@@ -14,16 +15,17 @@ use crate::output::note;
 /// The labels of Isthmus; Kubernetes copies those of a Service to its EndpointSlices, where they mean nothing.
 const OWN_PREFIX: &str = "isthmus.dev/";
 
-/// Every object that the agent of a cluster would read. One that it refuses is left out, and named.
-pub(super) async fn inventory(client: &Client) -> Result<Inventory> {
-    let mut manifests = Vec::new();
+/// Every object that the agent of a cluster would read. One that it refuses is left out, and is a finding.
+pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding>)> {
+    let (mut manifests, mut findings) = (Vec::new(), Vec::new());
     for kind in Kind::ALL.iter().copied().filter(|kind| *kind != Kind::Secret) {
         // Only MeshConfig counts, and other ConfigMaps can be many and large.
         let selected = match kind {
             Kind::ConfigMap => ListParams::default().fields("metadata.name=istio"),
             _ => ListParams::default(),
         };
-        manifests.extend(list(client, kind, &selected).await?);
+        let objects = list(client, kind, &selected).await?;
+        manifests.extend(objects.into_iter().filter_map(|object| read(kind, object, &mut findings)));
     }
     let all = Api::<Pod>::all(client.clone()).list(&ListParams::default()).await.map_err(client::explain)?;
     let pods = pods::in_use(all.items.iter()).into_iter().map(pods::describe).collect();
@@ -37,18 +39,18 @@ pub(super) async fn inventory(client: &Client) -> Result<Inventory> {
         for name in names {
             let found = secrets.get_opt(&name).await.map_err(client::explain);
             let found = found.with_context(|| format!("Secret {namespace}/{name} cannot be read"))?;
-            inventory.manifests.extend(found.and_then(|secret| read(Kind::Secret, secret)));
+            inventory.manifests.extend(found.and_then(|secret| read(Kind::Secret, secret, &mut findings)));
         }
     }
-    Ok(inventory)
+    Ok((inventory, findings))
 }
 
 /// The objects of a kind; none if the cluster does not know the kind.
-async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<Manifest>> {
+async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<DynamicObject>> {
     for version in kind.api_versions() {
         let resource = kind.descriptor().resource(version);
         match Api::<DynamicObject>::all_with(client.clone(), &resource).list(selected).await {
-            Ok(found) => return Ok(found.items.into_iter().filter_map(|object| read(kind, object)).collect()),
+            Ok(found) => return Ok(found.items),
             Err(kube::Error::Api(status)) if status.code == 404 => {}
             Err(error) => {
                 return Err(client::explain(error)).with_context(|| format!("{kind} objects cannot be listed"));
@@ -58,11 +60,24 @@ async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<
     Ok(Vec::new())
 }
 
-fn read(kind: Kind, mut object: DynamicObject) -> Option<Manifest> {
+fn read(kind: Kind, mut object: DynamicObject, findings: &mut Vec<Finding>) -> Option<Manifest> {
     object.metadata.managed_fields = None;
     if kind == Kind::EndpointSlice {
         object.metadata.labels.iter_mut().for_each(|labels| labels.retain(|key, _| !key.starts_with(OWN_PREFIX)));
     }
+    let name = reference_of(federation_crds::ManifestKey::of(kind, &object.metadata));
     let object = serde_json::to_value(object).ok()?;
-    parse_served(kind, object, "the cluster").map_err(|errors| note(&format!("warning: not analyzed: {errors}"))).ok()
+    let condition = not_in_effect(&name, &object).filter(|_| kind.descriptor().is_configuration());
+    let parsed = parse_served(kind, object, "the cluster");
+    match &parsed {
+        Ok(_) => findings.extend(condition),
+        // A newer Kubernetes has fields that this build does not know, and the agent passes over them.
+        Err(errors)
+            if !kind.descriptor().is_configuration() && errors.0.iter().all(|it| it.message == "unknown field") =>
+        {
+            note(&format!("warning: not analyzed: {errors}"));
+        }
+        Err(errors) => findings.extend(errors.0.iter().map(rejected)),
+    }
+    parsed.ok()
 }

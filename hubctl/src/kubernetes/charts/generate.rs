@@ -2,7 +2,6 @@
 
 use std::path::PathBuf;
 
-use federation_crds::crds::istio_crds;
 use schemars::generate::SchemaSettings;
 use serde_json::{Map, json};
 
@@ -58,7 +57,7 @@ fn member_prototypes() -> Map<String, Value> {
     let mut objects = [member.control_plane(Some(&grants)).unwrap(), member.proxies().unwrap()].concat();
     // Those of a revision differ from the default ones only in their names.
     objects.retain(|object| {
-        object.name != injection::WEBHOOK_CONFIGURATION && !object.title().ends_with(" agent-the-revision")
+        !object.resource.kind.ends_with("WebhookConfiguration") && !object.title().ends_with(" agent-the-revision")
     });
     member.profile.cni.enabled = true;
     member.profile.mesh_config.insert("key".to_owned(), json!("value"));
@@ -74,18 +73,26 @@ fn member_prototypes() -> Map<String, Value> {
         host_ports: [].into(),
     });
     let mut all = prototypes(objects.into_iter().chain(member.profile_objects().unwrap()));
-    for (key, beside_istio) in [("webhooks", false), ("webhooks beside Istio", true)] {
-        all.insert(key.to_owned(), for_helm(&Member { beside_istio, ..member.clone() }.webhooks().unwrap()));
+    for (suffix, beside_istio) in [("", false), (" beside Istio", true)] {
+        let member = Member { beside_istio, ..member.clone() };
+        let roles = member.record_and_roles().unwrap().into_iter();
+        let for_users = roles.filter(|role| ["isthmus-view", "isthmus-edit"].contains(&role.name.as_str()));
+        for object in member.webhooks().unwrap().into_iter().chain(for_users) {
+            all.insert(object.title() + suffix, for_helm(&object));
+        }
     }
     all
 }
 
+/// All versions of one of Istio's kinds have one schema, so only the first has it here.
 fn crds() -> Value {
-    let of_istio: Vec<_> = istio_crds().into_iter().map(|crd| crd.metadata.name).collect();
-    let (istio, others): (Vec<_>, Vec<_>) =
-        all_crds().into_iter().partition(|crd| of_istio.contains(&crd.metadata.name));
-    let list = |crds: Vec<_>| crds.iter().map(|crd| for_helm(&Object::new(crd).unwrap())).collect::<Value>();
-    json!({"istio": list(istio), "others": list(others)})
+    let all = all_crds().into_iter().map(|crd| for_helm(&Object::new(&crd).unwrap()));
+    let (mut istio, others): (Vec<_>, Vec<_>) =
+        all.partition(|crd| crd["spec"]["group"].as_str().unwrap().ends_with(".istio.io"));
+    for version in istio.iter_mut().flat_map(|crd| crd["spec"]["versions"].as_array_mut().unwrap().iter_mut().skip(1)) {
+        version.as_object_mut().unwrap().remove("schema");
+    }
+    json!({"istio": istio, "others": others})
 }
 
 /// A misspelt key is an error, and each key that the defaults have is documented with its value.

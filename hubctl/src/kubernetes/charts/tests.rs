@@ -6,7 +6,7 @@ use serde_json::json;
 
 use super::generate::{directory, for_helm, is_in_chart, plain_member};
 use super::*;
-use crate::kubernetes::manifests::{JoinSecret, all_crds, tests::hub};
+use crate::kubernetes::manifests::{JoinSecret, all_crds, lenient_crd, tests::hub};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile;
 use crate::manifests::SourceText;
@@ -56,10 +56,18 @@ fn assert_same(chart: &str, values: &impl Serialize, objects: &[Object]) {
 #[track_caller]
 fn assert_same_member(member: Member, grants: Option<Grants>) {
     let is_installed = |crd: &Object| !(member.beside_istio && crd.name.ends_with(".istio.io"));
-    let crds = all_crds().iter().map(|crd| Object::new(crd).unwrap()).filter(is_installed).collect();
-    let parts = [member.control_plane(grants.as_ref()), member.proxies(), member.profile_objects(), Ok(crds)];
+    let parts = [member.control_plane(grants.as_ref()), member.proxies(), member.profile_objects()];
     let objects = parts.map(Result::unwrap).concat();
-    assert_same("isthmus", &ClusterValues::new(member, grants), &objects);
+    // Without a cluster to look at, Helm spares whatever may be stored.
+    for strict_crds in [Some(true), None] {
+        let variant = |crd: Object| match lenient_crd(&crd.name).filter(|_| strict_crds.is_none()) {
+            Some(lenient) => Object::new(&lenient).unwrap(),
+            None => crd,
+        };
+        let crds = all_crds().into_iter().map(|crd| Object::new(&crd).unwrap()).filter(is_installed).map(variant);
+        let values = ClusterValues { strict_crds, ..ClusterValues::new(member.clone(), grants.clone()) };
+        assert_same("isthmus", &values, &[objects.clone(), crds.collect()].concat());
+    }
 }
 
 #[test]

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use federation_crds::Kind;
 use federation_crds::about::{CLUSTER_ID, CLUSTERSET_ID};
-use federation_crds::crds;
+use federation_crds::descriptor::{ApiOwner, Descriptor};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
 
 use super::parts::{cluster_metadata, metadata, namespace_of, service_account};
@@ -42,6 +43,24 @@ pub(super) fn objects() -> Result<Vec<Object>> {
     ])
 }
 
+/// Extends Kubernetes' roles `view`, `edit` and `admin` to the kinds of the mesh. Who may write Istio's is up to Istio's
+/// operator where Istio runs.
+pub(super) fn aggregated(beside_istio: bool) -> Result<Vec<Object>> {
+    let is_ours = |kind: &Descriptor| !(beside_istio && kind.api.owner == ApiOwner::Istio);
+    let role = |name: &str, into: &[&str], kinds: BTreeMap<&str, Vec<&str>>, verbs: &[&str]| {
+        let mut metadata = cluster_metadata(AGENT, name);
+        let label = |role: &&str| (format!("rbac.authorization.k8s.io/aggregate-to-{role}"), "true".to_owned());
+        metadata.labels.get_or_insert_default().extend(into.iter().map(label));
+        let rules = Some(kinds.iter().map(|(group, kinds)| rule(group, kinds, verbs)).collect());
+        Object::new(&ClusterRole { metadata, rules, aggregation_rule: None })
+    };
+    let written = custom_kinds(|kind| is_ours(kind) && kind.is_configuration());
+    Ok(vec![
+        role("isthmus-view", &["view", "edit", "admin"], custom_kinds(is_ours), READ)?,
+        role("isthmus-edit", &["edit", "admin"], written, &[WRITE, &["deletecollection"]].concat())?,
+    ])
+}
+
 /// The service account of a component.
 pub(super) fn account(component: &str) -> Subject {
     let namespace = Some(namespace_of(component).to_owned());
@@ -60,20 +79,27 @@ fn cluster_rules() -> Vec<PolicyRule> {
         rule("", &["services"], &[READ, WRITE].concat()),
         rule("discovery.k8s.io", &["endpointslices"], &[READ, WRITE].concat()),
         // Istio's MeshConfig, and the roots that the agent hands to the pods of a namespace. No other ConfigMap.
-        named("", &["configmaps"], &["istio", "isthmus-proxy"], &[READ, &["patch", "update", "delete"]].concat()),
-        rule("", &["configmaps"], &["create"]),
+        // Server-side apply names the object that it creates, so `create` can be confined too.
+        named("", &["configmaps"], &["istio"], READ),
+        named("", &["configmaps"], &["isthmus-proxy"], &[READ, WRITE].concat()),
         rule("", &["events"], &["create", "patch"]),
         rule("events.k8s.io", &["events"], &["create", "patch"]),
         // Which kinds are installed, and which of their versions is stored.
         rule("apiextensions.k8s.io", &["customresourcedefinitions"], READ),
         // Who asks for a certificate.
         rule("authentication.k8s.io", &["tokenreviews"], &["create"]),
-        // The certificate of the webhook is renewed there.
+        // The certificate of the webhooks is renewed there.
         named(
             "admissionregistration.k8s.io",
             &["mutatingwebhookconfigurations"],
             &[injection::WEBHOOK_CONFIGURATION],
             &[READ, &["patch", "update"]].concat(),
+        ),
+        named(
+            "admissionregistration.k8s.io",
+            &["validatingwebhookconfigurations"],
+            &[injection::VALIDATOR_CONFIGURATION],
+            &[READ, &["update"]].concat(),
         ),
         rule("multicluster.x-k8s.io", &["serviceimports"], WRITE),
         // Derived objects name the import as their owner, and go with it.
@@ -82,11 +108,10 @@ fn cluster_rules() -> Vec<PolicyRule> {
         named("about.k8s.io", &["clusterproperties"], &[CLUSTER_ID, CLUSTERSET_ID], &["get", "update"]),
         rule("about.k8s.io", &["clusterproperties"], &["create"]),
     ];
-    for (group, kinds) in custom_kinds() {
-        let names: Vec<&str> = kinds.iter().map(String::as_str).collect();
-        rules.push(rule(&group, &names, READ));
+    for (group, kinds) in custom_kinds(|_| true) {
+        rules.push(rule(group, &kinds, READ));
         let status: Vec<String> = kinds.iter().map(|kind| format!("{kind}/status")).collect();
-        rules.push(rule(&group, &status.iter().map(String::as_str).collect::<Vec<_>>(), &["get", "patch", "update"]));
+        rules.push(rule(group, &status.iter().map(String::as_str).collect::<Vec<_>>(), &["get", "patch", "update"]));
     }
     rules
 }
@@ -100,11 +125,12 @@ fn namespace_rules() -> Vec<PolicyRule> {
     ]
 }
 
-/// The kinds of each API group that the agent reads.
-fn custom_kinds() -> BTreeMap<String, Vec<String>> {
-    let mut kinds: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for crd in crds::crds().into_iter().map(|(_, crd)| crd).chain(crds::istio_crds()) {
-        kinds.entry(crd.spec.group).or_default().push(crd.spec.names.plural);
+/// Some of the kinds that have a CRD, by API group.
+fn custom_kinds(is_wanted: impl Fn(&Descriptor) -> bool) -> BTreeMap<&'static str, Vec<&'static str>> {
+    let mut kinds: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    let custom = Kind::ALL.iter().map(|kind| kind.descriptor()).filter(|it| it.api.owner != ApiOwner::Kubernetes);
+    for kind in custom.filter(|it| is_wanted(it)) {
+        kinds.entry(kind.api.group).or_default().push(kind.plural);
     }
     kinds
 }
