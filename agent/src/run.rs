@@ -366,7 +366,8 @@ async fn serve_all(
     let open = Credentials::new(credentials.watch_svid(), watch::channel(Arc::new(TrustBundles::new())).1);
     let open = open.server_config_without_client_cert(ALPN).map_err(RunError::Tls)?;
     let draining = shutdown.draining();
-    let discovery = grpc_server().add_service(server.into_service()).serve_with_incoming_shutdown(
+    let standby = server.standby_service(draining.clone());
+    let discovery = grpc_server().add_service(standby).add_service(server.into_service()).serve_with_incoming_shutdown(
         accept_mtls(listeners.discovery, mutual, credentials, draining.clone()),
         draining.clone().cancelled_owned(),
     );

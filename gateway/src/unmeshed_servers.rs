@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use dial::Dialer;
 use identity::Credentials;
-use mesh::model::{Denial, Namespace, Protocol, ServiceName, SpiffeId, View};
+use mesh::model::{Denial, Namespace, Protocol, SpiffeId, View};
 use mesh::transport::EndpointCandidate;
 use proxy::access::{self, Recorder};
 use proxy::inbound::{AppPort, Inbound, InboundConfig};
@@ -179,9 +179,5 @@ impl Directory for PodDirectory {
         );
         *last = Some((whole, made.clone()));
         made
-    }
-
-    fn demand<'a>(&'a self, _service: &'a ServiceName) -> std::pin::Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(std::future::ready(()))
     }
 }

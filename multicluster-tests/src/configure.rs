@@ -1,5 +1,6 @@
 //! Configuration of a running fleet: applied as a user would, and awaited until every proxy has it.
 
+use std::net::SocketAddr;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
@@ -106,6 +107,21 @@ impl Scenario {
         .await;
     }
 
+    /// Waits until the standby copies of all sidecars and of all ingress and egress gateways of a cluster are current. Call
+    /// it after [`Scenario::apply`], whose last change is that of a Service.
+    pub async fn wait_for_standby_copies(&self, cluster: &str) {
+        let plan = self.fleet.cluster(cluster).expect("the cluster exists");
+        let revision = metric(at(plan.agent, port::ADMIN), "isthmus_agent_revision").await;
+        let sidecars = plan.pods.iter().filter(|pod| pod.mesh).map(|pod| pod.ip);
+        for ip in sidecars.chain(plan.edges.iter().map(|edge| edge.ip)) {
+            eventually(&format!("the standby copy of {ip} has revision {revision}"), APPLY_TIMEOUT, async || {
+                let has = metric(at(ip, port::ADMIN), "isthmus_discovery_standby_revision").await;
+                if has >= revision { Ok(()) } else { Err(format!("it has {has}")) }
+            })
+            .await;
+        }
+    }
+
     fn fence(&self, cluster: &str) -> String {
         let directory = self.fleet.layout.manifests(cluster);
         let files = std::fs::read_dir(&directory).expect("the manifests are readable").flatten();
@@ -130,6 +146,14 @@ impl Scenario {
         let source = get_json(at(plan.agent, port::ADMIN), "/debug/source", ADMIN_TIMEOUT).await;
         source.expect("the agent answers")["findings"].take()
     }
+}
+
+/// The value of an integer metric without labels.
+pub async fn metric(admin: SocketAddr, name: &str) -> u64 {
+    let (_, page) = fleet::http::get(admin, "/metrics", ADMIN_TIMEOUT).await.expect("the process answers");
+    let page = String::from_utf8_lossy(&page);
+    let value = page.lines().find_map(|line| line.strip_prefix(name)?.strip_prefix(' ')?.parse().ok());
+    value.unwrap_or_else(|| panic!("{admin} has no metric {name}"))
 }
 
 /// Whether a client has acknowledged a revision of every kind that it uses.

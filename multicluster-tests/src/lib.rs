@@ -46,6 +46,7 @@ pub use calls::{
 };
 pub use cases::assert_cases;
 pub use certificates::Certificates;
+pub use configure::metric;
 pub use credentials::{BadCredential, TestCredentials};
 pub use curl::{answer, curl, s_client};
 pub use datagrams::{addresses, connected_socket, echo, exchange};

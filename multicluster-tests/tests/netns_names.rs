@@ -253,3 +253,46 @@ fn an_upstream_that_dies_leaves_stale_answers() {
         assert_eq!(dig(scenario, &[&format!("reviews.default.{ZONE}"), "A"]).await.data("A").len(), 1);
     });
 }
+
+/// Each client makes one kind of first call, so that no call profits from what another one loaded.
+const OUTAGE: &str = "
+name: outage
+mesh: demo
+hub: {nodes: 1}
+clusters:
+  - name: east
+    workloads:
+      - {name: web, replicas: 5}
+      - {name: ratings, ports: &ports [{name: http, port: 9080, protocol: http}]}
+  - name: west
+    workloads:
+      - {name: reviews, ports: *ports, export: true}
+";
+
+#[test]
+fn captured_first_calls_keep_mtls_while_the_agent_is_down() {
+    require_tool("curl", "curl");
+    with_netns_fleet(OUTAGE, async |scenario| {
+        let east = scenario.fleet.cluster("east").expect("east");
+        let ratings = east.services.iter().find(|service| service.name == "ratings").expect("ratings");
+        let [four, six] = ratings.cluster_ips[..] else { panic!("{:?}", ratings.cluster_ips) };
+        let clusterset = dig(scenario, &[&format!("reviews.default.{ZONE}"), "A"]).await.data("A").remove(0);
+        let pod = scenario.fleet.pod("east/ratings").expect("a pod").1.ip;
+        scenario.apply("east", &headless(scenario, "near", "east/ratings")).await;
+        scenario.wait_for_standby_copies("east").await;
+        scenario.ok(&["fleet", "kill", "east/agent"]).await;
+
+        let get = async |client: usize, url: String| {
+            let command = command(&format!("east/web-{client}"), &["curl", "-sS", "-g", "--max-time", "20", &url]);
+            scenario.ok(&command.iter().map(String::as_str).collect::<Vec<_>>()).await
+        };
+        let hosts = [four.to_string(), format!("[{six}]"), clusterset, pod.to_string(), "near".to_owned()];
+        for (client, host) in (1..).zip(hosts) {
+            let answer = get(client, format!("http://{host}:9080/")).await;
+            assert!(answer.contains(&format!(r#""client_identity":"{WEB}""#)), "{host}: {answer}");
+        }
+        // The admin listener of a gateway belongs to no Service.
+        let outside = get(1, format!("http://{}:15020/metrics", east.gateways[0].ip)).await;
+        assert!(outside.contains("isthmus_discovery_connected"), "{outside}");
+    });
+}

@@ -41,6 +41,11 @@ mod generated {
             tonic::include_proto!("isthmus.discovery.v1");
         }
     }
+    pub mod standby {
+        pub mod v1 {
+            tonic::include_proto!("isthmus.standby.v1");
+        }
+    }
 }
 
 /// The agent's certificate authority.
@@ -49,6 +54,8 @@ pub use generated::agent::v1 as agent;
 pub use generated::discovery::v1 as discovery;
 /// The hub's services and resources.
 pub use generated::hub::v1 as hub;
+/// The copy of all Services and addresses that proxies use while their agent is unavailable.
+pub use generated::standby::v1 as standby;
 /// Facts that clusters sign: bundles, gateways, exports.
 pub use generated::trust::v1 as trust;
 /// The tunnel header and its reply.

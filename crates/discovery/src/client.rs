@@ -9,12 +9,14 @@ mod metrics;
 pub(crate) mod resource_name;
 pub(crate) mod session;
 mod shared;
+mod standby;
 mod stream;
 mod subscription_lru;
 mod unmeshed_identities;
 
 use std::net::IpAddr;
 use std::path::PathBuf;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -33,6 +35,13 @@ use resource_name::ResourceName;
 use session::{DiscoveryState, Session};
 use shared::{Shared, lock};
 use subscription_lru::{SubscriptionLru, TouchOutcome};
+
+/// How long a request waits for the agent to report whether a service or an address exists.
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
+/// Once the agent has been disconnected for this long, requests do not wait for it to return.
+const AGENT_LOST_AFTER: Duration = Duration::from_secs(10);
+/// Limit on waiting for the task that reads the standby copy. It never replies about a name that was evicted meanwhile.
+const STANDBY_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The configuration of a client.
 #[derive(Debug, Clone)]
@@ -71,9 +80,9 @@ pub enum StartError {
 pub enum ResourcePresence {
     /// The view has it.
     Present,
-    /// The agent says that it does not exist, for this client.
+    /// The agent or the standby copy says that it does not exist, for this client.
     Absent,
-    /// There was no response in time.
+    /// The agent did not respond in time, and the standby copy cannot tell.
     Unknown,
 }
 
@@ -116,6 +125,7 @@ impl Client {
         let shared = Arc::new(Shared {
             subscriptions: Mutex::new(subscriptions),
             subscriptions_changed: Notify::new(),
+            lookup_timed_out: AtomicBool::new(false),
             disconnected_at: Mutex::new(Some(Instant::now())),
             cache_age: Mutex::new(cache_age),
         });
@@ -134,6 +144,8 @@ impl Client {
         tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
         let follower = stream::StreamTask {
             session,
+            standby: standby::start(&config.cache_dir, metrics.clone(), shutdown.clone()),
+            is_agent_unavailable: false,
             addresses: config.credential.discovery_addresses.clone(),
             credentials: credentials.clone(),
             anchors,
@@ -171,8 +183,8 @@ impl Client {
         let _ended = known.wait_for(|known| known.view.mesh.is_some()).await;
     }
 
-    /// Finds out whether a service exists; a sidecar subscribes to it. Waits for the agent's answer up to `timeout`;
-    /// without an agent the last known answer counts.
+    /// Finds out whether a service exists; a sidecar subscribes to it. Waits for the agent's answer up to `timeout`.
+    /// Without an agent the last known answer counts, and then the standby copy.
     pub async fn service(&self, name: &ServiceName, timeout: Duration) -> ResourcePresence {
         self.wait_for_resource(&ResourceName::Service(name.clone()), timeout).await
     }
@@ -193,13 +205,22 @@ impl Client {
         if self.role.is_workload() {
             self.touch_subscription(resource);
         }
-        let mut known = self.state.clone();
-        let role = self.role;
-        let answered = known.wait_for(|known| presence(known, resource, role).is_some());
-        match tokio::time::timeout(timeout, answered).await {
-            Ok(Ok(known)) => presence(&known, resource, role).unwrap_or(ResourcePresence::Unknown),
-            _ => ResourcePresence::Unknown,
+        let (mut known, role) = (self.state.clone(), self.role);
+        let is_answered = |known: &DiscoveryState| presence(known, resource, role).is_some();
+        let is_late = tokio::time::timeout(timeout, known.wait_for(is_answered)).await.is_err();
+        if is_late && role.is_workload() {
+            self.shared.lookup_timed_out.store(true, Ordering::Relaxed);
+            self.shared.subscriptions_changed.notify_one();
+            let was_read = known.wait_for(|known| is_answered(known) || known.unknown.contains(resource));
+            let _in_time = tokio::time::timeout(STANDBY_TIMEOUT, was_read).await.is_ok();
         }
+        presence(&known.borrow(), resource, role).unwrap_or(ResourcePresence::Unknown)
+    }
+
+    /// The timeout for a lookup that a request waits for.
+    pub fn lookup_timeout(&self) -> Duration {
+        let is_lost = self.disconnected_for().is_some_and(|lost| lost > AGENT_LOST_AFTER);
+        if is_lost { Duration::ZERO } else { LOOKUP_TIMEOUT }
     }
 
     /// How old the view is: the time since the last contact with the agent; `None` while connected. Before the first
@@ -242,6 +263,10 @@ async fn unsubscribe_idle(shared: Arc<Shared>, shutdown: CancellationToken) {
         tokio::select! {
             () = shutdown.cancelled() => return,
             _ = timer.tick() => {}
+        }
+        // The view may be newer than the standby copy, and older agents provide no copy.
+        if lock(&shared.disconnected_at).is_some() {
+            continue;
         }
         let idle = lock(&shared.subscriptions).remove_idle(Instant::now());
         if !idle.is_empty() {

@@ -8,7 +8,8 @@
 //! * A view is replaced as a whole; nobody sees half of a response.
 //! * A change of endpoints sends no configuration, and no service arrives without its endpoints.
 //! * A resource that cannot be converted is refused by name and its previous version is kept; the others apply.
-//! * Without its agent a client keeps its last view and reports its age.
+//! * Without its agent a client keeps its last view and reports its age. What the view lacks comes from the standby
+//!   copy of all Services and addresses (ADR 16).
 //! * A server holds at most one unacknowledged response per type and stream, so that a slow client delays only itself.
 //! * A client's role is a claim until it is checked against the TLS identity.
 //!
@@ -21,6 +22,7 @@ pub mod keep_alive;
 mod kind;
 mod resource;
 pub mod server;
+mod standby;
 pub mod types;
 
 pub use client::{Client, ClientConfig, ResourcePresence, StartError, UnmeshedIdentities};

@@ -6,6 +6,7 @@ mod incoming;
 mod service;
 mod session;
 mod snapshot;
+mod standby;
 mod subscription;
 
 pub use changes::Changes;
@@ -14,6 +15,7 @@ pub use incoming::{accept_anonymous, accept_mtls};
 pub use service::{ClientState, ConnectedClients, Server};
 pub use session::{MAX_NAMES, Session, SyncProgress, Violation};
 pub use snapshot::{AdmissionError, Peer, Snapshot};
+pub use standby::StandbyServer;
 
 #[cfg(test)]
 mod tests;

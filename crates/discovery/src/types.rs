@@ -123,10 +123,14 @@ impl FromStr for NodeId {
 /// The version of a resource: a hash of its bytes, so that equal resources are equal versions on every agent and after
 /// every restart. FNV-1a, 128 bits: it distinguishes versions, it protects nothing.
 pub fn version_of(bytes: &[u8]) -> String {
+    format!("{:032x}", fnv1a(bytes))
+}
+
+/// FNV-1a, 128 bits.
+pub(crate) fn fnv1a(bytes: &[u8]) -> u128 {
     const OFFSET: u128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d;
     const PRIME: u128 = 0x0000_0000_0100_0000_0000_0000_0000_013b;
-    let hash = bytes.iter().fold(OFFSET, |hash, byte| (hash ^ u128::from(*byte)).wrapping_mul(PRIME));
-    format!("{hash:032x}")
+    bytes.iter().fold(OFFSET, |hash, byte| (hash ^ u128::from(*byte)).wrapping_mul(PRIME))
 }
 
 #[cfg(test)]

@@ -16,6 +16,8 @@ pub mod flag {
     pub const NO_HEALTHY_UPSTREAM: &str = "UH";
     /// No route matches the request, or the service or port is not available to the client.
     pub const NO_ROUTE: &str = "NR";
+    /// The proxy has no configuration for the destination, and its agent does not answer.
+    pub const NO_CLUSTER_FOUND: &str = "NC";
     /// The upstream did not respond within the timeout.
     pub const UPSTREAM_REQUEST_TIMEOUT: &str = "UT";
     /// The upstream closed the connection before the response was complete.
@@ -46,6 +48,7 @@ pub mod flag {
         match flags.split(',').next_back().unwrap_or_default() {
             NO_HEALTHY_UPSTREAM => "no_healthy_upstream",
             NO_ROUTE => "route_not_found",
+            NO_CLUSTER_FOUND => "cluster_not_found",
             UPSTREAM_REQUEST_TIMEOUT => "response_timeout",
             UPSTREAM_OVERFLOW => "overflow",
             FAULT_INJECTED => "fault_filter_abort",
@@ -75,6 +78,7 @@ pub mod flag {
             UPSTREAM_CONNECTION_TERMINATION => "UC,DI",
             UPSTREAM_OVERFLOW => "UO,DI",
             NO_ROUTE => "NR,DI",
+            NO_CLUSTER_FOUND => "DI,NC",
             _ => DELAY_INJECTED,
         }
     }
@@ -121,6 +125,7 @@ impl UpstreamError {
             | Denial::MtlsDisabled => flag::NONE,
             Denial::NoEndpoint | Denial::ClusterUnreachable => flag::NO_HEALTHY_UPSTREAM,
             Denial::NotExported | Denial::UnknownPort | Denial::ClusterUnknown | Denial::NoRoute => flag::NO_ROUTE,
+            Denial::ConfigUnavailable => flag::NO_CLUSTER_FOUND,
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
         // A denial that is not retriable is permanent, which for the retry rule is a timeout.
@@ -208,6 +213,7 @@ impl UpstreamError {
             _ => match self.flag {
                 flag::NONE | flag::NO_ROUTE => "",
                 flag::NO_HEALTHY_UPSTREAM => "no healthy upstream",
+                flag::NO_CLUSTER_FOUND => "the configuration of the upstream is unavailable",
                 flag::UPSTREAM_REQUEST_TIMEOUT => "upstream request timeout",
                 flag::UPSTREAM_OVERFLOW => {
                     "upstream connect error or disconnect/reset before headers. reset reason: overflow"

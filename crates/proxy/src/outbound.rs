@@ -24,9 +24,7 @@ mod spillover;
 mod stream;
 
 use std::collections::BTreeMap;
-use std::future::Future;
 use std::net::SocketAddr;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -49,6 +47,7 @@ use crate::pool::http::HttpConnection;
 use crate::pool::origin::OriginConnector;
 use crate::pool::{Policy, Pool};
 use crate::resolve::Resolve;
+use crate::stream::BoxFuture;
 
 pub use context::{EndpointRow, ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
 pub use spillover::Division;
@@ -65,25 +64,32 @@ use remote_dialer::RemoteDialer;
 pub trait Directory: Send + Sync + 'static {
     /// The newest view.
     fn view(&self) -> Arc<View>;
-    /// Returns when the view contains the service, or when it is known or likely that there is none.
-    fn demand<'a>(&'a self, service: &'a ServiceName) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>>;
+    /// Adds a service to the view if it exists. Where views are complete, there is nothing to wait for.
+    fn demand<'a>(&'a self, _service: &'a ServiceName) -> BoxFuture<'a, Lookup> {
+        Box::pin(std::future::ready(Lookup::Answered))
+    }
     /// Notes that a service of the view is used: a directory may drop those that nobody uses.
     fn keep(&self, _service: &ServiceName) {}
-    /// Returns when the view contains the owner of the address, or when it is known or likely that the mesh has none. Where
-    /// views are complete, or nobody connects to addresses, there is nothing to wait for.
-    fn demand_address(&self, _address: std::net::IpAddr) -> Pin<Box<dyn Future<Output = ()> + Send + '_>> {
-        Box::pin(std::future::ready(()))
+    /// Adds the owner of an address to the view if the mesh has one. Where views are complete, or nobody connects to
+    /// addresses, there is nothing to wait for.
+    fn demand_address(&self, _address: std::net::IpAddr) -> BoxFuture<'_, Lookup> {
+        Box::pin(std::future::ready(Lookup::Answered))
     }
+}
+
+/// The result of asking a [`Directory`] for a service or an address.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Lookup {
+    /// The view has it, or it does not exist.
+    Answered,
+    /// It is not known whether it exists.
+    Unanswered,
 }
 
 /// A view that is published elsewhere, complete from the start.
 impl Directory for watch::Receiver<Arc<View>> {
     fn view(&self) -> Arc<View> {
         self.borrow().clone()
-    }
-
-    fn demand<'a>(&'a self, _service: &'a ServiceName) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
-        Box::pin(std::future::ready(()))
     }
 }
 

@@ -1,15 +1,11 @@
 //! Views from the agent, with services on demand.
 
-use std::pin::Pin;
 use std::sync::Arc;
-use std::time::Duration;
 
-use discovery::Client;
+use discovery::{Client, ResourcePresence};
 use mesh::model::{ServiceName, View};
-use proxy::outbound::Directory;
-
-/// How long a request waits for the agent to say whether a service exists.
-const DEMAND_TIMEOUT: Duration = Duration::from_secs(2);
+use proxy::outbound::{Directory, Lookup};
+use proxy::stream::BoxFuture;
 
 /// The discovery client, as the engine sees it.
 pub(super) struct DiscoveryDirectory(pub(super) Client);
@@ -23,10 +19,12 @@ impl Directory for DiscoveryDirectory {
         self.0.keep_service(service);
     }
 
-    fn demand<'a>(&'a self, service: &'a ServiceName) -> Pin<Box<dyn Future<Output = ()> + Send + 'a>> {
+    fn demand<'a>(&'a self, service: &'a ServiceName) -> BoxFuture<'a, Lookup> {
         Box::pin(async move {
-            // The answer appears in the view.
-            let _ = self.0.service(service, DEMAND_TIMEOUT).await;
+            match self.0.service(service, self.0.lookup_timeout()).await {
+                ResourcePresence::Present | ResourcePresence::Absent => Lookup::Answered,
+                ResourcePresence::Unknown => Lookup::Unanswered,
+            }
         })
     }
 }

@@ -2,6 +2,7 @@
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
+mod agent_outage;
 mod federation;
 mod open_flows;
 mod page;

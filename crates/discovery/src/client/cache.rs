@@ -49,33 +49,36 @@ impl Cache {
     }
 
     /// Writes what is published, coalesced; once more at the end.
-    pub(super) async fn run(self, mut saved: watch::Receiver<CachedResponses>, shutdown: CancellationToken) {
-        loop {
-            let ended = tokio::select! {
-                () = shutdown.cancelled() => true,
-                changed = saved.changed() => changed.is_err(),
-            };
-            if ended && !saved.has_changed().unwrap_or(false) {
-                return;
-            }
-            let state = Arc::clone(&saved.borrow_and_update());
-            let (path, node) = (self.path.clone(), self.node.clone());
-            let write =
-                move || identity::files::write_private(&path, &encode(&node, &state.responses(), SystemTime::now()));
-            let written = tokio::task::spawn_blocking(write).await;
-            match written {
-                Ok(Ok(())) => {}
-                Ok(Err(error)) => tracing::warn!(path = %self.path.display(), %error, "the cache cannot be written"),
-                Err(_) => return,
-            }
-            if ended {
-                return;
-            }
-            tokio::select! {
-                () = shutdown.cancelled() => {}
-                () = tokio::time::sleep(MIN_WRITE_INTERVAL) => {}
-            }
+    pub(super) async fn run(self, saved: watch::Receiver<CachedResponses>, shutdown: CancellationToken) {
+        let Self { path, node } = self;
+        let encode = move |state: &ExportedState| encode(&node, &state.responses(), SystemTime::now());
+        save_changes(path, saved, encode, MIN_WRITE_INTERVAL, shutdown).await;
+    }
+}
+
+/// Writes each new value to a file, at most once in `interval`, and once more at shutdown.
+pub(super) async fn save_changes<T: Send + Sync + 'static>(
+    path: PathBuf,
+    mut values: watch::Receiver<Arc<T>>,
+    encode: impl Fn(&T) -> Vec<u8> + Clone + Send + 'static,
+    interval: Duration,
+    shutdown: CancellationToken,
+) {
+    loop {
+        // An unsaved value wins over the shutdown, and over a sender that is gone.
+        tokio::select! {
+            biased;
+            changed = values.changed() => if changed.is_err() { return },
+            () = shutdown.cancelled() => return,
         }
+        let value = Arc::clone(&values.borrow_and_update());
+        let (to, encode) = (path.clone(), encode.clone());
+        match tokio::task::spawn_blocking(move || identity::files::write_private(&to, &encode(&value))).await {
+            Ok(Ok(())) => {}
+            Ok(Err(error)) => tracing::warn!(path = %path.display(), %error, "the cache cannot be written"),
+            Err(_) => return,
+        }
+        shutdown.run_until_cancelled(tokio::time::sleep(interval)).await;
     }
 }
 

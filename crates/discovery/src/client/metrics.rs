@@ -6,12 +6,17 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::gauge::Gauge;
 
+use crate::standby::StandbyStatus;
+
 /// The client's metrics; clones share them.
 #[derive(Debug, Clone, Default)]
 pub(super) struct Metrics {
     connected: Gauge,
     revision: Gauge<u64, AtomicU64>,
     rejected: Counter,
+    standby_lookups: Counter,
+    standby_revision: Gauge<u64, AtomicU64>,
+    standby_bytes: Gauge<u64, AtomicU64>,
     svid_not_after: Gauge<u64, AtomicU64>,
     svid_failures: Counter,
 }
@@ -23,6 +28,15 @@ impl Metrics {
             revision: registry.make("isthmus_discovery_revision", "Revision of the configuration in use"),
             rejected: registry
                 .make("isthmus_discovery_refused_resources", "Resources from the agent that were refused"),
+            standby_lookups: registry.make(
+                "isthmus_discovery_standby_lookups",
+                "Services and addresses that were looked up in the standby copy because the agent did not answer",
+            ),
+            standby_revision: registry.make(
+                "isthmus_discovery_standby_revision",
+                "Revision of the last change in the standby copy; 0 while the proxy has no complete copy",
+            ),
+            standby_bytes: registry.make("isthmus_discovery_standby_bytes", "Compressed size of the standby copy"),
             svid_not_after: registry
                 .make("isthmus_svid_not_after_seconds", "Unix time at which the own certificate expires"),
             svid_failures: registry.make("isthmus_svid_failures", "Failed attempts to get a certificate"),
@@ -39,6 +53,15 @@ impl Metrics {
 
     pub(super) fn rejected(&self) {
         self.rejected.inc();
+    }
+
+    pub(super) fn standby(&self, status: StandbyStatus) {
+        self.standby_revision.set(if status.complete { status.revision } else { 0 });
+        self.standby_bytes.set(status.bytes as u64);
+    }
+
+    pub(super) fn standby_lookups(&self, count: usize) {
+        self.standby_lookups.inc_by(count as u64);
     }
 
     pub(super) fn svid_issued(&self, not_after: SystemTime) {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 
 use envoy_types::pb::envoy::config::core::v3::Node;
 use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse, Resource};
+use envoy_types::pb::google::protobuf::Any;
 use envoy_types::pb::google::rpc::Status;
 use imbl::{OrdMap, OrdSet};
 use mesh::model::View;
@@ -15,6 +16,7 @@ use super::resource_name::ResourceName;
 use crate::endpoints::{self, is_only_endpoints};
 use crate::kind::Kind;
 use crate::resource::{NotUnderstood, ResourceError};
+use crate::standby::{Lookup, StandbyCopy};
 use crate::types::{NAMED_MAX, NodeId, WILDCARD};
 
 /// gRPC's OK, the code of an ack with remarks.
@@ -46,6 +48,8 @@ pub(crate) struct DiscoveryState {
     pub(crate) view: Arc<View>,
     /// What was requested and does not exist.
     pub(crate) absent: OrdSet<ResourceName>,
+    /// What was requested while the agent did not answer, and the standby copy cannot tell whether it exists.
+    pub(crate) unknown: OrdSet<ResourceName>,
     /// Kinds of which a complete response (or cache) was received.
     pub(crate) complete: BTreeSet<Kind>,
 }
@@ -121,6 +125,11 @@ impl Session {
     /// The current state.
     pub(crate) fn state(&self) -> &DiscoveryState {
         &self.state
+    }
+
+    /// The client's node id.
+    pub(crate) fn node(&self) -> &NodeId {
+        &self.node
     }
 
     /// Subscribed to by name.
@@ -204,6 +213,38 @@ impl Session {
             ..DeltaDiscoveryRequest::default()
         };
         Some(HandledResponse { reply, rejected, not_understood })
+    }
+
+    /// Answers the subscriptions that the agent has not answered from the standby copy, and returns how many there were.
+    pub(crate) fn handle_agent_unavailable(&mut self, standby: &StandbyCopy) -> usize {
+        let is_unanswered = |name: &&ResourceName| {
+            let is_settled = self.state.absent.contains(*name) || self.state.unknown.contains(*name);
+            !is_settled && self.held(name.kind(), &name.name()).is_none()
+        };
+        let unanswered: Vec<_> = self.subscribed.iter().filter(is_unanswered).cloned().collect();
+        for name in &unanswered {
+            let is_known = match standby.lookup(name) {
+                Lookup::Found(bytes) => self.put_unversioned(name, bytes).is_ok(),
+                Lookup::Absent => true,
+                Lookup::Unknown => false,
+            };
+            if is_known {
+                self.note_absence(name.kind(), &name.name());
+            } else {
+                self.state.unknown.insert(name.clone());
+            }
+        }
+        unanswered.len()
+    }
+
+    /// Without a version, the agent sends the whole resource again when it returns.
+    fn put_unversioned(&mut self, name: &ResourceName, value: Vec<u8>) -> Result<(), ResourceError> {
+        let body = Any { type_url: name.kind().type_url().to_owned(), value };
+        let resource = Resource { name: name.name(), resource: Some(body), ..Resource::default() };
+        let mut view = View::clone(&self.state.view);
+        self.put(&mut view, name.kind(), &resource)?;
+        self.state.view = Arc::new(view);
+        Ok(())
     }
 
     /// What the cache keeps.
@@ -325,6 +366,7 @@ impl Session {
     /// After an answer about a name: it is absent if it is subscribed to and not held.
     fn note_absence(&mut self, kind: Kind, name: &str) {
         let Some(resource) = ResourceName::parse(kind, name) else { return };
+        self.state.unknown.remove(&resource);
         if self.subscribed.contains(&resource) && self.held(kind, name).is_none() {
             self.state.absent.insert(resource);
         } else {

@@ -1,5 +1,6 @@
 //! What the tasks of a client share with its handles.
 
+use std::sync::atomic::AtomicBool;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -15,6 +16,8 @@ pub(super) struct Shared {
     pub(super) subscriptions: Mutex<SubscriptionLru>,
     /// Wakes that task.
     pub(super) subscriptions_changed: Notify,
+    /// Tells that task that the agent did not answer a lookup in time.
+    pub(super) lookup_timed_out: AtomicBool,
     /// Since when the agent is out of reach; `None` while connected.
     pub(super) disconnected_at: Mutex<Option<Instant>>,
     /// Age of the cache when the client started; added until the first contact.

@@ -2,6 +2,7 @@
 
 use std::future::Future;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use backoff::Backoff;
@@ -14,6 +15,7 @@ use tokio::time::Instant;
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tokio_util::sync::CancellationToken;
 use tonic::Streaming;
+use tonic::transport::Channel;
 
 use super::bundles::{TrustAnchors, is_same_trust};
 use super::cache::CachedResponses;
@@ -21,6 +23,7 @@ use super::connect::{self, ALPN, BACKOFF, ConnectError};
 use super::metrics::Metrics;
 use super::session::{DiscoveryState, Session};
 use super::shared::{Shared, lock};
+use super::standby::{self, SharedCopy};
 use crate::types::{announce_level, announced_level};
 
 /// The largest response accepted.
@@ -40,6 +43,10 @@ pub(super) struct StateSenders {
 pub(super) struct StreamTask {
     pub(super) dialer: dial::Dialer,
     pub(super) session: Session,
+    pub(super) standby: SharedCopy,
+    /// Set when a connection fails or a lookup times out, until the agent's next response. Meanwhile new subscriptions
+    /// are answered from the standby copy.
+    pub(super) is_agent_unavailable: bool,
     pub(super) addresses: Vec<String>,
     pub(super) credentials: Credentials,
     pub(super) anchors: TrustAnchors,
@@ -73,6 +80,7 @@ enum StreamEnd {
 
 /// Both directions of an open stream.
 struct OpenStream {
+    channel: Channel,
     requests: mpsc::UnboundedSender<DeltaDiscoveryRequest>,
     responses: Streaming<DeltaDiscoveryResponse>,
     /// The agent's.
@@ -102,6 +110,8 @@ impl StreamTask {
                 end => {
                     let wait = backoff.next_delay(&mut rand::rng());
                     tracing::warn!(error = &end as &dyn std::error::Error, "discovery is interrupted");
+                    self.is_agent_unavailable = true;
+                    self.follow_wanted();
                     wait
                 }
             };
@@ -152,12 +162,15 @@ impl StreamTask {
         }
         let rotated = svid_rotated(self.credentials.clone(), open.svid.take());
         tokio::pin!(rotated);
+        let mut standby =
+            Box::pin(standby::follow(open.channel.clone(), self.session.node().clone(), self.standby.clone()));
         loop {
             let event = tokio::select! {
                 () = self.shutdown.cancelled() => Event::Shutdown,
                 () = &mut rotated => Event::Rotated,
                 () = self.shared.subscriptions_changed.notified() => Event::Subscriptions,
                 response = open.responses.message() => Event::Response(response),
+                status = &mut standby => Event::Response(Err(status)),
             };
             match event {
                 Event::Shutdown => return StreamEnd::Shutdown,
@@ -190,11 +203,25 @@ impl StreamTask {
             self.publish();
         }
         requests.extend(missing.into_iter().filter_map(|name| self.session.handle_subscribe(name)));
+        self.is_agent_unavailable |= self.shared.lookup_timed_out.swap(false, Ordering::Relaxed);
+        if self.is_agent_unavailable {
+            self.answer_from_standby();
+        }
         requests
+    }
+
+    fn answer_from_standby(&mut self) {
+        let copy = Arc::clone(&self.standby.borrow());
+        let lookups = self.session.handle_agent_unavailable(&copy);
+        if lookups > 0 {
+            self.metrics.standby_lookups(lookups);
+            self.publish();
+        }
     }
 
     fn handle_response(&mut self, response: &DeltaDiscoveryResponse) -> Option<DeltaDiscoveryRequest> {
         self.mark_connected();
+        self.is_agent_unavailable = false;
         let Some(handled) = self.session.handle_response(response) else {
             tracing::warn!(type_url = response.type_url, "a response of a type that was not requested is ignored");
             return None;
@@ -260,13 +287,13 @@ async fn open_stream(
     let config = credentials.client_config(policy, ALPN).map_err(StreamEnd::Tls)?;
     let svid = credentials.svid();
     let channel = connect::connect(dialer, &address, config, &credentials, Some(missed_rotation)).await?;
-    let mut client = AggregatedDiscoveryServiceClient::new(channel).max_decoding_message_size(MAX_MESSAGE);
+    let mut client = AggregatedDiscoveryServiceClient::new(channel.clone()).max_decoding_message_size(MAX_MESSAGE);
     let (requests, outgoing) = mpsc::unbounded_channel();
     let mut request = tonic::Request::new(UnboundedReceiverStream::new(outgoing));
     announce_level(request.metadata_mut());
     let response = client.delta_aggregated_resources(request).await.map_err(Box::new)?;
     let level = announced_level(response.metadata());
-    Ok(OpenStream { requests, responses: response.into_inner(), level, svid })
+    Ok(OpenStream { channel, requests, responses: response.into_inner(), level, svid })
 }
 
 /// Resolves when the SVID is another one than the stream was opened with.

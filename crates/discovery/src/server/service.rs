@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use api::standby::standby_server;
 use envoy_types::pb::envoy::service::discovery::v3::aggregated_discovery_service_server::{
     AggregatedDiscoveryService, AggregatedDiscoveryServiceServer,
 };
@@ -13,11 +14,13 @@ use grpc_listener::ClientIdentity;
 use mesh::model::SpiffeId;
 use tokio::sync::{mpsc, watch};
 use tokio_stream::wrappers::ReceiverStream;
+use tokio_util::sync::CancellationToken;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::changes::LatestChanges;
 use super::session::{MAX_UNKNOWN_TYPES, Session, SyncProgress};
 use super::snapshot::{Peer, Snapshot};
+use super::standby::StandbyServer;
 use crate::kind::Kind;
 use crate::types::{announce_level, announced_level};
 
@@ -104,6 +107,12 @@ impl Server {
     /// The connected clients.
     pub fn clients(&self) -> ConnectedClients {
         self.clients.clone()
+    }
+
+    /// The tonic service for standby copies of the same snapshots. Once `draining` is cancelled, it sends changes
+    /// without a pause.
+    pub fn standby_service(&self, draining: CancellationToken) -> standby_server::StandbyServer<StandbyServer> {
+        StandbyServer::start(self.snapshots.clone(), draining)
     }
 
     /// The tonic service. It needs connections from [`super::accept_mtls`]: without a TLS identity every stream is

@@ -216,10 +216,12 @@ pub enum Denial {
     PayloadTooLarge,
     /// The workload may reach only hosts that the mesh knows (REGISTRY_ONLY), and this is not one.
     UnknownHost,
+    /// The proxy has no configuration for the destination, and its agent does not answer.
+    ConfigUnavailable,
 }
 
 impl Denial {
-    const ALL: [Self; 19] = [
+    const ALL: [Self; 20] = [
         Self::BadHeader,
         Self::VersionUnsupported,
         Self::SourceMismatch,
@@ -239,6 +241,7 @@ impl Denial {
         Self::RateLimited,
         Self::PayloadTooLarge,
         Self::UnknownHost,
+        Self::ConfigUnavailable,
     ];
 
     /// The kebab-case name, on the wire, in logs and in metrics.
@@ -263,6 +266,7 @@ impl Denial {
             Self::RateLimited => "rate-limited",
             Self::PayloadTooLarge => "payload-too-large",
             Self::UnknownHost => "unknown-host",
+            Self::ConfigUnavailable => "config-unavailable",
         }
     }
 

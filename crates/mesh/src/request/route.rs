@@ -25,6 +25,7 @@ mod request_overrides;
 mod rules;
 mod scope;
 mod targets;
+mod unanswered;
 
 use serde::Serialize;
 

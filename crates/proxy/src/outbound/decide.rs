@@ -10,7 +10,7 @@ use mesh::model::{Destination, Host, Reason, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
-use super::{Engine, Outbound};
+use super::{Engine, Lookup, Outbound};
 use crate::target::AbsoluteForm;
 
 /// A decision may need one service after another (host, destination, mirrors), but not for ever.
@@ -174,41 +174,53 @@ impl Engine {
         route: impl Fn(&View, &RouteRequest<'_>) -> RouteDecision,
     ) -> RouteDecision {
         let RouteQuery { host, port, http, connection, claims, entry } = query;
+        let directory = &self.config.directory;
+        let mut last_demanded = None;
         if let (Some(service), EntryPoint::Workload) = (host.service(), entry)
             && !self.keep(view, service)
         {
-            self.config.directory.demand(service).await;
+            last_demanded = Some((service.clone(), directory.demand(service).await));
             *view = self.view();
         }
+        let mut unanswered_address = None;
         if let (Host::Address(address), EntryPoint::Workload) = (host, entry)
             && !mesh::request::has_address(view, *address)
         {
-            self.config.directory.demand_address(*address).await;
+            unanswered_address = (directory.demand_address(*address).await == Lookup::Unanswered).then_some(*address);
             *view = self.view();
         }
         // The same random choice in every round, so that all rounds need the same services.
         let entropy = rand::random();
         let (http, connection, claims) = (http.as_ref(), *connection, *claims);
         let request = RouteRequest { host, port: *port, http, connection, claims, entry_point: *entry, entropy };
-        let mut last_demanded = None;
-        for _ in 0..ROUNDS_MAX {
+        let mut rounds = 0..ROUNDS_MAX;
+        loop {
             let missing = match route(view, &request) {
-                RouteDecision { missing_service: Some(service), .. } if last_demanded.as_ref() != Some(&service) => {
+                RouteDecision { missing_service: Some(service), .. }
+                    if last_demanded.as_ref().is_none_or(|(last, _)| *last != service) && rounds.next().is_some() =>
+                {
                     service
                 }
-                decision => {
+                mut decision => {
                     // The service was used, even if the request named another host.
                     if let Some(service) = decision.service.as_ref().filter(|service| host.service() != Some(*service))
                     {
                         self.keep(view, service);
                     }
+                    if let Some((service, Lookup::Unanswered)) = &last_demanded
+                        && decision.missing_service.as_ref() == Some(service)
+                    {
+                        decision.reject_unanswered_service(service);
+                    }
+                    if let Some(address) = unanswered_address {
+                        decision.reject_unanswered_address(view, address);
+                    }
                     return decision;
                 }
             };
-            self.config.directory.demand(&missing).await;
-            (*view, last_demanded) = (self.view(), Some(missing));
+            let lookup = directory.demand(&missing).await;
+            (*view, last_demanded) = (self.view(), Some((missing, lookup)));
         }
-        route(view, &request)
     }
 
     /// Whether the view has a service; if so, later views keep it.

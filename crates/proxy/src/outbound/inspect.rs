@@ -143,7 +143,11 @@ impl Engine {
             // For an unknown address the SNI names the server.
             let host = if decision.reasons.contains(&Reason::NotInMesh) { &name } else { &original_dst.host };
             ingress = IngressKind::CapturedWithSni(original_dst.clone(), name.as_str().into());
-            decision = self.decide_connection(&mut view, host, original_dst.port, &ingress).await;
+            let by_name = self.decide_connection(&mut view, host, original_dst.port, &ingress).await;
+            // The address is known to be outside the mesh, whatever the name is.
+            if !by_name.is_host_unanswered() {
+                decision = by_name;
+            }
         }
         Ok(Handling::Opaque(self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await))
     }

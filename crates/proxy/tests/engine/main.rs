@@ -41,6 +41,8 @@ mod security;
 #[cfg(test)]
 mod tcp;
 #[cfg(test)]
+mod unanswered;
+#[cfg(test)]
 mod wire;
 
 #[cfg(test)]

@@ -224,7 +224,7 @@ fn member(name: &str) -> RemoteCluster {
 
 type Records = Arc<Mutex<Vec<Record>>>;
 
-fn recorder() -> (Recorder, Records) {
+pub(crate) fn recorder() -> (Recorder, Records) {
     let records = Records::default();
     let sink = records.clone();
     (Recorder::new(Metrics::default(), move |record| sink.lock().unwrap().push(record.clone())), records)
