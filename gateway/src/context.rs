@@ -32,6 +32,8 @@ pub(crate) struct Context {
     pub(crate) trust_domain: TrustDomain,
     /// The view of the mesh.
     pub(crate) view: watch::Receiver<Arc<View>>,
+    /// Signals the views in which an export differs.
+    pub(crate) export_changes: watch::Receiver<()>,
     /// The gateway's SVID and the trust bundles.
     pub(crate) credentials: Credentials,
     /// Drain and end; counts flows.

@@ -11,10 +11,12 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, Reply};
 use identity::PeerIdentity;
-use mesh::model::{Denial, SpiffeId};
+use mesh::model::{Denial, SpiffeId, View};
 use mesh::transport::{EndpointCandidate, Transport, TunnelMode, TunnelRequest};
 use proxy::copy::{CopyOutcome, Side, abort_tcp, copy_bidirectional};
+use proxy::open_flow::UntilDenied;
 use proxy::tunnel;
+use proxy::when_woken::when_woken;
 use quinn::VarInt;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -28,6 +30,7 @@ use crate::metrics::TransportKindLabels;
 use crate::quota::{HEADER_TIMEOUT, QuotaPermit};
 use crate::record::FlowRecord;
 use crate::stream::{ConnectionFlows, TunnelIo};
+use crate::withdrawal::until_withdrawn;
 
 /// How long one endpoint may take to accept a connection.
 const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
@@ -121,10 +124,10 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
             // A probe is no flow: it is neither logged nor counted.
             return send_reply_and_close(&mut io, &flow::accepted_reply(accepted)).await;
         }
-        Ok(Admitted::Flow(flow)) => forward_flow(&context, io, *flow, &mut record).await,
+        Ok(Admitted::Flow(flow, withdrawn)) => forward_flow(&context, io, (*flow, withdrawn), &mut record).await,
         // Boxed: it serves requests itself, and its future is large.
-        Ok(Admitted::Unmeshed(unmeshed_flow)) => {
-            Box::pin(unmeshed::forward_flow(&context, io, *unmeshed_flow, &mut record)).await
+        Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn)) => {
+            Box::pin(unmeshed::forward_flow(&context, io, (*unmeshed_flow, withdrawn), &mut record)).await
         }
         Err((denial, message)) => {
             record.denied(denial);
@@ -138,9 +141,9 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
 /// An admitted request.
 enum Admitted {
     Probe,
-    Flow(Box<ConnectedEndpoint>),
+    Flow(Box<ConnectedEndpoint>, UntilDenied),
     /// For an unmeshed pod.
-    Unmeshed(Box<unmeshed::UnmeshedFlow>),
+    Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied),
 }
 
 /// An endpoint that accepted the connection.
@@ -178,12 +181,18 @@ async fn admit(
     if parsed.request.mode == TunnelMode::Probe {
         return Ok(Admitted::Probe);
     }
+    let (of_peer, request) = (cluster.name.clone(), parsed.request.clone());
+    let denial = move |view: &View| mesh::transport::withdrawn_export(view, &of_peer, &request);
+    let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     if parsed.request.mode == TunnelMode::Unmeshed {
         let unmeshed_flow = unmeshed::select_pod(context, &view, &parsed.request, candidates).await?;
-        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow)));
+        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn));
     }
     let connected = dial(context, candidates).await?;
-    Ok(Admitted::Flow(Box::new(ConnectedEndpoint { has_datagrams: parsed.request.has_datagrams(), ..connected })))
+    Ok(Admitted::Flow(
+        Box::new(ConnectedEndpoint { has_datagrams: parsed.request.has_datagrams(), ..connected }),
+        withdrawn,
+    ))
 }
 
 fn denial_message(request: &TunnelRequest) -> String {
@@ -207,7 +216,12 @@ async fn dial(context: &Context, candidates: Vec<EndpointCandidate>) -> Result<C
     Err(last)
 }
 
-async fn forward_flow(context: &Context, mut io: TunnelIo, mut connected: ConnectedEndpoint, record: &mut FlowRecord) {
+async fn forward_flow(
+    context: &Context,
+    mut io: TunnelIo,
+    (mut connected, withdrawn): (ConnectedEndpoint, UntilDenied),
+    record: &mut FlowRecord,
+) {
     record.endpoint.clone_from(&connected.candidate.endpoint);
     let accepted = Accepted {
         gateway: context.name.clone(),
@@ -231,6 +245,7 @@ async fn forward_flow(context: &Context, mut io: TunnelIo, mut connected: Connec
     };
     let outcome = tokio::select! {
         outcome = copying => outcome,
+        denied = when_woken(withdrawn) => aborted_outcome(denied.to_string()),
         () = too_slow.cancelled() => aborted_outcome("the server reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway ended"),
     };
@@ -260,8 +275,8 @@ fn flipped(outcome: CopyOutcome) -> CopyOutcome {
 }
 
 /// The outcome of a copy that the gateway aborted.
-pub(crate) fn aborted_outcome(why: &'static str) -> CopyOutcome {
-    let error = std::io::Error::other(why);
+pub(crate) fn aborted_outcome(why: impl Into<String>) -> CopyOutcome {
+    let error = std::io::Error::other(why.into());
     CopyOutcome { a_to_b: 0, b_to_a: 0, closed_by: Side::Us, error: Some(error) }
 }
 

@@ -28,7 +28,7 @@ use proxy::access::Recorder;
 use proxy::listen::{Lifecycle, ListenerLimits};
 use proxy::metrics::Metrics;
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
-use proxy::policy_enforcer::PolicyEnforcer;
+use proxy::policy_enforcer::{PolicyEnforcer, Reauthorizer};
 use proxy::resolve::{Resolve, ShimResolver, SystemResolver};
 use proxy::tls::ServerConfigs;
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
@@ -75,6 +75,7 @@ pub(crate) struct Edge {
     credentials: Credentials,
     outbound: Outbound,
     guard: PolicyEnforcer,
+    reauthorizer: Reauthorizer,
     tls: ServerConfigs,
     recorder: Recorder,
     life: Lifecycle,
@@ -118,8 +119,10 @@ impl Edge {
             max_connections_per_source: PER_SOURCE,
             ..ListenerLimits::default()
         };
+        let guard = PolicyEnforcer::new(outbound.clone());
         let edge = Arc::new(Self {
-            guard: PolicyEnforcer::new(outbound.clone()),
+            reauthorizer: Reauthorizer::start(guard.clone(), parts.directory.clone()),
+            guard,
             tls: ServerConfigs::new(parts.credentials.clone()),
             handshakes: Semaphore::new(limits.max_handshakes),
             directory: parts.directory,

@@ -113,7 +113,14 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let states = clusters::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     tokio::spawn(states);
     let (unmeshed_servers, listeners) = start_unmeshed_engines(&parts, hbone.ip());
+    let views = parts.view.clone();
+    let current_view = move || Arc::clone(&views.borrow());
     let context = Arc::new(Context {
+        export_changes: proxy::open_flow::relevant_changes(
+            parts.view.clone(),
+            current_view,
+            mesh::transport::exports_differ,
+        ),
         unmeshed_servers: Arc::clone(&unmeshed_servers),
         hbone_address: hbone,
         name: parts.name,

@@ -8,12 +8,16 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use mesh::model::{ServiceName, View};
+use mesh::model::{Denial, ServiceName, View};
 use proxy::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
+use proxy::open_flow::UntilDenied;
 use proxy::outbound::{OriginalDestination, Outbound};
 use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
+
+use crate::withdrawal::until_withdrawn;
 
 /// Connections of one listener at once; more wait in the kernel's backlog.
 const CONNECTIONS: usize = 1024;
@@ -122,7 +126,6 @@ impl UnmeshedClientListeners {
     fn serve(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, key: &Key) -> State {
         tracing::info!(%address, service = %key.service, port = key.service_port, "a port for unmeshed clients is open");
         let process = &self.context.life;
-        // Connections outlive their listener: without permission there are no new ones.
         let life = Lifecycle::new(process.draining.child_token(), process.ended.clone());
         let (own, of, key) = (life.clone(), Arc::clone(self), key.clone());
         process.spawn(async move {
@@ -133,8 +136,8 @@ impl UnmeshedClientListeners {
                 ..ListenerLimits::default()
             };
             let forward = |accepted| {
-                let (of, key) = (Arc::clone(&of), key.clone());
-                async move { of.forward_connection(accepted, &key).await }
+                let (of, key, closed) = (Arc::clone(&of), key.clone(), own.draining.clone());
+                async move { of.forward_connection(accepted, &key, of.until_denied(&key, closed)).await }
             };
             accept(listener, &limits, &own, forward).await;
             // The process waits for the connections, too.
@@ -143,7 +146,20 @@ impl UnmeshedClientListeners {
         State::Open { address, life }
     }
 
-    async fn forward_connection(&self, accepted: AcceptedConnection, key: &Key) {
+    /// Resolves when the service port has no listener. One that only moved to another port ends no connection.
+    fn until_denied(&self, key: &Key, listener_closed: CancellationToken) -> UntilDenied {
+        let (views, Key { service, service_port, .. }) = (self.context.views.clone(), key.clone());
+        let denial = move |view: &View| {
+            let is_open = view.services.get(&service).is_some_and(|known| known.listeners.contains_key(&service_port));
+            (!is_open).then_some(Denial::Policy)
+        };
+        Box::pin(async move {
+            listener_closed.cancelled().await;
+            until_withdrawn(views.clone(), views, denial).await
+        })
+    }
+
+    async fn forward_connection(&self, accepted: AcceptedConnection, key: &Key, denied: UntilDenied) {
         let AcceptedConnection { stream, permit, peer } = accepted;
         let context = &self.context;
         let view = context.views.borrow().clone();
@@ -155,7 +171,7 @@ impl UnmeshedClientListeners {
             transparent: false,
             udp: false,
         };
-        context.outbound.unmeshed_stream(Box::new(stream), destination, &gateway).await;
+        context.outbound.unmeshed_stream(Box::new(stream), destination, &gateway, denied).await;
         drop(permit);
     }
 

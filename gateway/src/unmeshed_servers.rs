@@ -162,6 +162,10 @@ struct PodDirectory {
 }
 
 impl Directory for PodDirectory {
+    fn changes(&self) -> watch::Receiver<Arc<View>> {
+        self.views.clone()
+    }
+
     fn view(&self) -> Arc<View> {
         let whole = self.views.borrow().clone();
         let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);

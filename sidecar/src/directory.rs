@@ -7,6 +7,7 @@ use discovery::{Client, ResourcePresence};
 use mesh::model::{ServiceName, View};
 use proxy::outbound::{Directory, Lookup};
 use proxy::stream::BoxFuture;
+use tokio::sync::watch;
 
 /// The discovery client, as the engine sees it.
 pub(crate) struct DiscoveryDirectory {
@@ -18,6 +19,10 @@ pub(crate) struct DiscoveryDirectory {
 impl Directory for DiscoveryDirectory {
     fn view(&self) -> Arc<View> {
         self.client.view().borrow().clone()
+    }
+
+    fn changes(&self) -> watch::Receiver<Arc<View>> {
+        self.client.view()
     }
 
     fn demand<'a>(&'a self, service: &'a ServiceName) -> BoxFuture<'a, Lookup> {

@@ -30,7 +30,7 @@ mod upstream_wait;
 pub use address_family::{in_other_family, order_addresses};
 pub use authorize::{
     AccessDecision, AccessRequest, InboundDecision, InboundPeer, PortScope, authorize, authorize_inbound,
-    authorize_inbound_udp, policy_for_peer,
+    authorize_inbound_udp, policy_for_peer, reauthorize_inbound,
 };
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
 pub use facts::{Claims, ConnectionFacts, HttpRequest};

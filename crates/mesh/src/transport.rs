@@ -7,6 +7,7 @@ mod choice;
 mod connection;
 mod flow;
 mod health;
+mod open_flow;
 mod stalled;
 
 pub use admit::{
@@ -19,4 +20,5 @@ pub use choice::{
 pub use connection::{ConnectionLoad, max_queued_datagram_bytes, pick_connection, window_share};
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
+pub use open_flow::{exports_differ, withdrawn_export};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};

@@ -85,20 +85,28 @@ pub async fn copy_bidirectional(
 }
 
 /// Like [`copy_bidirectional`], and reports its progress every [`REPORT_INTERVAL`], if there is any. The copy itself reads no
-/// clock: one timer serves the reports and the idle time.
-pub(crate) async fn copy_reporting(
+/// clock: one timer serves the reports and the idle time. If `stop` resolves first, the copy fails, and its value is
+/// returned too.
+pub(crate) async fn copy_reporting<T>(
     a: &mut dyn ChunkStream,
     b: &mut dyn ChunkStream,
     idle: Option<Duration>,
     mut report: impl FnMut(CopyProgress),
-) -> CopyOutcome {
+    stop: impl Future<Output = T>,
+) -> (CopyOutcome, Option<T>) {
+    let mut stop = std::pin::pin!(when_woken(stop));
     let mut copy = BidirectionalCopy::default();
     let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
     loop {
         let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
         let wake = deadline.map_or(report_at, |deadline| deadline.min(report_at));
         let error = tokio::select! {
-            error = copy.run(a, b) => error,
+            // The copy comes last: a busy one uses up the task's budget, and the others would never be ready.
+            biased;
+            stopped = &mut stop => {
+                copy.closed_by = Some(Side::Us);
+                return (copy.outcome(Some(io::ErrorKind::ConnectionAborted.into())), Some(stopped));
+            }
             () = when_woken(sleep_until(wake)) => {
                 if copy.progress() != moved {
                     (moved, quiet_since) = (copy.progress(), Instant::now());
@@ -110,8 +118,9 @@ pub(crate) async fn copy_reporting(
                 }
                 copy.time_out()
             }
+            error = copy.run(a, b) => error,
         };
-        return copy.outcome(error);
+        return (copy.outcome(error), None);
     }
 }
 
@@ -333,7 +342,8 @@ mod tests {
         let idle = Duration::from_secs(35);
         let started = Instant::now();
         let copy = tokio::spawn(async move {
-            copy_reporting(&mut a, &mut b, Some(idle), |moved| tx.send((Instant::now(), moved)).unwrap()).await
+            let report = |moved| tx.send((Instant::now(), moved)).unwrap();
+            copy_reporting(&mut a, &mut b, Some(idle), report, std::future::pending::<()>()).await.0
         });
         for _ in 0..2 {
             client.write_all(b"xyz").await.unwrap();

@@ -2,7 +2,8 @@
 //!
 //! [`Inbound::serve_mtls`] terminates mutual TLS and dispatches requests and CONNECT flows; [`Inbound::serve_plain`]
 //! serves one port of the workload. Both consult `mesh::request::authorize_inbound` for the port and the
-//! [`PolicyEnforcer`] for each request or opaque connection before the application receives anything.
+//! [`PolicyEnforcer`] for each request or opaque connection before the application receives anything, and
+//! again for open flows when the policies change.
 
 mod flow;
 mod http;
@@ -25,9 +26,10 @@ use crate::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, Work
 use crate::circuit_breaker::CircuitBreaker;
 use crate::headers;
 use crate::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use crate::open_flow::UntilDenied;
 use crate::outbound::Directory;
 use crate::per_view::PerView;
-use crate::policy_enforcer::{DownstreamInfo, PolicyEnforcer};
+use crate::policy_enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
 use crate::pool::plain::PlainPool;
 use crate::stream::{BoxFuture, Io};
 use plain_text::PlainTextClients;
@@ -83,6 +85,7 @@ pub struct Inbound(Arc<Engine>);
 
 struct Engine {
     config: InboundConfig,
+    reauthorizer: Reauthorizer,
     plain: PlainPool,
     handshakes: HandshakeLimiter,
     plain_text_clients: PlainTextClients,
@@ -161,10 +164,18 @@ impl Caller {
 /// A port that may be opened, and its application.
 struct AdmittedPort {
     port: WorkloadPort,
+    /// The number by which the peer requested it: its own, or that of a service port.
+    requested: u16,
     app: SocketAddr,
     /// The same for records.
     upstream: Arc<str>,
     protocol: Protocol,
+}
+
+impl AdmittedPort {
+    fn open_flow(&self, downstream: DownstreamInfo, content: FlowContent) -> OpenFlow {
+        OpenFlow { downstream, port: Some((self.port.clone(), self.requested)), content }
+    }
 }
 
 /// How long connecting to the application may take; it runs on the same machine.
@@ -175,6 +186,7 @@ impl Inbound {
     pub fn start(config: InboundConfig) -> Self {
         let pod = config.application.as_ref().map(|application| application.address);
         let engine = Arc::new(Engine {
+            reauthorizer: Reauthorizer::start(config.policy_enforcer.clone(), config.directory.clone()),
             plain: PlainPool::new(config.credentials.clone(), APP_CONNECT_TIMEOUT, config.dialer, pod),
             handshakes: config.limits.handshakes(),
             plain_text_clients: PlainTextClients::new(),
@@ -278,9 +290,21 @@ impl Engine {
                 listener.and_then(|listener| listener.endpoint).map_or(app, |endpoint| app_address(endpoint, app.ip()));
             let protocol =
                 listener.map(|listener| listener.protocol).filter(|own| *own != Protocol::Auto).unwrap_or(protocol);
-            Ok(AdmittedPort { port, app, upstream: app.to_string().into(), protocol })
+            Ok(AdmittedPort { port, requested: number, app, upstream: app.to_string().into(), protocol })
         });
         (decision, admitted)
+    }
+
+    /// Resolves when the workload's policies deny a flow that was admitted on `view`.
+    fn until_denied(
+        &self,
+        view: &Arc<View>,
+        caller: &Caller,
+        admitted: &AdmittedPort,
+        content: FlowContent,
+    ) -> UntilDenied {
+        let downstream = caller.downstream_info(admitted.port.number);
+        self.reauthorizer.until_denied(view, admitted.open_flow(downstream, content))
     }
 
     /// Copies the decision's fields; a connection to an undeclared port belongs to no service.

@@ -24,6 +24,8 @@ pub mod inbound;
 
 pub mod policy_enforcer;
 
+pub mod open_flow;
+
 pub mod listen;
 
 pub mod serve;
@@ -42,7 +44,7 @@ mod delegate;
 
 mod per_view;
 
-mod when_woken;
+pub mod when_woken;
 
 pub mod workers;
 

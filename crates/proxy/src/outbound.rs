@@ -64,6 +64,8 @@ use remote_dialer::RemoteDialer;
 pub trait Directory: Send + Sync + 'static {
     /// The newest view.
     fn view(&self) -> Arc<View>;
+    /// Changes whenever [`Directory::view`] may have changed.
+    fn changes(&self) -> watch::Receiver<Arc<View>>;
     /// Adds a service to the view if it exists. Where views are complete, there is nothing to wait for.
     fn demand<'a>(&'a self, _service: &'a ServiceName) -> BoxFuture<'a, Lookup> {
         Box::pin(std::future::ready(Lookup::Answered))
@@ -90,6 +92,10 @@ pub enum Lookup {
 impl Directory for watch::Receiver<Arc<View>> {
     fn view(&self) -> Arc<View> {
         self.borrow().clone()
+    }
+
+    fn changes(&self) -> watch::Receiver<Arc<View>> {
+        self.clone()
     }
 }
 

@@ -7,6 +7,7 @@
 
 mod authorizer;
 mod rate_limit;
+mod reauthorize;
 mod refusal_reason;
 mod responses;
 mod size_limits;
@@ -21,7 +22,10 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use http::{HeaderMap, Request, Response};
 use identity::PeerIdentity;
-use mesh::model::{Denial, InboundPolicy, Reason};
+use mesh::model::{
+    AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
+    Reason,
+};
 use mesh::request::{AccessDecision, AccessRequest, Claims, ConnectionFacts, HttpRequest};
 
 use crate::body::Body;
@@ -32,6 +36,7 @@ use crate::outbound::Outbound;
 use authorizer::{BodyPrefix, HeaderEdit, Verdict};
 use refusal_reason::RefusalReason;
 
+pub use reauthorize::{FlowContent, OpenFlow, Reauthorizer};
 pub use tokens::is_valid_token;
 
 /// Applies inbound policies; clones share it.
@@ -326,6 +331,30 @@ impl DownstreamInfo {
     }
 }
 
+/// The reason for a denial by [`evades_authorizer`].
+pub(crate) const EVADES_AUTHORIZER: &str =
+    "an HTTP authorizer applies, and this is not an HTTP request; hint: declare the port's protocol";
+
+/// Whether a CUSTOM policy whose authorizer supports only HTTP requests applies to a connection. On a port declared as
+/// opaque the policy cannot be meant. Where the client's first bytes decide, it must not be skipped: they may be a
+/// request in a form that the application understands and this proxy does not.
+pub(crate) fn evades_authorizer(policy: &InboundPolicy, downstream: &DownstreamInfo) -> bool {
+    let asks = |rules: &&Arc<AuthorizationRules>| {
+        let http =
+            |authorizer: &ExternalAuthorizer| matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. });
+        !rules.dry_run && matches!(&rules.action, AuthorizationAction::Custom(authorizer) if http(authorizer))
+    };
+    // As DENY, the policy matches what it would query about.
+    let deny = |rules: &Arc<AuthorizationRules>| {
+        Arc::new(AuthorizationRules { action: AuthorizationAction::Deny, ..AuthorizationRules::clone(rules) })
+    };
+    let authorization: Vec<_> = policy.authorization.iter().filter(asks).map(deny).collect();
+    let policy = InboundPolicy { authorization, ..InboundPolicy::default() };
+    with_access_request(downstream, None::<&http::Request<()>>, None, |access| {
+        mesh::request::authorize(&policy, access).outcome.is_err()
+    })
+}
+
 /// Builds the request attributes, for a request or for a connection without one.
 pub(crate) fn with_access_request<B, T>(
     downstream: &DownstreamInfo,
@@ -357,7 +386,7 @@ pub(crate) fn with_access_request<B, T>(
 }
 
 /// The head without the body, which cannot be shared.
-fn clone_head(request: &Request<Body>) -> Request<()> {
+fn clone_head<B>(request: &Request<B>) -> Request<()> {
     let mut head = Request::new(());
     *head.method_mut() = request.method().clone();
     *head.uri_mut() = request.uri().clone();

@@ -13,8 +13,9 @@ use mesh::request::{HeadRefusal, is_tunnel_response};
 
 use crate::access::OpenRecord;
 use crate::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
-use crate::copy::copy_bidirectional;
+use crate::copy::copy_reporting;
 use crate::error::UpstreamError;
+use crate::open_flow::{TunnelWatch, UntilDenied};
 use crate::stream::BoxedIo;
 use crate::{headers, reply, unpooled};
 
@@ -76,7 +77,7 @@ pub(crate) async fn forward_upgrade(
     upgrade: Upgrade,
 ) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
     let Upgrade { mut request, switch, authority, mut record, hold } = upgrade;
-    let client = hyper::upgrade::on(&mut request);
+    let (client, denied) = (hyper::upgrade::on(&mut request), TunnelWatch::detach(&mut request));
     headers::to_http1(&mut request, &authority);
     if let Switch::Protocol(protocol) = &switch {
         set_upgrade_headers(request.headers_mut(), protocol.clone());
@@ -109,7 +110,7 @@ pub(crate) async fn forward_upgrade(
     }
     let server = hyper::upgrade::on(&mut response);
     tokio::spawn(async move {
-        join(client, server, record).await;
+        join(client, server, record, denied).await;
         drop(hold);
     });
     if let Some(agreed) = agreed {
@@ -133,7 +134,12 @@ fn set_upgrade_headers(headers: &mut http::HeaderMap, protocol: HeaderValue) {
     headers.insert(UPGRADE, protocol);
 }
 
-async fn join(client: hyper::upgrade::OnUpgrade, server: hyper::upgrade::OnUpgrade, record: OpenRecord) {
+async fn join(
+    client: hyper::upgrade::OnUpgrade,
+    server: hyper::upgrade::OnUpgrade,
+    record: OpenRecord,
+    denied: UntilDenied,
+) {
     let (client, server) = match tokio::try_join!(client, server) {
         Ok(both) => both,
         Err(error) => {
@@ -142,10 +148,15 @@ async fn join(client: hyper::upgrade::OnUpgrade, server: hyper::upgrade::OnUpgra
         }
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
-    let copied = copy_bidirectional(&mut TokioIo::new(client), &mut TokioIo::new(server), None).await;
+    let (copied, denied) =
+        copy_reporting(&mut TokioIo::new(client), &mut TokioIo::new(server), None, drop, denied).await;
     let mut record = record;
     record.count_received(move || copied.a_to_b);
-    let outcome = copied.error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(error.to_string()));
+    let error = copied.error.filter(|_| denied.is_none());
+    if let Some(denied) = denied {
+        record.update(|record| denied.record(record));
+    }
+    let outcome = error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(error.to_string()));
     record.finish(&BodyEnd { bytes: copied.b_to_a, outcome, grpc_status: None });
 }
 

@@ -8,7 +8,7 @@ use std::task::{Context, Poll, Wake, Waker};
 
 /// Polls `future` only after it has woken the task itself. `select!` polls every branch on every wake, and each time a
 /// token or a timer takes a lock that all threads share.
-pub(crate) async fn when_woken<F: Future>(future: F) -> F::Output {
+pub async fn when_woken<F: Future>(future: F) -> F::Output {
     let mut future = pin!(future);
     let mut relay: Option<Arc<Relay>> = None;
     poll_fn(|cx| {

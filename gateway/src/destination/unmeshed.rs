@@ -12,6 +12,8 @@ use mesh::model::{Denial, View};
 use mesh::transport::{EndpointCandidate, TunnelRequest};
 use proxy::access::unmeshed;
 use proxy::inbound::Inbound;
+use proxy::open_flow::UntilDenied;
+use proxy::when_woken::when_woken;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::{dial, write_reply};
@@ -51,7 +53,12 @@ pub(super) async fn select_pod(
 }
 
 /// Accepts the flow and lets the engine serve the inner connection.
-pub(super) async fn forward_flow(context: &Context, mut io: TunnelIo, flow: UnmeshedFlow, record: &mut FlowRecord) {
+pub(super) async fn forward_flow(
+    context: &Context,
+    mut io: TunnelIo,
+    (flow, withdrawn): (UnmeshedFlow, UntilDenied),
+    record: &mut FlowRecord,
+) {
     record.endpoint.clone_from(&flow.candidate.endpoint);
     record.server = Some(unmeshed(&context.full_name()));
     let endpoint = flow.candidate.endpoint.clone();
@@ -66,6 +73,7 @@ pub(super) async fn forward_flow(context: &Context, mut io: TunnelIo, flow: Unme
     let counted = CountingIo { io, byte_counts: Arc::clone(&byte_counts) };
     tokio::select! {
         () = flow.engine.serve_stream(Box::new(counted), context.hbone_address) => record.closed_by = "client",
+        denied = when_woken(withdrawn) => (record.closed_by, record.error) = ("gateway", denied.to_string()),
         () = too_slow.cancelled() => "the server reads too slowly".clone_into(&mut record.error),
         () = context.shutdown.ended().cancelled_owned() => "the gateway ended".clone_into(&mut record.error),
     }

@@ -10,7 +10,7 @@ use mesh::model::{HostPattern, Listener, Server, ServerProtocol, ServerTlsMode, 
 use proxy::detect::Rewind;
 use proxy::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::outbound::{PolicyVerdict, RequestContext};
-use proxy::policy_enforcer::{ConnectionAdmission, DownstreamInfo};
+use proxy::policy_enforcer::{ConnectionAdmission, DownstreamInfo, FlowContent, OpenFlow};
 use proxy::stream::BoxedStream;
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, read_client_hello};
 use tokio_rustls::TlsAcceptor;
@@ -236,7 +236,8 @@ impl Edge {
         match admitted {
             Ok(ConnectionAdmission { reasons, audit }) => {
                 let request_context = connection.request_context(None, PolicyVerdict { reasons, audit });
-                self.outbound.gateway_stream(io, request_context).await;
+                let flow = OpenFlow { downstream: connection.facts(None), port: None, content: FlowContent::Opaque };
+                self.outbound.gateway_stream(io, request_context, self.reauthorizer.until_denied(&view, flow)).await;
             }
             Err(refusal) => {
                 io.abort();

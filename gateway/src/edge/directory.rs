@@ -6,6 +6,7 @@ use discovery::{Client, ResourcePresence};
 use mesh::model::{ServiceName, View};
 use proxy::outbound::{Directory, Lookup};
 use proxy::stream::BoxFuture;
+use tokio::sync::watch;
 
 /// The discovery client, as the engine sees it.
 pub(super) struct DiscoveryDirectory(pub(super) Client);
@@ -13,6 +14,10 @@ pub(super) struct DiscoveryDirectory(pub(super) Client);
 impl Directory for DiscoveryDirectory {
     fn view(&self) -> Arc<View> {
         self.0.view().borrow().clone()
+    }
+
+    fn changes(&self) -> watch::Receiver<Arc<View>> {
+        self.0.view()
     }
 
     fn keep(&self, service: &ServiceName) {

@@ -12,9 +12,10 @@ use proxy::error::flag;
 use proxy::grpc_web::GrpcWeb;
 use proxy::hbone::Incoming;
 use proxy::listen::{self, AcceptedConnection, Lifecycle};
+use proxy::open_flow::TunnelWatch;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::peers::{self, PeerHandler};
-use proxy::policy_enforcer::{ConnectionRefusal, Refusal};
+use proxy::policy_enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::stream::{BoxFuture, BoxedStream};
 use proxy::{headers, reply, serve};
 use tokio::net::TcpListener;
@@ -104,6 +105,11 @@ impl Edge {
         }
         let response = match self.guard.admit(policy, &connection.facts(remote_ip), &mut request).await {
             Ok(admission) => {
+                if request.headers().contains_key(http::header::UPGRADE) {
+                    let content = FlowContent::tunnel(&request, admission.claims.clone());
+                    let flow = OpenFlow { downstream: connection.facts(remote_ip), port: None, content };
+                    TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(&view, flow));
+                }
                 let policy_verdict = PolicyVerdict { reasons: admission.reasons, audit: admission.audit };
                 let request_context = RequestContext {
                     claims: admission.claims,

@@ -6,6 +6,7 @@ mod agent_outage;
 mod federation;
 mod open_flows;
 mod page;
+mod policy_changes;
 mod revocation;
 mod stolen;
 mod support;

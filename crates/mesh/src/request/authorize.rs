@@ -25,7 +25,9 @@ use attributes::RequestAttributes;
 use rule::{MissingHttp, matching_rule};
 
 pub use federated::policy_for_peer;
-pub use inbound::{InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp};
+pub use inbound::{
+    InboundDecision, InboundPeer, PortScope, authorize_inbound, authorize_inbound_udp, reauthorize_inbound,
+};
 
 /// The input of [`authorize`].
 #[derive(Debug, Clone, Copy, Default)]

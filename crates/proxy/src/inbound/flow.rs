@@ -6,10 +6,7 @@ use std::time::Duration;
 
 use bytes::BytesMut;
 use http::{HeaderValue, StatusCode};
-use mesh::model::{
-    AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
-    Protocol, Reason, View,
-};
+use mesh::model::{Denial, Protocol, Reason, View};
 use mesh::request::InboundDecision;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
@@ -24,10 +21,12 @@ use crate::error::flag;
 use crate::hbone::Incoming;
 use crate::headers::DENIAL;
 use crate::listen::AcceptedConnection;
+use crate::open_flow::{GRACE, UntilDenied};
 use crate::outbound::note_copy;
-use crate::policy_enforcer::{DownstreamInfo, with_access_request};
+use crate::policy_enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
 use crate::serve;
 use crate::stream::{AbortableStream, BoxedStream};
+use crate::when_woken::when_woken;
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {
@@ -76,7 +75,7 @@ impl Engine {
         };
         match self.dial(&connection.admitted).await {
             Ok(app) => match incoming.accept(Vec::new()) {
-                Ok(io) => self.relay(Box::new(io), Box::new(app), connection.record, permit).await,
+                Ok(io) => self.relay(Box::new(io), Box::new(app), connection, permit).await,
                 Err(error) => tracing::debug!(%error, "a peer went away before its flow was accepted"),
             },
             Err(error) => {
@@ -153,7 +152,20 @@ impl Engine {
         };
         let (mut client_bytes, mut app_bytes) = (BytesMut::with_capacity(1024), BytesMut::with_capacity(1024));
         let idle = self.idle_timeout(&connection.record).unwrap_or(Duration::MAX);
+        let denied = self.until_opaque_denied(&connection);
         let client_spoke = tokio::select! {
+            biased;
+            denied = denied => {
+                app.abort();
+                drop((app, permit));
+                let denial = denied.denial;
+                (connection.record.revision, connection.record.reasons) = (denied.revision, denied.reasons);
+                if denial == Denial::Policy {
+                    return self.serve_silent_client_http_only(io, connection, denial, flag::NONE).await;
+                }
+                io.abort();
+                return self.record_refused(connection.record, denial, flag::NONE);
+            }
             read = io.read_buf(&mut client_bytes) => read.map(|_| true),
             read = app.read_buf(&mut app_bytes) => read.map(|_| false),
             () = tokio::time::sleep(idle) => Err(std::io::ErrorKind::TimedOut.into()),
@@ -174,13 +186,13 @@ impl Engine {
                         self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                     }
                     Ok(sniffed) => {
-                        self.relay(Rewind::boxed(sniffed.first, io), Box::new(app), connection.record, permit).await
+                        self.relay(Rewind::boxed(sniffed.first, io), Box::new(app), connection, permit).await
                     }
                     Err(error) => tracing::debug!(%error, "a connection failed"),
                 }
             }
             // The application sent first, or one of the two closed: relay it as opaque.
-            Ok(_) => self.relay(io, Rewind::boxed(app_bytes.freeze(), Box::new(app)), connection.record, permit).await,
+            Ok(_) => self.relay(io, Rewind::boxed(app_bytes.freeze(), Box::new(app)), connection, permit).await,
         }
     }
 
@@ -211,14 +223,29 @@ impl Engine {
     }
 
     async fn serve_http(self: Arc<Self>, io: BoxedStream, connection: InboundConnection) {
-        let InboundConnection { caller, admitted, view, .. } = connection;
+        let InboundConnection { caller, admitted, view, mut record } = connection;
+        let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Requests);
         let (engine, number, client) = (self.clone(), admitted.port.number, caller.clone());
         let handle = move |request: http::Request<hyper::body::Incoming>| {
             engine.serve_request(request.map(body::incoming), &client, Some(number))
         };
         let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
-        if let Some(why) = served.await {
-            self.config.recorder.http1_parse_error(self.begin_record("http", String::new(), &view, &caller), why);
+        // New requests are denied meanwhile.
+        let denied = async {
+            let denied = denied.await;
+            tokio::time::sleep(GRACE).await;
+            denied
+        };
+        tokio::select! {
+            biased;
+            denied = when_woken(denied) => {
+                denied.record(&mut record);
+                self.config.recorder.connection_opened(&record);
+                self.config.recorder.connection_closed(record);
+            }
+            malformed = served => if let Some(why) = malformed {
+                self.config.recorder.http1_parse_error(self.begin_record("http", String::new(), &view, &caller), why);
+            },
         }
     }
 
@@ -232,7 +259,7 @@ impl Engine {
             }
         };
         match self.dial(&connection.admitted).await {
-            Ok(app) => self.relay(io, Box::new(app), connection.record, permit).await,
+            Ok(app) => self.relay(io, Box::new(app), connection, permit).await,
             Err(error) => {
                 io.abort();
                 drop(io);
@@ -252,8 +279,7 @@ impl Engine {
         let policy = &*mesh::request::policy_for_peer(&connection.view, &workload.config.inbound, peer);
         let record = &mut connection.record;
         if connection.admitted.protocol == Protocol::Auto && evades_authorizer(policy, &downstream) {
-            let text = "an HTTP authorizer applies, and this is no HTTP request; hint: declare the port's protocol";
-            record.reasons.push(Reason::Note { text: text.into() });
+            record.reasons.push(Reason::Note { text: EVADES_AUTHORIZER.into() });
             return Err((Denial::Policy, flag::NONE));
         }
         match self.config.policy_enforcer.admit_connection(policy, &downstream).await {
@@ -282,17 +308,36 @@ impl Engine {
         (!record.mutual_tls).then_some(self.config.limits.idle_timeout)
     }
 
-    async fn relay(&self, mut io: BoxedStream, mut app: BoxedStream, mut record: Record, permit: Option<Permit>) {
+    fn until_opaque_denied(&self, connection: &InboundConnection) -> UntilDenied {
+        let InboundConnection { caller, admitted, view, .. } = connection;
+        let content = if admitted.protocol == Protocol::Auto { FlowContent::Undeclared } else { FlowContent::Opaque };
+        self.until_denied(view, caller, admitted, content)
+    }
+
+    async fn relay(
+        &self,
+        mut io: BoxedStream,
+        mut app: BoxedStream,
+        connection: InboundConnection,
+        permit: Option<Permit>,
+    ) {
+        let denied = self.until_opaque_denied(&connection);
+        let InboundConnection { mut record, view, .. } = connection;
+        // The connection may stay open for days.
+        drop(view);
         self.config.recorder.connection_opened(&record);
         let idle = self.idle_timeout(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
-        let outcome = copy_reporting(&mut *io, &mut *app, idle, report).await;
+        let (outcome, denied) = copy_reporting(&mut *io, &mut *app, idle, report, denied).await;
         if outcome.error.is_some() {
             io.abort();
             app.abort();
         }
         drop((io, app, permit));
         note_copy(&mut record, &outcome);
+        if let Some(denied) = denied {
+            denied.record(&mut record);
+        }
         self.config.recorder.connection_closed(record);
     }
 
@@ -313,26 +358,6 @@ impl Engine {
         self.config.recorder.connection_opened(&record);
         self.config.recorder.connection_closed(record);
     }
-}
-
-/// Whether a CUSTOM policy whose authorizer supports only HTTP requests applies to a connection. On a port declared as
-/// opaque the policy cannot be meant. Where the client's first bytes decide, it must not be skipped: they may be a
-/// request in a form that the application understands and this proxy does not.
-fn evades_authorizer(policy: &InboundPolicy, downstream: &DownstreamInfo) -> bool {
-    let asks = |rules: &&Arc<AuthorizationRules>| {
-        let http =
-            |authorizer: &ExternalAuthorizer| matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. });
-        !rules.dry_run && matches!(&rules.action, AuthorizationAction::Custom(authorizer) if http(authorizer))
-    };
-    // As DENY, the policy matches what it would query about.
-    let deny = |rules: &Arc<AuthorizationRules>| {
-        Arc::new(AuthorizationRules { action: AuthorizationAction::Deny, ..AuthorizationRules::clone(rules) })
-    };
-    let authorization: Vec<_> = policy.authorization.iter().filter(asks).map(deny).collect();
-    let policy = InboundPolicy { authorization, ..InboundPolicy::default() };
-    with_access_request(downstream, None::<&http::Request<()>>, None, |access| {
-        mesh::request::authorize(&policy, access).outcome.is_err()
-    })
 }
 
 /// Refuses a CONNECT; the peer reads the reason from the header.

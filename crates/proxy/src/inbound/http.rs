@@ -16,7 +16,8 @@ use crate::access::{ClosedBy, OpenRecord, Record, Reporter};
 use crate::body::{self, Body, BodyEnd, Oversize, TrackedBody};
 use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
-use crate::policy_enforcer::{Admission, DownstreamInfo, Refusal};
+use crate::open_flow::TunnelWatch;
+use crate::policy_enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
 use crate::pool::plain::UpstreamProtocol;
 use crate::stream::BoxFuture;
 use crate::upgrade::{self, Switch, Upgrade};
@@ -109,7 +110,11 @@ impl Engine {
             mut record,
         } = context;
         let (response_headers, permit) = match self.authorize_request(view, downstream, &mut request, protocol).await {
-            Ok((Admission { response_headers, reasons, audit, claims: _ }, permit)) => {
+            Ok((Admission { response_headers, reasons, audit, claims }, permit)) => {
+                if switch.is_some() {
+                    let flow = admitted.open_flow(downstream.clone(), FlowContent::tunnel(&request, claims));
+                    TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(view, flow));
+                }
                 record.update(|record| {
                     record.upstream.clone_from(&admitted.upstream);
                     record.reasons.extend(reasons);

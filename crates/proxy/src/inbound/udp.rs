@@ -11,8 +11,11 @@ use crate::access::{ClosedBy, Record};
 use crate::copy::CopyProgress;
 use crate::error::flag;
 use crate::hbone::{self, Incoming};
+use crate::open_flow::UntilDenied;
+use crate::policy_enforcer::FlowContent;
 use crate::side_channel::DatagramChannel;
 use crate::udp::{self, DatagramCounters, FlowEnd, LocalEndpoint};
+use crate::when_woken::when_woken;
 
 impl Engine {
     /// Serves one flow. Everything is decided before it is accepted, so that its peer gets the reason of a refusal.
@@ -56,7 +59,10 @@ impl Engine {
         };
         let capsules = (hbone::CAPSULE_PROTOCOL, HeaderValue::from_static("?1"));
         if let Ok(io) = incoming.accept(vec![capsules]) {
-            self.relay_datagrams(socket, (io, datagrams), connection.record).await;
+            let InboundConnection { caller, admitted, record, view } = connection;
+            let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Opaque);
+            drop(view);
+            self.relay_datagrams(socket, (io, datagrams), record, denied).await;
         }
         drop(permit);
     }
@@ -66,6 +72,7 @@ impl Engine {
         socket: UdpSocket,
         (io, datagrams): (hbone::H2Io, Option<DatagramChannel>),
         mut record: Record,
+        denied: UntilDenied,
     ) {
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
@@ -74,21 +81,33 @@ impl Engine {
             self.config.recorder.connection_progress(&mut record, moved);
         };
         let mut local = LocalEndpoint::Socket(socket);
-        let end = match datagrams {
-            Some(mut datagrams) => {
-                udp::relay_protected(&mut local, (io, &mut datagrams), udp::IDLE, &counts, report).await
+        let relay = async {
+            match datagrams {
+                Some(mut datagrams) => {
+                    udp::relay_protected(&mut local, (io, &mut datagrams), udp::IDLE, &counts, report).await
+                }
+                None => udp::relay(&mut local, io, udp::IDLE, &counts, report).await,
             }
-            None => udp::relay(&mut local, io, udp::IDLE, &counts, report).await,
+        };
+        let end = tokio::select! {
+            biased;
+            denied = when_woken(denied) => Err(denied),
+            end = relay => Ok(end),
         };
         record.bytes_received = counts.received_bytes();
         record.bytes_sent = counts.sent_bytes();
-        let (closed_by, error) = match end {
-            FlowEnd::Local(error) => (ClosedBy::Upstream, error),
-            FlowEnd::Stream(error) => (ClosedBy::Downstream, error),
-            FlowEnd::Idle => (ClosedBy::Us, None),
-        };
-        record.closed_by = closed_by;
-        record.error = error.map(|error| error.to_string());
+        match end {
+            Ok(end) => {
+                let (closed_by, error) = match end {
+                    FlowEnd::Local(error) => (ClosedBy::Upstream, error),
+                    FlowEnd::Stream(error) => (ClosedBy::Downstream, error),
+                    FlowEnd::Idle => (ClosedBy::Us, None),
+                };
+                record.closed_by = closed_by;
+                record.error = error.map(|error| error.to_string());
+            }
+            Err(denied) => denied.record(&mut record),
+        }
         self.config.recorder.count_datagrams(&record, &counts);
         self.config.recorder.connection_closed(record);
     }

@@ -16,6 +16,7 @@ use super::context::{IngressKind, OriginalDestination};
 use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
 use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
+use crate::open_flow::never_denied;
 use crate::sni::{self, SniResult};
 use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
@@ -41,7 +42,7 @@ impl Outbound {
             let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
             match handling {
                 Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
-                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
+                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow, never_denied())).await,
                 Err(error) => tracing::debug!(%error, "a captured connection failed"),
             }
         })

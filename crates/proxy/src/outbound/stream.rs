@@ -18,6 +18,7 @@ use crate::body;
 use crate::copy::{CopyOutcome, copy_reporting};
 use crate::detect::Rewind;
 use crate::error::{UpstreamError, flag};
+use crate::open_flow::UntilDenied;
 use crate::serve::{self, Http1ParseError};
 use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
@@ -34,12 +35,12 @@ pub(super) struct OpaqueFlow {
 }
 
 impl Outbound {
-    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one.
-    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext) -> BoxFuture<'_, ()> {
+    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one, until it is `denied`.
+    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext, denied: UntilDenied) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
             let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
-            Box::pin(self.0.relay_flow(io, *flow)).await;
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
     }
 
@@ -58,13 +59,14 @@ impl Outbound {
         io: BoxedStream,
         original_dst: OriginalDestination,
         gateway: &str,
+        denied: UntilDenied,
     ) -> BoxFuture<'_, ()> {
         let client = access::unmeshed(gateway);
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
             let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
             flow.record.unmeshed_client = Some(client);
-            Box::pin(self.0.relay_flow(io, *flow)).await;
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
     }
 
@@ -116,14 +118,14 @@ impl Engine {
     }
 
     /// Relays bytes both ways.
-    pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow) {
+    pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow, denied: UntilDenied) {
         let OpaqueFlow { established, of_server, mut record, decision } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
             Err(error) => return self.record_connect_failure(io, &error, record),
         };
         record.attempts = attempts;
-        self.relay(io, (connected, of_server), record, &decision).await;
+        self.relay(io, (connected, of_server), record, &decision, denied).await;
         // Until here the target counted as busy.
         drop((chosen, permit));
     }
@@ -134,6 +136,7 @@ impl Engine {
         (connected, first): (Connected, Bytes),
         mut record: Record,
         decision: &RouteDecision,
+        denied: UntilDenied,
     ) {
         let Connected { upstream, server, hold, .. } = connected;
         let mut upstream = Rewind::new(first, upstream);
@@ -142,18 +145,23 @@ impl Engine {
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;
         let idle = idle_timeout(decision);
-        let copy = copy_reporting(&mut io, &mut upstream, idle, report);
+        let copy = copy_reporting(&mut io, &mut upstream, idle, report, denied);
         let outcome = match pool.max_connection_duration {
             None => Some(copy.await),
             Some(most) => tokio::time::timeout(most, copy).await.ok(),
         };
-        if outcome.as_ref().is_none_or(|outcome| outcome.error.is_some()) {
+        if outcome.as_ref().is_none_or(|(outcome, _)| outcome.error.is_some()) {
             upstream.abort();
             io.abort();
         }
         drop((io, upstream, hold));
-        match &outcome {
-            Some(outcome) => note_copy(&mut record, outcome),
+        match outcome {
+            Some((outcome, denied)) => {
+                note_copy(&mut record, &outcome);
+                if let Some(denied) = denied {
+                    denied.record(&mut record);
+                }
+            }
             None => {
                 record.closed_by = ClosedBy::Us;
                 record.error = Some("the connection was open for as long as its policy allows".to_owned());

@@ -11,6 +11,7 @@ use proxy::body;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
+use crate::wire::{PATIENCE, Topology, read_head, read_through, send};
 use crate::world::{Server, *};
 
 fn origin(kind: &str) -> Origin {
@@ -356,4 +357,77 @@ async fn opaque_bytes_do_not_bypass_an_http_authorizer() {
         exchange(&server(&world, Protocol::Tcp, policy).await, request).await.starts_with("HTTP/1.1"),
         "declared as opaque"
     );
+}
+
+fn with_rules(protocol: Protocol, authorization: Vec<Arc<AuthorizationRules>>) -> ViewBuilder {
+    governed(protocol, InboundPolicy { authorization, ..InboundPolicy::default() })
+}
+
+async fn assert_closed(stream: &mut TcpStream) {
+    assert!(tokio::time::timeout(PATIENCE, stream.read_u8()).await.expect("it is closed").is_err());
+}
+
+/// A CONNECT tunnel through both sidecars: the client's end and the application's.
+async fn tunnel(topology: &Topology) -> [TcpStream; 2] {
+    let mut client = send(topology.entries[0], "CONNECT shop:8080 HTTP/1.1\r\n\r\n").await;
+    let (mut app, _) = topology.accept().await;
+    app.write_all(b"HTTP/1.0 200 Connection established\r\n\r\n").await.unwrap();
+    assert!(read_head(&mut client).await.starts_with("HTTP/1.1 200"));
+    [client, app]
+}
+
+#[tokio::test]
+async fn a_new_authorizer_is_asked_once_about_an_open_tunnel() {
+    let topology = Topology::start(Protocol::Http).await;
+    let [mut client, mut app] = tunnel(&topology).await;
+    let (asked, mut questions) = tokio::sync::mpsc::unbounded_channel();
+    let opa = app_with(move |request| {
+        let is_first = request.headers().contains_key("x-first");
+        asked.send(is_first).unwrap();
+        async move { http::Response::builder().status(if is_first { 200 } else { 403 }).body(body::empty()).unwrap() }
+    })
+    .await;
+    let custom = |name: &str| {
+        let mut named = ExternalAuthorizer { name: name.into(), ..Arc::unwrap_or_clone(authorizer(false)) };
+        if let ExternalAuthorizerProtocol::Http { add_request_headers, .. } = &mut named.protocol {
+            add_request_headers.extend([(format!("x-{name}"), "1".to_owned())]);
+        }
+        rules(AuthorizationAction::Custom(Arc::new(named)), Vec::new(), Vec::new())
+    };
+    let publish = |authorization| {
+        let view =
+            with_rules(Protocol::Http, authorization).endpoints("opa", Protocol::Http, &[opa.ip()], opa.port(), None);
+        topology.server.view.send_replace(Arc::new(view.0));
+    };
+
+    publish(vec![custom("first")]);
+    assert_eq!(tokio::time::timeout(PATIENCE, questions.recv()).await, Ok(Some(true)));
+    client.write_all(b"still open").await.unwrap();
+    read_through(&mut app, "still open").await;
+
+    publish(vec![custom("first"), custom("second")]);
+    assert_closed(&mut client).await;
+    assert_closed(&mut app).await;
+    assert_eq!([questions.try_recv().ok(), questions.try_recv().ok()], [Some(false), None]);
+}
+
+#[tokio::test]
+async fn a_policy_change_closes_a_busy_and_a_silent_connection_to_an_undeclared_port() {
+    let (world, app) = (World::new(), tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap());
+    let server = Server::start_meshed(&world, "east", "reviews", Protocol::Auto, app.local_addr().unwrap()).await;
+    let _silent = send((server.ip, PORT).into(), "").await;
+    let (mut of_silent, _) = app.accept().await.unwrap();
+    let mut busy = send((server.ip, PORT).into(), [0; 64]).await;
+    let (mut of_busy, _) = app.accept().await.unwrap();
+    of_busy.read_u8().await.unwrap();
+    tokio::spawn(async move { tokio::io::copy(&mut tokio::io::repeat(0), &mut busy).await });
+
+    let deny = rules(AuthorizationAction::Deny, Vec::new(), Vec::new());
+    server.view.send_replace(Arc::new(with_rules(Protocol::Auto, vec![deny]).0));
+    let received = tokio::time::timeout(PATIENCE, tokio::io::copy(&mut of_busy, &mut tokio::io::sink())).await;
+    assert!(received.expect("it is closed").is_err(), "a reset, so that the end does not look complete");
+    assert_closed(&mut of_silent).await;
+    let record = server.records.lock().unwrap()[0].clone();
+    assert_eq!((record.flags, &*record.response_code_details), ("-", "policy"));
+    assert!(record.bytes_received > 0);
 }

@@ -9,6 +9,7 @@ use proxy::outbound::{Directory, Lookup, OriginalDestination, Outbound, Outbound
 use proxy::resolve::SystemResolver;
 use proxy::stream::BoxFuture;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::sync::watch;
 
 use crate::world::*;
 
@@ -20,6 +21,10 @@ struct Unanswering {
 impl Directory for Unanswering {
     fn view(&self) -> Arc<View> {
         Arc::clone(&self.view)
+    }
+
+    fn changes(&self) -> watch::Receiver<Arc<View>> {
+        watch::channel(self.view()).1
     }
 
     fn demand<'a>(&'a self, _service: &'a ServiceName) -> BoxFuture<'a, Lookup> {

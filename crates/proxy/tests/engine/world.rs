@@ -235,7 +235,7 @@ pub(crate) struct Server {
     pub(crate) ip: IpAddr,
     pub(crate) life: Lifecycle,
     pub(crate) records: Records,
-    _view: watch::Sender<Arc<View>>,
+    pub(crate) view: watch::Sender<Arc<View>>,
 }
 
 impl Drop for Server {
@@ -289,7 +289,7 @@ impl Server {
         let (one, two) = (inbound.clone(), inbound);
         tokio::spawn(async move { one.serve_mtls(mtls).await });
         tokio::spawn(async move { two.serve_plain(plain, PORT).await });
-        Self { ip, life, records, _view: view }
+        Self { ip, life, records, view }
     }
 
     /// A meshed server of the service `name`.

@@ -46,6 +46,33 @@ pub fn authorize_inbound_udp(view: &View, peer: InboundPeer<'_>, port: u16, scop
     decide_inbound(view, peer, &RequestedPort { port, udp: true, scope })
 }
 
+/// Decides whether a flow that was admitted to the port `opened`, which its peer requested as `requested`, may stay open.
+///
+/// Only a policy ends a flow: STRICT for plain text, and a withdrawn export. A terminating pod loses its ports and then
+/// its workload while it still serves, and mTLS is never less secure than the mode asks for.
+pub fn reauthorize_inbound(
+    view: &View,
+    peer: InboundPeer<'_>,
+    opened: &WorkloadPort,
+    requested: u16,
+) -> InboundDecision {
+    let mut reasons = Vec::new();
+    let denial = view.workload.as_deref().and_then(|workload| match peer {
+        InboundPeer::Plain => transport(workload, peer, opened, &mut reasons).err(),
+        InboundPeer::Mutual(peer) => {
+            let cluster = view.cluster_of(peer.trust_domain())?;
+            let udp = opened.protocol.is_udp();
+            let is_served =
+                |port: &WorkloadPort| port.protocol.is_udp() == udp && port.service_ports.contains(&requested);
+            let is_withdrawn =
+                workload.ports.iter().any(is_served) && workload.exported_port(requested, udp, &cluster.name).is_none();
+            is_withdrawn.then_some(Denial::NotExported)
+        }
+    });
+    reasons.extend(denial.map(|denial| Reason::Denied { denial }));
+    InboundDecision { revision: view.revision, outcome: denial.map_or_else(|| Ok(opened.clone()), Err), reasons }
+}
+
 /// The port to open.
 struct RequestedPort {
     port: u16,
@@ -306,6 +333,35 @@ mod tests {
         for (name, workload, port_mode, peer, port, expected) in cases {
             let decision = authorize_inbound(&governed(workload, port_mode), peer, port, PortScope::Declared);
             assert_eq!(decision.outcome.map(|port| port.number), expected, "{name}");
+        }
+    }
+
+    #[test]
+    fn only_strict_mode_and_a_withdrawn_export_end_an_open_flow() {
+        let (web, foreign) = (identity("east.demo", "web"), identity("west.demo", "web"));
+        let (mutual, plain, foreign) = (InboundPeer::Mutual(&web), InboundPeer::Plain, InboundPeer::Mutual(&foreign));
+        let opened = view(MtlsMode::Permissive).workload.unwrap().ports[0].clone();
+        let with = |mode, change: fn(&mut Vec<WorkloadPort>)| {
+            let mut view = view(mode);
+            change(&mut Arc::make_mut(view.workload.as_mut().unwrap()).ports);
+            view
+        };
+        let unexported = with(MtlsMode::Permissive, |ports| ports[0].exports.clear());
+        let cases = [
+            ("unchanged", view(MtlsMode::Permissive), plain, None),
+            ("STRICT", view(MtlsMode::Strict), plain, Some(Denial::MtlsRequired)),
+            ("STRICT for another port", governed(Some(MtlsMode::Strict), Some(MtlsMode::Permissive)), plain, None),
+            ("STRICT for a terminating pod", with(MtlsMode::Strict, Vec::clear), plain, Some(Denial::MtlsRequired)),
+            ("STRICT with mTLS", view(MtlsMode::Strict), mutual, None),
+            ("DISABLE with mTLS", view(MtlsMode::Disable), mutual, None),
+            ("still exported", view(MtlsMode::Strict), foreign, None),
+            ("withdrawn", unexported.clone(), foreign, Some(Denial::NotExported)),
+            ("withdrawn, for a local peer", unexported, mutual, None),
+            ("the pod left the Service", with(MtlsMode::Permissive, Vec::clear), foreign, None),
+            ("the pod is gone", View::default(), plain, None),
+        ];
+        for (name, view, peer, expected) in cases {
+            assert_eq!(reauthorize_inbound(&view, peer, &opened, 80).outcome.err(), expected, "{name}");
         }
     }
 
