@@ -42,6 +42,13 @@ impl Edge {
         if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
             record.set_downstream_address(Some(of_connection.source), None);
+            record.error = (why == serve::Http1ParseError::Malformed).then(|| {
+                format!(
+                    "port {} of the Gateway expects HTTP, but the client did not send a valid HTTP request; \
+                     hint: check port.protocol and tls of its server",
+                    of_connection.port
+                )
+            });
             self.recorder.http1_parse_error(record, why);
         }
     }

@@ -347,6 +347,19 @@ impl Record {
         self.closed_by = ClosedBy::Us;
     }
 
+    /// A connection or UDP flow could not be opened. As in Istio, a denial by policy has no flag, and a destination outside
+    /// the registry (BlackHoleCluster) has UH.
+    pub(crate) fn set_flow_error(&mut self, error: &crate::error::UpstreamError) {
+        self.flags = error.flag;
+        match error.denial {
+            Some(denial) if error.flag == flag::NONE => self.response_code_details = denial.as_str().into(),
+            None if error.flag == flag::NONE => self.flags = flag::NO_HEALTHY_UPSTREAM,
+            _ => {}
+        }
+        self.error = Some(error.message.clone());
+        self.closed_by = ClosedBy::Us;
+    }
+
     /// Sets the response flag, and keeps that of an injected delay.
     pub fn set_response_flag(&mut self, flag: &'static str) {
         self.flags =

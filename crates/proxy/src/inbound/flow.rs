@@ -244,7 +244,11 @@ impl Engine {
                 self.config.recorder.connection_closed(record);
             }
             malformed = served => if let Some(why) = malformed {
-                self.config.recorder.http1_parse_error(self.begin_record("http", String::new(), &view, &caller), why);
+                let mut record = self.begin_record("http", record.authority, &view, &caller);
+                if admitted.protocol.is_http() {
+                    record.error = why.port_hint("this workload", admitted.port.number, &admitted.port.name);
+                }
+                self.config.recorder.http1_parse_error(record, why);
             },
         }
     }

@@ -15,7 +15,7 @@ use super::stream::authority_of;
 use super::{Engine, Outbound};
 use crate::access::{ClosedBy, Record, Reporter, Server};
 use crate::copy::CopyProgress;
-use crate::error::{UpstreamError, flag};
+use crate::error::UpstreamError;
 use crate::stream::BoxFuture;
 use crate::udp::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 
@@ -55,12 +55,8 @@ impl Outbound {
                 drop((chosen, permit));
             }
             Err(error) => {
-                record.flags = if error.flag == flag::NONE { flag::NO_HEALTHY_UPSTREAM } else { error.flag };
-                record.error = Some(error.message);
-                record.closed_by = ClosedBy::Us;
                 record.retriable = true;
-                self.0.config.recorder.connection_opened(&record);
-                self.0.config.recorder.connection_closed(record);
+                self.0.record_connect_failure(&error, record);
                 tokio::time::sleep(REFUSED_FOR).await;
             }
         }

@@ -30,7 +30,7 @@ pub(super) struct OpaqueFlow {
     pub(super) established: Result<Established, UpstreamError>,
     /// What the server has sent already.
     pub(super) of_server: Bytes,
-    record: Record,
+    pub(super) record: Record,
     decision: RouteDecision,
 }
 
@@ -71,17 +71,35 @@ impl Outbound {
     }
 
     pub(super) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
-        let (outbound, source) = (self.clone(), ingress.source());
+        let (outbound, of_requests) = (self.clone(), ingress.clone());
         let handle =
-            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), ingress.clone());
+            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), of_requests.clone());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
         if let Some(why) = served.await {
-            self.record_malformed_request(source, why);
+            Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
         }
     }
 }
 
 impl Engine {
+    /// Records bytes that are not a request. They name no host, so the record has the destination that was dialled.
+    async fn record_malformed_stream(&self, ingress: &IngressKind, why: Http1ParseError) {
+        let (mut view, host, port) = (self.view(), ingress.host(), ingress.port());
+        let decision = self.decide_connection(&mut view, &host, port, ingress).await;
+        let mut record = Record::begin(Reporter::Source, "http", authority_of(&host, port));
+        ingress.record_decision(&mut record, &decision);
+        record.source = self.source(&view, ingress);
+        record.set_downstream_address(ingress.source(), None);
+        let service =
+            decision.service.as_ref().and_then(|name| view.services.get(name).or(view.service_entries.get(name)));
+        if let Some((service, port)) = service.and_then(|service| Some((service, service.port(decision.port)?)))
+            && port.protocol.is_http()
+        {
+            record.error = why.port_hint(&service.name.to_string(), port.number, &port.name);
+        }
+        self.config.recorder.http1_parse_error(record, why);
+    }
+
     async fn decide_and_open_flow(&self, io: &mut Rewind<BoxedStream>, ingress: IngressKind) -> Box<OpaqueFlow> {
         let mut view = self.view();
         let decision = self.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
@@ -106,13 +124,9 @@ impl Engine {
         Box::new(OpaqueFlow { established, of_server: Bytes::new(), record, decision })
     }
 
-    /// Records that no connection could be opened for a stream, and resets it.
-    fn record_connect_failure(&self, io: Rewind<BoxedStream>, error: &UpstreamError, mut record: Record) {
-        record.flags = if error.flag == flag::NONE { flag::NO_HEALTHY_UPSTREAM } else { error.flag };
-        record.error = Some(error.message.clone());
-        record.closed_by = ClosedBy::Us;
-        io.abort();
-        drop(io);
+    /// Records that a flow could not be opened.
+    pub(super) fn record_connect_failure(&self, error: &UpstreamError, mut record: Record) {
+        record.set_flow_error(error);
         self.config.recorder.connection_opened(&record);
         self.config.recorder.connection_closed(record);
     }
@@ -122,7 +136,11 @@ impl Engine {
         let OpaqueFlow { established, of_server, mut record, decision } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
-            Err(error) => return self.record_connect_failure(io, &error, record),
+            Err(error) => {
+                io.abort();
+                drop(io);
+                return self.record_connect_failure(&error, record);
+            }
         };
         record.attempts = attempts;
         self.relay(io, (connected, of_server), record, &decision, denied).await;

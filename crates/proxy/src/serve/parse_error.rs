@@ -27,6 +27,17 @@ impl Http1ParseError {
         }
     }
 
+    /// The likely cause on a port that is declared as HTTP, for the access log. `owner` is the Service or the workload.
+    pub(crate) fn port_hint(self, owner: &str, number: u16, name: &str) -> Option<String> {
+        let named = if name.is_empty() { String::new() } else { format!(" (named {name:?})") };
+        (self == Self::Malformed).then(|| {
+            format!(
+                "port {number}{named} of {owner} is declared as HTTP, but the client did not send a valid HTTP request; \
+                 hint: for another protocol, start the port name with tcp- or tls-, or set appProtocol: tcp"
+            )
+        })
+    }
+
     /// In kebab case, for the access log.
     pub fn as_str(self) -> &'static str {
         match self {

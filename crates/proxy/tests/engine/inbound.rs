@@ -431,3 +431,28 @@ async fn a_policy_change_closes_a_busy_and_a_silent_connection_to_an_undeclared_
     assert_eq!((record.flags, &*record.response_code_details), ("-", "policy"));
     assert!(record.bytes_received > 0);
 }
+
+#[tokio::test]
+async fn the_client_logs_a_denied_connection_as_denied() {
+    let world = World::new();
+    let authorization = vec![rules(AuthorizationAction::Deny, Vec::new(), Vec::new())];
+    let server = server(&world, Protocol::Tcp, InboundPolicy { authorization, ..InboundPolicy::default() }).await;
+    let client = Client::start(&world, ViewBuilder::cluster("east").local("reviews", Protocol::Tcp, &[server.ip]));
+    assert_closed(&mut send(client.capture("reviews").await, "").await).await;
+    let record = client.records.lock().unwrap()[0].clone();
+    assert_eq!((record.flags, &*record.response_code_details), ("-", "policy"), "{record:?}");
+}
+
+#[tokio::test]
+async fn another_protocol_on_an_http_port_is_logged_with_the_service_and_the_port_name() {
+    const POSTGRES_SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
+    let topology = Topology::start(Protocol::Http).await;
+    let sides = [(&topology.client.records, Some(service("a"))), (&topology.server.records, None)];
+    for (at, (records, service)) in topology.entries.into_iter().zip(sides) {
+        let mut response = Vec::new();
+        send(at, POSTGRES_SSL_REQUEST).await.read_to_end(&mut response).await.unwrap();
+        let record = records.lock().unwrap()[0].clone();
+        assert_eq!((record.flags, &record.service), ("DPE", &service), "{record:?}");
+        assert!(record.error.as_ref().is_some_and(|error| error.contains(r#"port 9080 (named "main")"#)), "{record:?}");
+    }
+}
