@@ -1,5 +1,6 @@
 //! Manifests of a cluster: those generated from the fleet file, and those that a user applies.
 
+mod selector;
 mod store;
 
 use std::net::IpAddr;
@@ -10,7 +11,8 @@ use crate::file::Export;
 use crate::network::ipv6;
 use crate::plan::{ClusterPlan, EDGE_NAMESPACE, EdgePlan, PodPlan, ServicePlan};
 
-pub use store::{Applied, apply, delete, describe, documents, file_name, read_all};
+pub use selector::{SliceChanges, selected_slices};
+pub use store::{Applied, apply, delete, describe, documents, file_name, read_all, read_directory};
 
 /// Annotation of an EndpointSlice: the service account of its endpoints.
 pub const SERVICE_ACCOUNT: &str = federation_crds::SERVICE_ACCOUNT_ANNOTATION;

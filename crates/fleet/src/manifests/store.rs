@@ -38,6 +38,13 @@ pub fn documents(source: &str, text: &str) -> Result<Vec<Value>> {
     Ok(objects)
 }
 
+/// The objects of a directory source. Files that cannot be read are skipped; the agent reports them.
+pub fn read_directory(directory: &Path) -> Vec<Value> {
+    let paths = std::fs::read_dir(directory).into_iter().flatten().flatten().map(|entry| entry.path());
+    let manifests = paths.filter(|path| path.extension().is_some_and(|ending| ending == "yaml" || ending == "yml"));
+    manifests.filter_map(|path| documents("", &std::fs::read_to_string(path).ok()?).ok()).flatten().collect()
+}
+
 /// Writes objects into a directory source.
 pub fn apply(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
     let mut applied = Vec::new();
@@ -85,7 +92,7 @@ pub fn file_name(object: &Value) -> Result<String> {
     Ok(file)
 }
 
-fn namespace(object: &Value) -> &str {
+pub(super) fn namespace(object: &Value) -> &str {
     object["metadata"]["namespace"].as_str().unwrap_or("default")
 }
 

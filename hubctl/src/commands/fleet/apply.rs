@@ -1,6 +1,6 @@
 //! `fleet apply` and `fleet delete`: everything is read, checked and analyzed before the first object changes.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use anyhow::Result;
@@ -8,9 +8,9 @@ use config::Finding;
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
 use fleet::kind::KindCluster;
-use fleet::manifests::{self as directory, Applied};
+use fleet::manifests::{self as directory, Applied, SliceChanges};
 use fleet::plan::ClusterPlan;
-use fleet::{Hint, NetworkMode};
+use fleet::{Fleet, Hint, NetworkMode};
 use serde_json::Value;
 
 use super::acknowledge::{self, Expectations, Expected};
@@ -27,8 +27,14 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     let fleet = context.fleet()?;
     let cluster = fleet.cluster(&options.manifests.cluster)?;
     let texts = manifests::read(&options.manifests.file)?;
-    let parsed = manifests::parse(&texts)?;
+    let mut parsed = manifests::parse(&texts)?;
     let objects = objects(&texts)?;
+    let slices = slices_after(&fleet, cluster, &objects);
+    let generated: Vec<String> = slices.wanted.iter().map(Value::to_string).collect();
+    let generated = SourceText { source: "the generated EndpointSlices".to_owned(), text: generated.join("\n---\n") };
+    if !slices.wanted.is_empty() {
+        parsed.extend(manifests::parse(&[generated])?);
+    }
     let installation = Installation::of_fleet(fleet.clone()).await?;
     let found = new_findings(&installation, cluster, &parsed).await?;
     if !found.is_empty() {
@@ -39,8 +45,14 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     }
     let (applied, expected) = match fleet.plan().ground {
         NetworkMode::Kind => kubectl::apply(&KindCluster::of(&fleet, cluster.name.as_str()), &objects).await?,
-        _ => write_files(&fleet.layout.manifests(cluster.name.as_str()), &objects)?,
+        _ => with_slices(&fleet.layout.manifests(cluster.name.as_str()), &slices, |path| write_files(path, &objects))?,
     };
+    for service in slices.unmatched.iter().filter(|service| applied.iter().any(|row| row.object == **service)) {
+        note(&format!(
+            "warning: {service} has no endpoints: no workload in its namespace matches its selector and target ports\n\
+             hint: compare spec.selector and spec.ports[].targetPort with the labels and ports in the fleet file"
+        ));
+    }
     print(context, &applied)?;
     if !options.no_wait {
         acknowledge::wait(installation.cluster(cluster.name.as_str())?, &expected).await?;
@@ -55,11 +67,39 @@ pub(super) async fn delete(context: &Context, options: &Manifests) -> Result<u8>
     let objects = objects(&manifests::read(&options.file)?)?;
     let (deleted, expected) = match fleet.plan().ground {
         NetworkMode::Kind => kubectl::delete(&KindCluster::of(&fleet, cluster.name.as_str()), &objects).await?,
-        _ => remove_files(&fleet.layout.manifests(cluster.name.as_str()), &objects)?,
+        _ => {
+            let path = fleet.layout.manifests(cluster.name.as_str());
+            let removed = remove_files(&path, &objects)?;
+            with_slices(&path, &slices_after(&fleet, cluster, &[]), |_| Ok(removed))?
+        }
     };
     print(context, &deleted)?;
     acknowledge::wait(Installation::of_fleet(fleet).await?.cluster(&options.cluster)?, &expected).await?;
     Ok(0)
+}
+
+/// The EndpointSlices of Services with a selector, once `applied` is in the directory. Kubernetes writes its own.
+fn slices_after(fleet: &Fleet, cluster: &ClusterPlan, applied: &[Value]) -> SliceChanges {
+    if fleet.plan().ground == NetworkMode::Kind {
+        return SliceChanges::default();
+    }
+    let present = directory::read_directory(&fleet.layout.manifests(cluster.name.as_str()));
+    let all = present.into_iter().chain(applied.iter().cloned());
+    let by_name: BTreeMap<String, Value> = all.map(|object| (directory::describe(&object), object)).collect();
+    directory::selected_slices(cluster, &by_name.into_values().collect::<Vec<_>>())
+}
+
+/// Makes a change between adding and removing slices, so that a Service is never without endpoints.
+fn with_slices(
+    path: &Path,
+    slices: &SliceChanges,
+    change: impl FnOnce(&Path) -> Result<(Vec<Applied>, Expectations)>,
+) -> Result<(Vec<Applied>, Expectations)> {
+    let (_, mut expected) = write_files(path, &slices.wanted)?;
+    let (applied, of_change) = change(path)?;
+    expected.extend(of_change);
+    expected.extend(remove_files(path, &slices.obsolete)?.1);
+    Ok((applied, expected))
 }
 
 fn write_files(path: &Path, objects: &[Value]) -> Result<(Vec<Applied>, Expectations)> {
