@@ -32,7 +32,7 @@ mod version;
 use anyhow::Result;
 
 use crate::cli::{Cli, ClusterCommand, Command, Install, InstallCommand};
-use crate::{credential, demo, reexec};
+use crate::{announce, credential, demo, reexec};
 
 /// Runs a command, and then sees to the operator's credential if the command used it.
 pub(crate) async fn run(cli: Cli) -> Result<u8> {
@@ -47,6 +47,7 @@ pub(crate) async fn run(cli: Cli) -> Result<u8> {
 async fn dispatch(cli: Cli) -> Result<u8> {
     let context = &cli.context;
     reexec::enter_fleet_network(&cli)?;
+    announce::mesh(context, &cli.command);
     match cli.command {
         Command::Demo(options) => demo::run(options).await,
         Command::Fleet(command) => fleet::run(context, command).await,

@@ -18,6 +18,8 @@ use crate::output::Format;
 pub(crate) const ENV_OPERATOR: &str = "ISTHMUS_OPERATOR";
 /// Environment variable with the directory of a fleet.
 pub(crate) const ENV_FLEET: &str = "ISTHMUS_FLEET";
+/// Set when hubctl restarts itself with [`ENV_FLEET`] although the user named no fleet.
+pub(crate) const ENV_FLEET_IS_DEFAULT: &str = "ISTHMUS_FLEET_IS_DEFAULT";
 /// Environment variable with contexts of the kubeconfig, separated by commas.
 const ENV_CONTEXT: &str = "ISTHMUS_CONTEXT";
 
@@ -113,6 +115,12 @@ impl Context {
             }
             Selected::Nothing => Ok(None),
         }
+    }
+
+    /// The fleet that the command is about only because it is running and nothing was named.
+    pub(crate) fn default_fleet(&self) -> Option<Fleet> {
+        let is_default = self.fleet.is_none() || std::env::var_os(ENV_FLEET_IS_DEFAULT).is_some();
+        self.selected_fleet().ok().flatten().filter(|_| is_default)
     }
 
     /// The contexts that were named, as an option or in the environment.

@@ -8,6 +8,7 @@
 //!
 //! Start reading at [`cli`], which lists the commands; each has a module in `commands`.
 
+mod announce;
 pub mod cli;
 mod commands;
 mod context;

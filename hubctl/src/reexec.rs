@@ -24,6 +24,9 @@ pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
     match fleet {
         Some(fleet) if fleet.is_outside() => {
             let mut command = reexec_command(&fleet, std::env::args_os().skip(1))?;
+            if cli.context.fleet.is_none() {
+                command.env(crate::context::ENV_FLEET_IS_DEFAULT, "1");
+            }
             if let Command::Fleet(FleetCommand::Forward { local, .. }) = &cli.command {
                 // Clients connect outside of the namespace.
                 command.stdin(OwnedFd::from(bind(*local)?)).env(ENV_LISTENER, "stdin");

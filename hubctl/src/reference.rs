@@ -12,7 +12,9 @@ pub fn reference() -> String {
          Standard output is data only: tables, or one document with `-o json` and the same with `-o yaml`. Progress, errors \
          (`error: …`) and hints go to standard error.\nExit code 0: done; 1: failed; 2: wrong usage. \
          `source <(hubctl completions bash)` completes commands and options in a shell.\n\n\
-         `check`, `explain`, `proxy-status` and others ask the processes of the mesh. They find them through the contexts that \
+         A command that changes something first prints `acting on mesh …` to standard error. If you name no mesh, a running \
+         fleet takes precedence over a mesh on Kubernetes, with a warning; choose one with `--fleet` or `--context`.\n\n\
+         [`check`](check.md), `explain`, `proxy-status` and others ask the processes of the mesh. They find them through the contexts that \
          `--context` names, one for each cluster, or in the fleet that `--fleet` names; else in a fleet that runs, else through the \
          contexts with which `join-cluster` was called. On Kubernetes they need no more than the API servers: permission to list \
          pods and namespaces, and to forward ports of pods. For processes that were started by hand, `--installation` names \

@@ -75,6 +75,7 @@ async fn bring_up(options: Up) -> Result<u8> {
     }
     let binaries = handle::find_binaries()?;
     let directory = std::path::absolute(options.dir.unwrap_or_else(|| default_directory(&file.name)))?;
+    note(&format!("acting on mesh {} (new fleet {} in {})", file.mesh, file.name, directory.display()));
     let mut request = UpRequest::new(file, &directory, binaries);
     request.keep_on_failure = options.keep_on_failure;
     let Up { node_image, equal_cidrs, no_install, .. } = options;
