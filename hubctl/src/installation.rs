@@ -28,7 +28,7 @@ use crate::manifests;
 pub(crate) use find::Proxy;
 pub(crate) use kubernetes::NamedContext;
 pub(crate) use listener::Listener;
-pub(crate) use model::{Cluster, Import, Pod};
+pub(crate) use model::{Cluster, Import, Pod, Sidecar};
 
 /// A mesh that runs.
 #[derive(Debug, Clone)]
@@ -147,7 +147,7 @@ impl Installation {
     /// The names of the pods behind a service, `<namespace>/<name>`, of a cluster.
     pub(crate) async fn pods_behind(&self, cluster: &Cluster, service: &str) -> Vec<String> {
         match &self.backend {
-            Backend::Fleet(fleet) => fleet::pods_behind(fleet.plan(), &cluster.name, service),
+            Backend::Fleet(fleet) => fleet::pods_behind(fleet, &cluster.name, service),
             Backend::Kubernetes(clients) => kubernetes::pods_behind(clients, &cluster.name, service).await,
             Backend::Hosts(_) => hosts::pods_behind(cluster, service).await,
         }

@@ -24,6 +24,12 @@ fn text(path: &Path) -> String {
     String::from_utf8_lossy(&std::fs::read(path).unwrap_or_default()).into_owned()
 }
 
+/// Whether `hubctl check` succeeds, and its rows.
+async fn check(scenario: &Scenario) -> (bool, Vec<Value>) {
+    let output = scenario.hubctl(&["check", "-o", "json"]).await;
+    (output.status.success(), serde_json::from_slice(&output.stdout).unwrap())
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn keys_are_private_and_no_log_holds_a_secret() {
     let scenario = Scenario::up(SMALL).await;
@@ -83,7 +89,10 @@ async fn operators_see_the_mesh_and_why_a_request_goes_where_it_goes() {
     // Probes and explanations need no hub.
     scenario.fleet.signal("hub-1", Signal::KILL).await.unwrap();
     scenario.ok(&["explain", "--from", "east/web", "--to", &format!("{REVIEWS}:9080")]).await;
-    scenario.ok(&["check"]).await;
+    let (succeeded, rows) = check(&scenario).await;
+    let failed: Vec<&str> =
+        rows.iter().filter(|row| row["verdict"] == "fail").filter_map(|row| row["hop"].as_str()).collect();
+    assert!(!succeeded && failed.len() == 2 && failed.iter().all(|hop| hop.contains("hub")), "{rows:#?}");
 
     // A hop that fails is named.
     scenario.fleet.signal("west/gateway-1", Signal::KILL).await.unwrap();
@@ -333,4 +342,92 @@ async fn what_reads_istios_logs_and_metrics_reads_ours() {
             assert_eq!(values.collect::<Vec<_>>(), ["1"], "{name} of {workload}");
         }
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn each_row_of_a_check_tests_the_hop_that_it_names() {
+    const FLEET: &str = "
+name: check
+mesh: demo
+hub: {nodes: 3}
+clusters:
+  - name: east
+    workloads:
+      - {name: web}
+      - {name: reviews, ports: &ports [{name: http, port: 9080, protocol: http}, {name: tcp, port: 9000, protocol: tcp}]}
+  - name: west
+    workloads:
+      - {name: reviews, export: true, ports: *ports}
+";
+    let scenario = Scenario::up(FLEET).await;
+    let assert_requests = async |case: &str, verdict: &str| {
+        let (succeeded, rows) = check(&scenario).await;
+        let requests = rows.iter().filter(|row| row["hop"].as_str().unwrap().contains(&format!("-> {REVIEWS}")));
+        assert_eq!(requests.map(|row| &row["verdict"]).collect::<Vec<_>>(), [verdict; 2], "{case}: {rows:#?}");
+        assert_eq!(succeeded, verdict != "fail", "{case}: {rows:#?}");
+    };
+    assert_requests("healthy", "ok").await;
+
+    let deny = "apiVersion: security.istio.io/v1\nkind: AuthorizationPolicy\nmetadata: {name: nothing}\nspec: {}\n";
+    scenario.apply("west", deny).await;
+    assert_requests("west denies the probes", "warn").await;
+    scenario.delete("west", deny).await;
+
+    scenario.fleet.signal("hub-3", Signal::KILL).await.unwrap();
+    let direct = format!(
+        "apiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata: {{name: direct}}\n\
+         spec: {{hosts: [{REVIEWS}], http: [{{directResponse: {{status: 200}}}}]}}"
+    );
+    scenario.apply("east", &direct).await;
+    eventually("two of three hub nodes have a leader", Duration::from_secs(60), async || {
+        scenario.hubctl(&["clusters"]).await.status.success().then_some(()).ok_or_else(String::new)
+    })
+    .await;
+    assert_requests("one hub node is dead", "ok").await;
+
+    scenario.fleet.signal("west/reviews-1/sidecar", Signal::STOP).await.unwrap();
+    assert_requests("only a local pod and a route could answer", "fail").await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_command_that_changes_something_says_which_mesh_it_acts_on() {
+    let scenario = Scenario::up(SMALL).await;
+    let home = tempfile::tempdir().unwrap();
+    // A registry with this fleet alone, so that it is the default although other tests run fleets too.
+    let registry = home.path().join("fleets");
+    identity::files::create_private_dir(&registry).unwrap();
+    for claim in std::fs::read_dir(&scenario.fleet.state.registry).unwrap().flatten() {
+        if text(&claim.path()).contains(&scenario.fleet.state.instance) {
+            std::fs::copy(claim.path(), registry.join(claim.file_name())).unwrap();
+        }
+    }
+    let stderr = async |line: &str| {
+        let mut hubctl = tokio::process::Command::new(multicluster_tests::binaries().join("hubctl"));
+        hubctl.env_clear().env("HOME", home.path()).env(fleet::block::ENV_REGISTRY, &registry);
+        let output = hubctl.args(line.split(' ')).output().await.unwrap();
+        assert!(output.status.success(), "{line}: {output:?}");
+        String::from_utf8(output.stderr).unwrap()
+    };
+    let acting = format!("acting on mesh demo (fleet small in {})\n", scenario.path().display());
+    for line in ["token create --cluster a", "quota reset west", "trust revoke west/secret", "fleet kill east/dns"] {
+        let printed = stderr(line).await;
+        assert!(printed.starts_with(&acting) && !printed.contains("--context"), "{line}: {printed}");
+    }
+    assert_eq!(stderr("token list").await, "");
+
+    let installed = home.path().join(".config/isthmus/kind-hub");
+    std::fs::create_dir_all(&installed).unwrap();
+    std::fs::copy(scenario.fleet.layout.operator(), installed.join("operator.json")).unwrap();
+    let record = r#"{"context": "kind-hub", "clusterUid": "1", "meshId": "demo", "image": "i", "serviceType": "node-port", "voters": []}"#;
+    std::fs::write(installed.join("installation.json"), record).unwrap();
+    let printed = stderr("token create --cluster b").await;
+    assert!(printed.starts_with(&format!("{acting}warning: ")), "{printed}");
+    assert!(printed.contains("--fleet ") && printed.contains("--context kind-hub"), "{printed}");
+    let printed = stderr("token create --cluster c --context kind-hub").await;
+    assert!(
+        printed.starts_with("acting on mesh demo (hub on context kind-hub") && !printed.contains("warning"),
+        "{printed}"
+    );
+    let printed = stderr(&format!("token create --cluster d --fleet {}", scenario.path().display())).await;
+    assert!(printed.starts_with(&acting) && !printed.contains("warning"), "{printed}");
 }

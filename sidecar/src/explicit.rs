@@ -91,7 +91,7 @@ impl ExplicitProxy {
             // HTTP/2 always names a host, also in a request for this listener itself, which would be forwarded in a loop.
             reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: send HTTP/2 through CONNECT")
         } else if request.method() == Method::CONNECT {
-            self.connect(request, source)
+            return self.connect(request, source);
         } else if request.uri().authority().is_none() {
             // Without a host in the request line the request is for this listener itself.
             reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: set http_proxy to it")
@@ -101,28 +101,25 @@ impl ExplicitProxy {
         Box::pin(std::future::ready(response))
     }
 
-    /// Responds at once; whether the server can be reached shows in the flow.
-    fn connect(&self, request: Request<Incoming>, source: SocketAddr) -> Response<Body> {
+    /// Responds at once, except to a probe; whether the server can be reached shows in the flow.
+    fn connect(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
         let authority = request.uri().authority();
         let named = authority.and_then(|authority| mesh::request::checked_authority(authority.clone()).ok());
         let Some((host, port)) = named.and_then(|named| Some((named.host().to_owned(), named.port_u16()?))) else {
-            return reply::text(StatusCode::BAD_REQUEST, "CONNECT needs host:port");
+            return Box::pin(std::future::ready(reply::text(StatusCode::BAD_REQUEST, "CONNECT needs host:port")));
         };
-        let outbound = self.outbound.clone();
+        let destination = OriginalDestination { host, port, source: Some(source), transparent: false, udp: false };
+        let (outbound, client) = (self.outbound.clone(), hyper::upgrade::on(request));
+        if outbound.is_probe(&destination.host) {
+            return outbound.probe(client, destination);
+        }
         self.life.spawn(async move {
-            match hyper::upgrade::on(request).await.map(upgraded_stream) {
-                Ok(Some(io)) => {
-                    outbound
-                        .stream(
-                            io,
-                            OriginalDestination { host, port, source: Some(source), transparent: false, udp: false },
-                        )
-                        .await;
-                }
+            match client.await.map(upgraded_stream) {
+                Ok(Some(io)) => outbound.stream(io, destination).await,
                 Ok(None) => tracing::error!("a captured connection is of an unexpected type"),
                 Err(error) => tracing::debug!(error = body::chain(&error), "a CONNECT failed"),
             }
         });
-        Response::new(body::empty())
+        Box::pin(std::future::ready(Response::new(body::empty())))
     }
 }

@@ -18,6 +18,7 @@ mod http;
 mod inspect;
 mod mirror;
 mod paths;
+mod probe;
 mod proxy_requests;
 mod remote_dialer;
 mod spillover;

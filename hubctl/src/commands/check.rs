@@ -1,8 +1,10 @@
 //! `hubctl check`: one real probe per hop, from both ends, and the name of the hop that fails.
 //!
-//! The hub is not on the data path, so a hub that is down is a warning: everything behind it is still checked.
+//! A row is `ok` only if its probe passed the hop that it names. A hop that cannot be tested is a warning.
 
 mod hops;
+mod hub;
+mod judge;
 mod probe;
 mod requests;
 mod source;
@@ -40,7 +42,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
         None => Ok(0),
         Some(first) => {
             note(&format!("error: {} of {} hops fail; first: {}", failed.len(), findings.len(), first.hop));
-            note("hint: hops are listed from the inside out; mend the first one that fails and check again");
+            note("hint: hops are listed from the inside out; fix the first one that fails and check again");
             Ok(1)
         }
     }

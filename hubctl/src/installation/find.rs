@@ -120,7 +120,7 @@ mod tests {
             namespace: (*namespace).to_owned(),
             service_account: "default".to_owned(),
             labels: Default::default(),
-            sidecar: Some(Sidecar { admin: listener(), outbound: listener() }),
+            sidecar: Some(Sidecar { admin: listener(), outbound: listener(), is_starting: false }),
         };
         let cluster = Cluster {
             name: "east".to_owned(),

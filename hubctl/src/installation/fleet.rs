@@ -1,5 +1,7 @@
 //! A fleet as an installation: its plan knows every process and address.
 
+use std::collections::BTreeSet;
+
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
 use fleet::file::EdgeRole;
@@ -54,7 +56,11 @@ fn edge(plan: &EdgePlan) -> EdgeGateway {
 }
 
 fn pod(plan: &PodPlan) -> Pod {
-    let sidecar = || Sidecar { admin: Listener::Socket(plan.admin()), outbound: Listener::Socket(plan.proxy()) };
+    let sidecar = || Sidecar {
+        admin: Listener::Socket(plan.admin()),
+        outbound: Listener::Socket(plan.proxy()),
+        is_starting: false,
+    };
     Pod {
         name: plan.name.clone(),
         workload: plan.workload.clone(),
@@ -76,10 +82,18 @@ pub(super) fn imports(plan: &Plan) -> Vec<Import> {
     converge::imports(plan).into_iter().map(import).collect()
 }
 
-pub(super) fn pods_behind(plan: &Plan, cluster: &str, service: &str) -> Vec<String> {
-    let services = plan.cluster(cluster).into_iter().flat_map(|cluster| &cluster.services);
-    let mut named = services.filter(|plan| format!("{}/{}", plan.namespace, plan.name) == service);
-    named.next().map(|plan| plan.pods.clone()).unwrap_or_default()
+/// By the EndpointSlices of the cluster's directory, which also has those of Services that were applied later.
+pub(super) fn pods_behind(fleet: &Fleet, cluster: &str, service: &str) -> Vec<String> {
+    let (namespace, name) = service.split_once('/').unwrap_or_default();
+    let objects = fleet::manifests::read_directory(&fleet.layout.manifests(cluster));
+    let slices = objects.iter().filter(|object| {
+        let metadata = &object["metadata"];
+        metadata["labels"]["kubernetes.io/service-name"] == name
+            && metadata["namespace"].as_str().unwrap_or("default") == namespace
+    });
+    let endpoints = slices.flat_map(|slice| slice["endpoints"].as_array().into_iter().flatten());
+    let pods: BTreeSet<&str> = endpoints.filter_map(|endpoint| endpoint["targetRef"]["name"].as_str()).collect();
+    pods.into_iter().map(str::to_owned).collect()
 }
 
 pub(super) fn manifests(fleet: &Fleet, newer: &[Manifest], of: Option<&ClusterName>) -> Vec<ClusterManifests> {

@@ -128,7 +128,7 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
             namespace: namespace.to_owned(),
             service_account: account.to_owned(),
             labels: serde_json::from_value(view["workload"]["labels"].clone()).unwrap_or_default(),
-            sidecar: Some(Sidecar { admin, outbound: listen }),
+            sidecar: Some(Sidecar { admin, outbound: listen, is_starting: false }),
         }),
     }
 }

@@ -72,7 +72,8 @@ async fn cluster(named: &NamedContext) -> Result<(Cluster, Client)> {
         tokio::try_join!(system.list(&of_isthmus), everywhere.list(&meshed), namespaces.list_metadata(&all))
             .map_err(client::explain)?;
     let pods = pods::Pods { system: system.items, meshed: meshed.items };
-    let mut cluster = pods::cluster(&pods, &forward::Forwarder::new(client.clone()));
+    let mut cluster =
+        pods::cluster(&pods, &forward::Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
     cluster.namespaces = namespaces.items.into_iter().filter_map(|namespace| namespace.metadata.name).collect();
     let identity = identity(&cluster).await;
     let name = identity["cluster"].as_str().or(named.cluster.as_deref()).unwrap_or(&named.context);

@@ -67,6 +67,8 @@ pub(crate) struct Sidecar {
     pub(crate) admin: Listener,
     /// The explicit proxy.
     pub(crate) outbound: Listener,
+    /// Its pod is being created, and nothing of the mesh has failed in it.
+    pub(crate) is_starting: bool,
 }
 
 /// A service that one cluster exports and another one should see.

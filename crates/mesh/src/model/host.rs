@@ -11,6 +11,9 @@ pub const CLUSTERSET_ZONE: &str = "clusterset.local";
 /// The zone of the names of the local cluster.
 pub const CLUSTER_ZONE: &str = "cluster.local";
 
+/// Takes the place of the pod in the host of a probe. No pod can have this name.
+const PROBE_LABEL: &str = "_probe";
+
 /// The host that a client requested, before any lookup.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -96,6 +99,19 @@ impl Host {
             }
             Self::Address(address) => address.to_string(),
             Self::Invalid(host) | Self::External(host) => host.clone(),
+        }
+    }
+
+    /// The host with which `hubctl check` reaches a service in one particular cluster. DNS does not resolve it.
+    pub fn probe(service: ServiceName, cluster: ClusterName) -> Self {
+        Self::Pod { service, cluster: Some(cluster), pod: PROBE_LABEL.to_owned() }
+    }
+
+    /// The service and the cluster, if this is the host of a [probe](Self::probe).
+    pub fn probed(&self) -> Option<(&ServiceName, &ClusterName)> {
+        match self {
+            Self::Pod { service, cluster: Some(cluster), pod } if pod == PROBE_LABEL => Some((service, cluster)),
+            _ => None,
         }
     }
 

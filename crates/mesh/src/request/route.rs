@@ -104,6 +104,9 @@ pub fn route_to(view: &View, destination: &Destination, request: &RouteRequest<'
 
 fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
     let host = context.request.host;
+    if let Some((service, cluster)) = host.probed() {
+        return destination::of_probe(context, service, cluster, decision);
+    }
     let found = lookup::find(context, host);
     if !matches!(&found, LookupResult::Service(resolved) if !resolved.wildcard) {
         decision.note_missing_service(context.view, host.service());

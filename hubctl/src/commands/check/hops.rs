@@ -4,19 +4,17 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ::mesh::model::ClusterState;
-use hub_client::HubClient;
 use serde_json::Value;
 
 use super::super::mesh;
-use super::probe::{Check, PROBE_TIMEOUT};
-use super::{requests, source, versions};
+use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use super::{hub, requests, source, versions};
 use crate::context::Context;
-use crate::failure::describe_hub_error;
 use crate::installation::{Cluster, Installation, Listener};
 
 /// Every check: hub, then per cluster its components and its paths, then requests.
 pub(super) async fn checks(context: &Context, installation: &Installation) -> Vec<Check> {
-    let mut checks = hub(context);
+    let mut checks = hub::checks(context);
     for cluster in &installation.clusters {
         checks.extend(components(cluster));
         checks.extend(source::checks(cluster));
@@ -36,28 +34,6 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
         checks.extend(to.into_iter().flat_map(|to| requests::checks(import, to)));
     }
     checks
-}
-
-/// Each node, queried as the operator over mTLS.
-fn hub(context: &Context) -> Vec<Check> {
-    let operator = match context.operator() {
-        Ok(operator) => operator,
-        Err(error) => {
-            let why = format!("{error:#}");
-            return vec![Check::optional("operator -> hub", async move { Err(why) })];
-        }
-    };
-    let client: Result<HubClient, String> = operator.client().map_err(|error| error.to_string());
-    let node = |address: &String| {
-        let (address, client) = (address.clone(), client.clone());
-        let hop = format!("operator -> hub node {address}");
-        Check::optional(hop, async move {
-            let status = client?.status_of(&address).await.map_err(|error| describe_hub_error(&error))?;
-            let role = if status.leader_id == status.node_id { "leader" } else { "follower" };
-            Ok(format!("{role}, revision {}", status.revision))
-        })
-    };
-    operator.api_addresses.iter().map(node).chain(client.clone().map(versions::of_hub)).collect()
 }
 
 /// The state of each cluster, by its lease and its paths: a warning, because traffic flows without it.
@@ -105,7 +81,15 @@ fn components(cluster: &Cluster) -> Vec<Check> {
     let mut checks: Vec<Check> = cluster.agents.iter().map(|agent| admin(&agent.name, &agent.admin)).collect();
     checks.push(Check::optional(format!("{}: facts of other clusters", cluster.name), facts(cluster.agent.clone())));
     checks.extend(cluster.dns.iter().chain(&cluster.gateways).map(|process| admin(&process.name, &process.admin)));
-    checks.extend(cluster.meshed().map(|(pod, sidecar)| admin(&format!("sidecar of {}", pod.name), &sidecar.admin)));
+    for (pod, sidecar) in cluster.meshed() {
+        let (hop, ready) = (format!("{}: sidecar of {}", cluster.name, pod.name), ready(sidecar.admin.clone()));
+        checks.push(match sidecar.is_starting {
+            true => Check::optional(hop, async {
+                ready.await.map_err(|why| format!("not tested: the pod is starting: {why}"))
+            }),
+            false => Check::new(hop, ready),
+        });
+    }
     checks
 }
 
@@ -133,9 +117,9 @@ fn paths(cluster: &Cluster, remote: &BTreeSet<&str>) -> Vec<Check> {
         for remote in remote {
             let hop = format!("{}/{} -> {remote} (QUIC)", cluster.name, gateway.name);
             let (admin, remote) = (gateway.admin.clone(), (*remote).to_owned());
-            checks.push(Check::new(hop, async move {
-                let paths = admin.get_json("/debug/paths", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
-                judge_paths(&paths, &remote)
+            checks.push(Check::judged(hop, async move {
+                let paths = admin.get_json("/debug/paths", PROBE_TIMEOUT).await;
+                paths.map_or_else(|error| (Verdict::Fail, error.to_string()), |paths| judge_paths(&paths, &remote))
             }));
         }
     }
@@ -143,24 +127,31 @@ fn paths(cluster: &Cluster, remote: &BTreeSet<&str>) -> Vec<Check> {
 }
 
 /// All paths to a cluster must be usable: if one of two fails, traffic still flows, but the hop is broken.
-fn judge_paths(paths: &Value, remote: &str) -> Result<String, String> {
+fn judge_paths(paths: &Value, remote: &str) -> (Verdict, String) {
     let to_remote = paths.as_array().into_iter().flatten().filter(|path| path["cluster"] == remote);
     let mut usable = Vec::new();
-    let mut broken = Vec::new();
+    let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
     for path in to_remote {
         let name = path["remote_gateway"].as_str().unwrap_or("?");
         if path["usable"] == true {
             let rtt = path["rtt_ms"].as_f64().map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
-            usable.push(format!("{name}{rtt}"));
+            if path["transport"] == "tcp" { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
         } else {
             let why = path["last_error"].as_str().unwrap_or("its probes are not answered");
             broken.push(format!("{name}: {why}"));
         }
     }
-    match (usable.is_empty(), broken.is_empty()) {
-        (true, true) => Err("it knows no gateway there".to_owned()),
-        (_, false) => Err(broken.join("; ")),
-        (false, true) => Ok(usable.join(", ")),
+    if !broken.is_empty() {
+        (Verdict::Fail, broken.join("; "))
+    } else if !over_tcp.is_empty() {
+        (
+            Verdict::Warn,
+            format!("over TCP instead of QUIC: {}; hint: allow UDP between the gateways", over_tcp.join(", ")),
+        )
+    } else if usable.is_empty() {
+        (Verdict::Fail, "it knows no gateway there".to_owned())
+    } else {
+        (Verdict::Ok, usable.join(", "))
     }
 }
 
@@ -180,9 +171,11 @@ mod tests {
             {"path": "a", "cluster": "west", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 0.42},
             {"path": "b", "cluster": "west", "remote_gateway": "gateway-2", "usable": false, "last_error": "timed out"},
             {"path": "c", "cluster": "north", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 1.0},
+            {"path": "d", "cluster": "dark", "remote_gateway": "gateway-1", "usable": true, "transport": "tcp"},
         ]);
-        assert_eq!(judge_paths(&paths, "west"), Err("gateway-2: timed out".to_owned()));
-        assert_eq!(judge_paths(&paths, "north"), Ok("gateway-1 1.0 ms".to_owned()));
-        assert_eq!(judge_paths(&paths, "south"), Err("it knows no gateway there".to_owned()));
+        assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
+        assert_eq!(judge_paths(&paths, "dark").0, Verdict::Warn, "QUIC does not work there");
+        assert_eq!(judge_paths(&paths, "north"), (Verdict::Ok, "gateway-1 1.0 ms".to_owned()));
+        assert_eq!(judge_paths(&paths, "south"), (Verdict::Fail, "it knows no gateway there".to_owned()));
     }
 }

@@ -14,7 +14,7 @@ pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) enum Verdict {
     /// The hop works.
     Ok,
-    /// A problem that does not affect traffic.
+    /// A problem that does not affect traffic, or a hop that could not be tested.
     Warn,
     /// The hop is broken.
     Fail,
@@ -40,6 +40,14 @@ pub(crate) struct Check {
 }
 
 impl Check {
+    /// A hop whose probe returns its verdict.
+    pub(crate) fn judged(
+        hop: impl Into<String>,
+        probe: impl Future<Output = (Verdict, String)> + Send + 'static,
+    ) -> Self {
+        Self { hop: hop.into(), run: Box::pin(probe) }
+    }
+
     /// A hop whose probe returns details or an error.
     pub(crate) fn new(
         hop: impl Into<String>,

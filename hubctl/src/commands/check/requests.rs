@@ -1,131 +1,156 @@
-//! Real requests from a workload of each importing cluster.
+//! Real requests from a workload of each importing cluster to each exporting cluster.
 
 use std::time::{Duration, Instant};
 
-use fleet::call::{Call, CallProtocol, connect_over};
+use fleet::call::{Call, ConnectError, connect_over};
 use fleet::dns::RecordType;
 use fleet::file::PortProtocol;
-use serde_json::Value;
+use mesh::model::{ClusterName, Host, ServiceName};
 use tokio::io::AsyncReadExt;
 
-use super::probe::{Check, PROBE_TIMEOUT};
-use crate::installation::{Cluster, Import, Listener};
+use super::judge::{self, Route};
+use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use crate::installation::{Cluster, Import, Listener, Sidecar};
 
-/// A refused flow is closed sooner than this.
+/// A server that rejects a connection closes it sooner than this.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(300);
+
+/// One port of an import, as one sidecar reaches it.
+#[derive(Clone)]
+struct Probe {
+    sidecar: Sidecar,
+    import: Import,
+    port: u16,
+    protocol: PortProtocol,
+}
 
 /// The name of an import, and one request for each of its ports.
 pub(super) fn checks(import: &Import, to: &Cluster) -> Vec<Check> {
-    let host = format!("{}.{}.svc.clusterset.local", import.name, import.namespace);
-    let mut checks = if to.dns.is_empty() { Vec::new() } else { vec![dns_check(&host, to)] };
-    let usable = to.meshed().find(|(_, sidecar)| !matches!(sidecar.outbound, Listener::Absent(_)));
-    let Some((pod, sidecar)) = usable else { return checks };
-    for (number, protocol) in import.ports.iter().copied() {
-        let hop = format!("{}/{} -> {host}:{number}", to.name, pod.workload);
-        let host = host.clone();
-        if protocol == PortProtocol::Udp {
-            checks.push(Check::new(format!("{hop}/udp"), probe_udp(sidecar.admin.clone(), host, number)));
-            continue;
-        }
-        let proxy = sidecar.outbound.clone();
-        checks.push(Check::new(hop, async move {
-            let started = Instant::now();
-            let probe = probe_port(&proxy, &host, number, protocol);
-            let seen = tokio::time::timeout(PROBE_TIMEOUT + CLOSE_TIMEOUT, probe)
-                .await
-                .map_err(|_| "no response in 5 s".to_owned())??;
-            Ok(format!("{seen}, {:.1} ms", started.elapsed().as_secs_f64() * 1000.0))
-        }));
+    let host = clusterset_host(import);
+    let usable =
+        to.meshed().filter(|(_, sidecar)| !sidecar.is_starting && !matches!(sidecar.outbound, Listener::Absent(_)));
+    // Policies and Sidecar resources are most likely to allow a client of the service's own namespace.
+    let client = usable.min_by_key(|(pod, _)| pod.namespace != import.namespace);
+    let probe = |sidecar: &Sidecar, (port, protocol)| Probe {
+        sidecar: sidecar.clone(),
+        import: import.clone(),
+        port,
+        protocol,
+    };
+    let first = client.zip(import.ports.first()).map(|((_, sidecar), port)| probe(sidecar, *port));
+    let mut checks: Vec<Check> = (!to.dns.is_empty()).then(|| dns_check(&host, to, first)).into_iter().collect();
+    let Some((pod, sidecar)) = client else {
+        let why = format!("not tested: no sidecar in {} can send a probe", to.name);
+        checks.push(Check::optional(format!("{} -> {host} in {}", to.name, import.from), async { Err(why) }));
+        return checks;
+    };
+    for (port, protocol) in import.ports.iter().copied() {
+        let transport = if protocol == PortProtocol::Udp { "/udp" } else { "" };
+        let hop = format!("{}/{} -> {host}:{port}{transport} in {}", to.name, pod.workload, import.from);
+        checks.push(Check::judged(hop, probe(sidecar, (port, protocol)).run()));
     }
     checks
 }
 
+fn clusterset_host(import: &Import) -> String {
+    format!("{}.{}.svc.clusterset.local", import.name, import.namespace)
+}
+
 /// The name of an import, queried from the importing cluster's shim.
-fn dns_check(host: &str, to: &Cluster) -> Check {
+fn dns_check(host: &str, to: &Cluster, probe: Option<Probe>) -> Check {
     let (shim, name) = (to.resolver.clone(), host.to_owned());
-    Check::new(format!("{}: dns {host}", to.name), async move {
-        let ask = async |kind| shim.resolve(&name, kind, PROBE_TIMEOUT).await.map_err(|error| error.to_string());
-        let mut answer = ask(RecordType::A).await?;
-        if answer.addresses.is_empty() {
-            answer = ask(RecordType::Aaaa).await?;
+    Check::judged(format!("{}: dns {host}", to.name), async move {
+        let mut code = String::new();
+        for kind in [RecordType::A, RecordType::Aaaa] {
+            match shim.resolve(&name, kind, PROBE_TIMEOUT).await {
+                Ok(answer) if answer.addresses.is_empty() => code = answer.code.to_string(),
+                Ok(answer) => return (Verdict::Ok, answer.addresses[0].to_string()),
+                Err(error) => return (Verdict::Fail, error.to_string()),
+            }
         }
-        match answer.addresses.first() {
-            Some(address) => Ok(address.to_string()),
-            None => Err(format!("no address (response code {})", answer.code)),
-        }
+        // A headless Service has no address until one of its pods is ready.
+        let has_no_endpoint = match probe {
+            Some(probe) => matches!(probe.host().await, Err((Verdict::Warn, _))),
+            None => false,
+        };
+        (if has_no_endpoint { Verdict::Warn } else { Verdict::Fail }, format!("no address (response code {code})"))
     })
 }
 
-async fn probe_port(proxy: &Listener, host: &str, number: u16, protocol: PortProtocol) -> Result<String, String> {
-    match protocol {
-        PortProtocol::Http => probe_http(proxy, host, number, CallProtocol::Http1).await,
-        PortProtocol::Http2 | PortProtocol::Grpc => probe_http(proxy, host, number, CallProtocol::Http2).await,
-        PortProtocol::Udp => Err("datagrams are no request".to_owned()),
-        PortProtocol::Tcp | PortProtocol::TcpServerFirst => probe_tcp(proxy, host, number, protocol).await,
+impl Probe {
+    async fn run(self) -> (Verdict, String) {
+        let host = match self.host().await {
+            Ok(host) => host,
+            Err(settled) => return settled,
+        };
+        let started = Instant::now();
+        let sent = async {
+            match self.protocol {
+                // An application need not respond to a datagram that it does not understand.
+                PortProtocol::Udp => Ok((Verdict::Ok, "it has a route; no datagram was sent".to_owned())),
+                PortProtocol::Http | PortProtocol::Http2 | PortProtocol::Grpc => self.send_request(&host).await,
+                PortProtocol::Tcp | PortProtocol::TcpServerFirst => self.connect(&host).await,
+            }
+        };
+        match tokio::time::timeout(PROBE_TIMEOUT + CLOSE_TIMEOUT, sent).await {
+            Ok(Ok((Verdict::Ok, seen))) if self.protocol != PortProtocol::Udp => {
+                (Verdict::Ok, format!("{seen}, {:.1} ms", started.elapsed().as_secs_f64() * 1000.0))
+            }
+            Ok(Ok(judged)) => judged,
+            Ok(Err(error)) => (Verdict::Fail, format!("{error:#}")),
+            Err(_) => (Verdict::Fail, format!("no response in {} s", PROBE_TIMEOUT.as_secs())),
+        }
     }
-}
 
-/// Where the sidecar would send datagrams. None is sent: an application need not respond to one that it does not
-/// understand.
-async fn probe_udp(admin: Listener, host: String, number: u16) -> Result<String, String> {
-    let path = format!("/debug/explain?host={host}&port={number}&transport=udp");
-    judge_decision(&admin.get_json(&path, PROBE_TIMEOUT).await.map_err(|error| error.to_string())?)
-}
-
-fn judge_decision(explained: &Value) -> Result<String, String> {
-    let tiers = explained["decision"]["outcome"]["tiers"].as_array().into_iter().flatten();
-    let targets = tiers.flat_map(|tier| tier["targets"].as_array().into_iter().flatten()).count();
-    let because = explained["because"].as_array().into_iter().flatten().filter_map(Value::as_str);
-    let because = because.collect::<Vec<_>>().join("; ");
-    match (targets, because.is_empty()) {
-        (0, true) => Err("it would be sent nowhere".to_owned()),
-        (0, false) => Err(format!("it would be sent nowhere: {because}")),
-        (targets, _) => Ok(format!("targets: {targets}; no datagram was sent")),
+    /// A host that only the exporting cluster can answer for, or the result of the row if there is none.
+    async fn host(&self) -> Result<String, (Verdict, String)> {
+        let Import { namespace, name, from, .. } = &self.import;
+        let invalid = |error: mesh::model::NameError| (Verdict::Fail, error.to_string());
+        let service = format!("{namespace}/{name}").parse::<ServiceName>().map_err(invalid)?;
+        let mut host = Host::probe(service, ClusterName::new(from).map_err(invalid)?).text();
+        let mut route = judge::probe_route(&self.explain(&host).await?);
+        if route == Route::UnknownHost {
+            host = clusterset_host(&self.import);
+            route = judge::ordinary_route(&self.explain(&host).await?, from);
+        }
+        match route {
+            Route::Settled(verdict, detail) => Err((verdict, detail)),
+            _ => Ok(host),
+        }
     }
-}
 
-/// Any response of the application is a success; a 5xx without one is the mesh's.
-async fn probe_http(proxy: &Listener, host: &str, number: u16, speak: CallProtocol) -> Result<String, String> {
-    let in_full = |error: anyhow::Error| format!("{error:#}");
-    let mut call = Call::get(proxy.address(), &format!("http://{host}:{number}/")).map_err(in_full)?;
-    call.protocol = speak;
-    let reply = proxy
-        .with_connection(PROBE_TIMEOUT, |stream| async move { call.send_over(stream).await })
-        .await
-        .map_err(in_full)?;
-    let status = reply.status.map(|status| status.as_u16()).unwrap_or_default();
-    let body = String::from_utf8_lossy(&reply.body);
-    if status < 500 { Ok(format!("HTTP {status}")) } else { Err(format!("HTTP {status}: {}", body.trim())) }
-}
-
-/// A server-first server must send something; any other must keep the connection open for a moment.
-async fn probe_tcp(proxy: &Listener, host: &str, number: u16, protocol: PortProtocol) -> Result<String, String> {
-    let read_timeout = if protocol == PortProtocol::TcpServerFirst { PROBE_TIMEOUT } else { CLOSE_TIMEOUT };
-    let read = proxy.with_connection(PROBE_TIMEOUT, |stream| async {
-        let mut tunnel = connect_over(stream, proxy.address(), host, number).await?;
-        Ok(tokio::time::timeout(read_timeout, tunnel.read(&mut [0])).await)
-    });
-    match read.await.map_err(|error| error.to_string())? {
-        Ok(Ok(1..)) => Ok("connected, the server spoke".to_owned()),
-        Ok(Ok(0)) => Err("the connection was closed at once".to_owned()),
-        Ok(Err(error)) => Err(format!("the connection broke: {error}")),
-        Err(_) if protocol == PortProtocol::TcpServerFirst => Err("the server did not send anything".to_owned()),
-        Err(_) => Ok("connected".to_owned()),
+    async fn explain(&self, host: &str) -> Result<serde_json::Value, (Verdict, String)> {
+        let transport = if self.protocol == PortProtocol::Udp { "&transport=udp" } else { "" };
+        let path = format!("/debug/explain?host={host}&port={}{transport}", self.port);
+        self.sidecar.admin.get_json(&path, PROBE_TIMEOUT).await.map_err(|error| (Verdict::Fail, error.to_string()))
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
+    /// The server's sidecar speaks the declared version of HTTP to the application.
+    async fn send_request(&self, host: &str) -> anyhow::Result<(Verdict, String)> {
+        let proxy = &self.sidecar.outbound;
+        let call = Call::get(proxy.address(), &format!("http://{host}:{}/", self.port))?;
+        let reply = proxy.with_connection(PROBE_TIMEOUT, |stream| async move { call.send_over(stream).await }).await?;
+        let status = reply.status.map(|status| status.as_u16()).unwrap_or_default();
+        Ok(judge::response(status, &reply.headers, &String::from_utf8_lossy(&reply.body)))
+    }
 
-    use super::*;
-
-    #[test]
-    fn datagrams_need_somewhere_to_go() {
-        let to_one =
-            json!({"decision": {"outcome": {"outcome": "forward", "tiers": [{"targets": [{}]}]}}, "because": []});
-        assert_eq!(judge_decision(&to_one), Ok("targets: 1; no datagram was sent".to_owned()));
-        let nowhere = json!({"decision": {"outcome": {"outcome": "refuse"}}, "because": ["no endpoint is ready"]});
-        assert_eq!(judge_decision(&nowhere), Err("it would be sent nowhere: no endpoint is ready".to_owned()));
+    /// A server-first server must send something; any other must keep the connection open for a moment.
+    async fn connect(&self, host: &str) -> anyhow::Result<(Verdict, String)> {
+        let (proxy, speaks_first) = (&self.sidecar.outbound, self.protocol == PortProtocol::TcpServerFirst);
+        let read_timeout = if speaks_first { PROBE_TIMEOUT } else { CLOSE_TIMEOUT };
+        let probe = |stream| async {
+            let mut tunnel = match connect_over(stream, proxy.address(), host, self.port).await {
+                Err(ConnectError::Refused { answer, .. }) => return Ok(judge::refused_connection(&answer)),
+                connected => connected?,
+            };
+            Ok(match tokio::time::timeout(read_timeout, tunnel.read(&mut [0])).await {
+                Ok(Ok(1..)) => (Verdict::Ok, "connected, the server spoke".to_owned()),
+                Ok(Ok(0)) => (Verdict::Fail, "the connection was closed at once".to_owned()),
+                Ok(Err(error)) => (Verdict::Fail, format!("the connection broke: {error}")),
+                Err(_) if speaks_first => (Verdict::Fail, "the server did not send anything".to_owned()),
+                Err(_) => (Verdict::Ok, "connected".to_owned()),
+            })
+        };
+        proxy.with_connection(PROBE_TIMEOUT, probe).await
     }
 }

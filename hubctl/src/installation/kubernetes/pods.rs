@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
+use k8s_openapi::jiff::Timestamp;
 use mesh::model::SYSTEM_NAMESPACE;
 
 use crate::installation::forward::{ForwardedPort, Forwarder};
@@ -24,6 +25,9 @@ const ADMIN: u16 = 15020;
 const EXPLICIT: u16 = 15002;
 const DNS: u16 = 15053;
 
+/// How long a new sidecar may take to become ready, in seconds.
+const START_SECONDS: i64 = 60;
+
 /// The pods that count.
 pub(super) struct Pods {
     /// Selected by [`OF_ISTHMUS`].
@@ -33,7 +37,7 @@ pub(super) struct Pods {
 }
 
 /// The cluster that these pods are. Its name, mesh, trust domain and namespaces are left empty.
-pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>) -> Cluster {
+pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>, now: Timestamp) -> Cluster {
     let listener = |pod: &Pod, port| listener(pod, port, forwarder);
     let system = |component: &str| {
         let is_agent = injection::is_agent_label;
@@ -62,15 +66,15 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>) -> Cluster {
         agent: system("isthmus-agent").first().map_or_else(|| missing("isthmus-agent"), |pod| listener(pod, ADMIN)),
         agents: processes("agent", "isthmus-agent"),
         gateways: processes("gateway", "isthmus-gateway"),
-        edges: edges.into_iter().map(|pod| edge(pod, &listener)).collect(),
+        edges: edges.into_iter().map(|pod| edge(pod, &listener, now)).collect(),
         dns: processes("dns", "isthmus-dns"),
         resolver: system("isthmus-dns").first().map_or_else(|| missing("isthmus-dns"), |pod| listener(pod, DNS)),
-        pods: workloads.into_iter().map(|pod| meshed(pod, &listener)).collect(),
+        pods: workloads.into_iter().map(|pod| meshed(pod, &listener, now)).collect(),
         namespaces: BTreeSet::new(),
     }
 }
 
-fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> MeshPod {
+fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener, now: Timestamp) -> MeshPod {
     let account = pod.spec.as_ref().and_then(|spec| spec.service_account_name.clone());
     MeshPod {
         name: name(pod).to_owned(),
@@ -78,12 +82,16 @@ fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> MeshPod {
         namespace: pod.metadata.namespace.clone().unwrap_or_default(),
         service_account: account.unwrap_or_else(|| "default".to_owned()),
         labels: pod.metadata.labels.clone().unwrap_or_default(),
-        sidecar: Some(Sidecar { admin: listener(pod, ADMIN), outbound: listener(pod, EXPLICIT) }),
+        sidecar: Some(Sidecar {
+            admin: listener(pod, ADMIN),
+            outbound: listener(pod, EXPLICIT),
+            is_starting: is_starting(pod, now),
+        }),
     }
 }
 
-fn edge(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener) -> EdgeGateway {
-    let MeshPod { name, workload, namespace, service_account, .. } = meshed(pod, listener);
+fn edge(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener, now: Timestamp) -> EdgeGateway {
+    let MeshPod { name, workload, namespace, service_account, .. } = meshed(pod, listener, now);
     let role = if label(pod, EDGE_ROLE_LABEL) == Some("egress") { "egress" } else { "ingress" };
     let process = Process { node: format!("edge~{namespace}/{name}"), name, admin: listener(pod, ADMIN) };
     EdgeGateway { process, workload, role, namespace, service_account }
@@ -129,6 +137,28 @@ pub(super) fn in_use<'a>(pods: impl Iterator<Item = &'a Pod>) -> Vec<&'a Pod> {
 fn is_ready(pod: &Pod) -> bool {
     let conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
     conditions.into_iter().any(|condition| condition.type_ == "Ready" && condition.status == "True")
+}
+
+/// Whether a pod is not ready yet for reasons that are not failures of the mesh: it waits for a node, for an image or an
+/// init container of the application, or its sidecar has only just started.
+fn is_starting(pod: &Pod, now: Timestamp) -> bool {
+    use injection::{CAPTURE_CONTAINER, SIDECAR_CONTAINER, VALIDATION_CONTAINER};
+    let Some(status) = &pod.status else { return true };
+    let containers = status.init_container_statuses.iter().chain(&status.container_statuses).flatten();
+    let mut ours =
+        containers.filter(|it| [SIDECAR_CONTAINER, CAPTURE_CONTAINER, VALIDATION_CONTAINER].contains(&&*it.name));
+    let has_failed = |container: &ContainerStatus| {
+        let state = container.state.clone().unwrap_or_default();
+        let reason = state.waiting.and_then(|waiting| waiting.reason);
+        let started = state.running.and_then(|running| running.started_at);
+        container.restart_count > 0
+            || reason.is_some_and(|reason| !matches!(reason.as_str(), "PodInitializing" | "ContainerCreating"))
+            || state.terminated.is_some_and(|terminated| terminated.exit_code != 0)
+            || started.is_some_and(|at| !container.ready && now.as_second() - at.0.as_second() > START_SECONDS)
+    };
+    let is_pending = status.phase.as_deref() != Some("Running");
+    let is_unready = ours.clone().any(|container| container.name == SIDECAR_CONTAINER && !container.ready);
+    (is_pending || is_unready) && !ours.any(has_failed)
 }
 
 /// A port of a pod, or why there is none.
@@ -217,6 +247,28 @@ mod tests {
             pod("d", json!({}), ready),
         ];
         assert_eq!(in_use(pods.iter()).into_iter().map(name).collect::<Vec<_>>(), ["d", "a"]);
+    }
+
+    #[test]
+    fn a_pod_is_starting_unless_a_container_of_the_mesh_has_failed() {
+        let container = |name: &str, state: Value, ready: bool, restarts: u32| json!({"name": name, "image": "x", "imageID": "", "ready": ready, "restartCount": restarts, "state": state});
+        let since = |time: &str| json!({"running": {"startedAt": format!("2026-01-01T{time}Z")}});
+        let sidecar = |state, ready, restarts| container(injection::SIDECAR_CONTAINER, state, ready, restarts);
+        let no_image = || json!({"waiting": {"reason": "ErrImagePull"}});
+        let cases = [
+            ("not scheduled", "Pending", json!([]), true),
+            ("no image of the application", "Pending", json!([container("app", no_image(), false, 0)]), true),
+            ("a long init container", "Pending", json!([sidecar(since("11:00:00"), true, 0)]), true),
+            ("a new sidecar", "Running", json!([sidecar(since("11:59:50"), false, 0)]), true),
+            ("a sidecar that stays unready", "Pending", json!([sidecar(since("11:50:00"), false, 0)]), false),
+            ("a sidecar that restarts", "Running", json!([sidecar(since("11:59:50"), false, 2)]), false),
+            ("no image of the sidecar", "Pending", json!([sidecar(no_image(), false, 0)]), false),
+            ("started", "Running", json!([sidecar(since("11:59:50"), true, 0)]), false),
+        ];
+        for (name, phase, containers, expected) in cases {
+            let pod = pod("web-1", json!({}), json!({"phase": phase, "initContainerStatuses": containers}));
+            assert_eq!(is_starting(&pod, "2026-01-01T12:00:00Z".parse().expect("a time")), expected, "{name}");
+        }
     }
 
     #[test]

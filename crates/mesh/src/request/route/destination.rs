@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use super::affinity;
 use super::context::Context;
-use super::decision::{RouteDecision, RouteOutcome};
+use super::decision::{RouteDecision, RouteOutcome, Tier};
 use super::lookup::{self, LookupResult, ResolvedService};
 use super::{scope, targets};
 use crate::model::{
-    Balancer, ClientTls, Destination, DestinationRules, HashKey, HashTable, Labels, Protocol, Reason, Resolution,
-    Service, ServiceEntryConfig, TrafficPolicy,
+    Balancer, ClientTls, ClusterName, Denial, Destination, DestinationRules, HashKey, HashTable, Host, Labels,
+    Protocol, Reason, Resolution, Service, ServiceEntryConfig, ServiceName, TrafficPolicy,
 };
 
 /// Points of the hash ring for `sessionAffinity` (Istio's default for consistent hashing).
@@ -56,6 +56,45 @@ pub(super) fn by_default(context: &Context<'_>, resolved: &ResolvedService<'_>, 
         return scope::route_unknown_host(context, decision);
     }
     route_to_service(context, resolved, None, port, decision);
+}
+
+/// Decides for a probe: only the targets in one other cluster, and no route rules, which could answer without that
+/// cluster. A probe reaches nothing that the client could not reach by failover.
+pub(super) fn of_probe(
+    context: &Context<'_>,
+    service: &ServiceName,
+    cluster: &ClusterName,
+    decision: &mut RouteDecision,
+) {
+    let view = context.view;
+    let resolved = match lookup::find(context, &Host::Clusterset(service.clone())) {
+        LookupResult::Service(resolved) if resolved.service.imports.contains_key(cluster) => resolved,
+        _ => {
+            decision.note_missing_service(view, Some(service));
+            return decision.refuse(Reason::UnknownService);
+        }
+    };
+    if !scope::reaches(context, &resolved) {
+        decision.reasons.push(Reason::Note { text: scope::not_listed_message(context) });
+        return decision.refuse(Reason::Denied { denial: Denial::UnknownHost });
+    }
+    by_default(context, &resolved, decision);
+    let tiers = if let RouteOutcome::Forward { tiers } = &decision.outcome { &tiers[..] } else { &[] };
+    let all = tiers.iter().flat_map(|tier| &tier.targets);
+    let targets: Vec<_> = all.filter(|target| target.cluster() == Some(cluster)).cloned().collect();
+    (decision.cross_cluster, decision.affinity) = (None, None);
+    decision.reasons.retain(|reason| match reason {
+        Reason::Remote { cluster: named, .. } | Reason::RemoteUnusable { cluster: named, .. } => named == cluster,
+        Reason::LocalFirst { .. } | Reason::NoLocalEndpoint | Reason::NoEndpoint => false,
+        _ => true,
+    });
+    if !targets.is_empty() {
+        decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets }].into() };
+    } else if view.gateways.is_empty() || view.clusters.get(cluster).is_none_or(|remote| remote.gateways.is_empty()) {
+        decision.refuse(Reason::Denied { denial: Denial::ClusterUnreachable });
+    } else {
+        decision.refuse(Reason::NoEndpoint);
+    }
 }
 
 /// As a user writes it: host, subset, port.

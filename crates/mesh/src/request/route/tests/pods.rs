@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::fixture::{Mesh, cluster, identity, service};
-use crate::model::{GroupKey, Host, ImportPod, Labels, Namespace, View};
+use crate::model::{Denial, GroupKey, Host, ImportPod, Labels, Namespace, View};
 use crate::request::{RouteOutcome, RouteRequest, Target, route};
 
 /// `db` is headless: two pods here, two in west.
@@ -86,4 +86,18 @@ fn without_gateways_or_trust_a_pod_of_another_cluster_is_not_reached() {
 fn a_service_that_is_not_shared_has_no_pods_in_the_clusterset() {
     let view = Mesh::east().private("db", 2).view();
     check(&view, "db-1.east.db.default.svc.clusterset.local", "refused");
+}
+
+#[test]
+fn a_probe_goes_only_to_the_cluster_that_it_names() {
+    let view = Mesh::east().local("db", 2).import("db", "west", 2).import("db", "north", 0).view();
+    check(&view, "_probe.west.db.default.svc.clusterset.local", "west/any");
+    for (name, expected) in
+        [("north", Denial::NoEndpoint), ("south", Denial::NotExported), ("east", Denial::NotExported)]
+    {
+        let host = Host::probe(service("db"), cluster(name));
+        assert_eq!(route(&view, &RouteRequest::to(&host, 9080)).denial(), Some(expected), "{name}");
+    }
+    let (view, host) = (View { gateways: Default::default(), ..view }, Host::probe(service("db"), cluster("west")));
+    assert_eq!(route(&view, &RouteRequest::to(&host, 9080)).denial(), Some(Denial::ClusterUnreachable));
 }

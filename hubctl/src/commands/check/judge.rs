@@ -1,0 +1,152 @@
+//! What a sidecar's route and a probe's response say about the hop to a service in another cluster. Pure.
+
+use hyper::HeaderMap;
+use mesh::model::Denial;
+use serde_json::Value;
+
+use super::probe::Verdict;
+
+/// The header in which a proxy gives its reason for rejecting a request.
+const DENIAL: &str = "x-isthmus-denial";
+
+/// Whether a probe can be sent.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) enum Route {
+    /// It would go to the cluster, and nowhere else.
+    ToCluster,
+    /// The sidecar does not know the host of the probe: the import is missing, or the sidecar is too old for probes.
+    UnknownHost,
+    /// No probe can be sent; this is the result of the row.
+    Settled(Verdict, String),
+}
+
+/// Judges `/debug/explain` of the probe's host.
+pub(super) fn probe_route(explained: &Value) -> Route {
+    let reasons = explained["decision"]["reasons"].as_array().map_or(&[][..], Vec::as_slice);
+    let has = |reason: &str| reasons.iter().any(|found| found["reason"] == reason);
+    let is_hidden = reasons.iter().any(|found| found["denial"] == Denial::UnknownHost.as_str());
+    if target_clusters(explained).next().is_some() {
+        Route::ToCluster
+    } else if has("unknown-service") {
+        Route::UnknownHost
+    } else if is_hidden || (has("no-endpoint") && !has("unknown-port")) {
+        // Pods that are starting or scaled to zero, or configuration that keeps traffic away.
+        Route::Settled(Verdict::Warn, format!("not tested: {}", because(explained)))
+    } else {
+        Route::Settled(Verdict::Fail, because(explained))
+    }
+}
+
+/// Judges `/debug/explain` of the service's ordinary host.
+pub(super) fn ordinary_route(explained: &Value, cluster: &str) -> Route {
+    let (there, elsewhere): (Vec<_>, Vec<_>) = target_clusters(explained).partition(|named| *named == Some(cluster));
+    match (there.is_empty(), elsewhere.is_empty()) {
+        (false, true) => Route::ToCluster,
+        (false, false) => {
+            let why =
+                format!("not tested: another cluster could answer, and this sidecar cannot probe {cluster} alone");
+            Route::Settled(Verdict::Warn, format!("{why}; hint: upgrade the sidecar"))
+        }
+        (true, _) => {
+            Route::Settled(Verdict::Fail, format!("the sidecar has no route to {cluster}: {}", because(explained)))
+        }
+    }
+}
+
+/// The cluster of each target; `None` for the local one.
+fn target_clusters(explained: &Value) -> impl Iterator<Item = Option<&str>> {
+    let tiers = explained["decision"]["outcome"]["tiers"].as_array().into_iter().flatten();
+    tiers.flat_map(|tier| tier["targets"].as_array().into_iter().flatten()).map(|target| target["cluster"].as_str())
+}
+
+fn because(explained: &Value) -> String {
+    let texts = explained["because"].as_array().into_iter().flatten().chain([&explained["error"]]);
+    texts.filter_map(Value::as_str).collect::<Vec<_>>().join("; ")
+}
+
+/// Judges the response to `GET /`. A 404 of the application proves the hop; a denial shows only that the probe is not allowed.
+pub(super) fn response(status: u16, headers: &HeaderMap, body: &str) -> (Verdict, String) {
+    let denial = headers.get(DENIAL).and_then(|value| value.to_str().ok());
+    let is_policy = |denial| matches!(denial, Denial::Policy | Denial::TokenInvalid | Denial::RateLimited);
+    let is_broken = denial.is_some_and(|denial| !Denial::from_wire(denial).is_some_and(is_policy));
+    let seen = format!("HTTP {status}: {}", body.lines().next().or(denial).unwrap_or_default().trim());
+    match status {
+        _ if is_broken => (Verdict::Fail, seen),
+        500.. => (Verdict::Fail, seen),
+        401 | 403 | 407 | 429 => (Verdict::Warn, denied(&seen)),
+        _ if denial.is_some() => (Verdict::Warn, denied(&seen)),
+        _ => (Verdict::Ok, format!("HTTP {status}")),
+    }
+}
+
+/// Judges the response head, its lines joined by `; `, with which a sidecar rejected a CONNECT.
+pub(super) fn refused_connection(head: &str) -> (Verdict, String) {
+    match head.split("; ").find_map(|line| line.strip_prefix(DENIAL)?.strip_prefix(": ")) {
+        Some(denial) if denial == Denial::Policy.as_str() => (Verdict::Warn, denied("the connection was rejected")),
+        denial => (Verdict::Fail, format!("no connection: {}", denial.or(head.split("; ").next()).unwrap_or_default())),
+    }
+}
+
+fn denied(seen: &str) -> String {
+    format!("denied, so the application was not tested: {seen}; hint: `hubctl explain` shows the policy")
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn verdict(route: Route) -> Option<Verdict> {
+        match route {
+            Route::ToCluster => Some(Verdict::Ok),
+            Route::UnknownHost => None,
+            Route::Settled(verdict, _) => Some(verdict),
+        }
+    }
+
+    #[test]
+    fn a_probe_is_sent_only_if_no_other_cluster_can_answer_it() {
+        let to = |targets: Value| json!({"decision": {"outcome": {"tiers": [{"targets": targets}]}}});
+        for (targets, expected) in [
+            (json!([{"cluster": "west"}]), Verdict::Ok),
+            (json!([{"target": "local"}, {"cluster": "west"}]), Verdict::Warn),
+            (json!([{"cluster": "north"}, {"cluster": "west"}]), Verdict::Warn),
+            (json!([{"target": "local"}]), Verdict::Fail),
+            (json!([]), Verdict::Fail),
+        ] {
+            assert_eq!(verdict(ordinary_route(&to(targets.clone()), "west")), Some(expected), "{targets}");
+        }
+    }
+
+    #[test]
+    fn a_service_without_ready_endpoints_is_a_warning_and_a_missing_gateway_a_failure() {
+        for (reason, expected) in [
+            (json!({"reason": "no-endpoint"}), Some(Verdict::Warn)),
+            (json!({"reason": "denied", "denial": "unknown-host"}), Some(Verdict::Warn)),
+            (json!({"reason": "denied", "denial": "cluster-unreachable"}), Some(Verdict::Fail)),
+            (json!({"reason": "denied", "denial": "config-unavailable"}), Some(Verdict::Fail)),
+            (json!({"reason": "unknown-service"}), None),
+        ] {
+            assert_eq!(verdict(probe_route(&json!({"decision": {"reasons": [reason]}}))), expected, "{reason}");
+        }
+    }
+
+    #[test]
+    fn only_a_response_of_the_application_is_ok() {
+        for (status, denial, expected) in [
+            (200, None, Verdict::Ok),
+            (404, None, Verdict::Ok),
+            (403, None, Verdict::Warn),
+            (403, Some("policy"), Verdict::Warn),
+            (401, Some("token-invalid"), Verdict::Warn),
+            (302, Some("policy"), Verdict::Warn),
+            (403, Some("source-mismatch"), Verdict::Fail),
+            (404, Some("no-route"), Verdict::Fail),
+            (503, None, Verdict::Fail),
+        ] {
+            let headers = denial.map(|denial| ("x-isthmus-denial".parse().unwrap(), denial.parse().unwrap()));
+            assert_eq!(response(status, &headers.into_iter().collect(), "").0, expected, "{status} {denial:?}");
+        }
+    }
+}
