@@ -2,6 +2,7 @@
 
 mod changes;
 mod endpoints;
+mod standby;
 mod versions;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
