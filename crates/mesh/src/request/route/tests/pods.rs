@@ -98,6 +98,7 @@ fn a_probe_goes_only_to_the_cluster_that_it_names() {
         let host = Host::probe(service("db"), cluster(name));
         assert_eq!(route(&view, &RouteRequest::to(&host, 9080)).denial(), Some(expected), "{name}");
     }
-    let (view, host) = (View { gateways: Default::default(), ..view }, Host::probe(service("db"), cluster("west")));
+    let (view, host) =
+        (View { gateways: Default::default(), ..view.clone() }, Host::probe(service("db"), cluster("west")));
     assert_eq!(route(&view, &RouteRequest::to(&host, 9080)).denial(), Some(Denial::ClusterUnreachable));
 }
