@@ -85,9 +85,10 @@ pub(super) fn of_probe(
     (decision.cross_cluster, decision.affinity) = (None, None);
     decision.reasons.retain(|reason| match reason {
         Reason::Remote { cluster: named, .. } | Reason::RemoteUnusable { cluster: named, .. } => named == cluster,
-        Reason::LocalFirst { .. } | Reason::NoLocalEndpoint | Reason::NoEndpoint => false,
+        Reason::NoLocalEndpoint | Reason::NoEndpoint => false,
         _ => true,
     });
+    decision.reasons.push(Reason::Note { text: format!("this probe goes only to {cluster}") });
     if !targets.is_empty() {
         decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets }].into() };
     } else if view.gateways.is_empty() || view.clusters.get(cluster).is_none_or(|remote| remote.gateways.is_empty()) {
