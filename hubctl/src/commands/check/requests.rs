@@ -45,8 +45,8 @@ pub(super) fn checks(import: &Import, to: &Cluster) -> Vec<Check> {
         return checks;
     };
     for (port, protocol) in import.ports.iter().copied() {
-        let transport = if protocol == PortProtocol::Udp { "/udp" } else { "" };
-        let hop = format!("{}/{} -> {host}:{port}{transport} in {}", to.name, pod.workload, import.from);
+        let (transport, tested) = if protocol == PortProtocol::Udp { ("/udp", " (route only)") } else { ("", "") };
+        let hop = format!("{}/{} -> {host}:{port}{transport} in {}{tested}", to.name, pod.workload, import.from);
         checks.push(Check::judged(hop, probe(sidecar, (port, protocol)).run()));
     }
     checks
