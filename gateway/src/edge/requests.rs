@@ -12,9 +12,10 @@ use proxy::error::flag;
 use proxy::grpc_web::GrpcWeb;
 use proxy::hbone::Incoming;
 use proxy::listen::{self, AcceptedConnection, Lifecycle};
+use proxy::open_flow::TunnelWatch;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::peers::{self, PeerHandler};
-use proxy::policy_enforcer::{ConnectionRefusal, Refusal};
+use proxy::policy_enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::stream::{BoxFuture, BoxedStream};
 use proxy::{headers, reply, serve};
 use tokio::net::TcpListener;
@@ -41,6 +42,13 @@ impl Edge {
         if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
             record.set_downstream_address(Some(of_connection.source), None);
+            record.error = (why == serve::Http1ParseError::Malformed).then(|| {
+                format!(
+                    "port {} of the Gateway expects HTTP, but the client did not send a valid HTTP request; \
+                     hint: check port.protocol and tls of its server",
+                    of_connection.port
+                )
+            });
             self.recorder.http1_parse_error(record, why);
         }
     }
@@ -104,6 +112,11 @@ impl Edge {
         }
         let response = match self.guard.admit(policy, &connection.facts(remote_ip), &mut request).await {
             Ok(admission) => {
+                if request.headers().contains_key(http::header::UPGRADE) {
+                    let content = FlowContent::tunnel(&request, admission.claims.clone());
+                    let flow = OpenFlow { downstream: connection.facts(remote_ip), port: None, content };
+                    TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(&view, flow));
+                }
                 let policy_verdict = PolicyVerdict { reasons: admission.reasons, audit: admission.audit };
                 let request_context = RequestContext {
                     claims: admission.claims,

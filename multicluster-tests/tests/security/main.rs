@@ -2,9 +2,11 @@
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
+mod agent_outage;
 mod federation;
 mod open_flows;
 mod page;
+mod policy_changes;
 mod revocation;
 mod stolen;
 mod support;

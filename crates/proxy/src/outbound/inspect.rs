@@ -16,6 +16,7 @@ use super::context::{IngressKind, OriginalDestination};
 use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
 use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
+use crate::open_flow::never_denied;
 use crate::sni::{self, SniResult};
 use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
@@ -41,7 +42,7 @@ impl Outbound {
             let handling = Box::pin(self.0.inspect(&mut io, Arc::new(original_dst))).await;
             match handling {
                 Ok(Handling::Http(ingress)) => self.http(Box::new(io), ingress).await,
-                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow)).await,
+                Ok(Handling::Opaque(flow)) => Box::pin(self.0.relay_flow(io, *flow, never_denied())).await,
                 Err(error) => tracing::debug!(%error, "a captured connection failed"),
             }
         })
@@ -143,7 +144,11 @@ impl Engine {
             // For an unknown address the SNI names the server.
             let host = if decision.reasons.contains(&Reason::NotInMesh) { &name } else { &original_dst.host };
             ingress = IngressKind::CapturedWithSni(original_dst.clone(), name.as_str().into());
-            decision = self.decide_connection(&mut view, host, original_dst.port, &ingress).await;
+            let by_name = self.decide_connection(&mut view, host, original_dst.port, &ingress).await;
+            // The address is known to be outside the mesh, whatever the name is.
+            if !by_name.is_host_unanswered() {
+                decision = by_name;
+            }
         }
         Ok(Handling::Opaque(self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await))
     }

@@ -18,6 +18,7 @@ use crate::body;
 use crate::copy::{CopyOutcome, copy_reporting};
 use crate::detect::Rewind;
 use crate::error::{UpstreamError, flag};
+use crate::open_flow::UntilDenied;
 use crate::serve::{self, Http1ParseError};
 use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
 
@@ -29,17 +30,17 @@ pub(super) struct OpaqueFlow {
     pub(super) established: Result<Established, UpstreamError>,
     /// What the server has sent already.
     pub(super) of_server: Bytes,
-    record: Record,
+    pub(super) record: Record,
     decision: RouteDecision,
 }
 
 impl Outbound {
-    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one.
-    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext) -> BoxFuture<'_, ()> {
+    /// Relays one opaque stream that arrived at a gateway, by its SNI if it has one, until it is `denied`.
+    pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext, denied: UntilDenied) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
             let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
-            Box::pin(self.0.relay_flow(io, *flow)).await;
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
     }
 
@@ -58,28 +59,47 @@ impl Outbound {
         io: BoxedStream,
         original_dst: OriginalDestination,
         gateway: &str,
+        denied: UntilDenied,
     ) -> BoxFuture<'_, ()> {
         let client = access::unmeshed(gateway);
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
             let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
             flow.record.unmeshed_client = Some(client);
-            Box::pin(self.0.relay_flow(io, *flow)).await;
+            Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
     }
 
     pub(super) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
-        let (outbound, source) = (self.clone(), ingress.source());
+        let (outbound, of_requests) = (self.clone(), ingress.clone());
         let handle =
-            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), ingress.clone());
+            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), of_requests.clone());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
         if let Some(why) = served.await {
-            self.record_malformed_request(source, why);
+            Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
         }
     }
 }
 
 impl Engine {
+    /// Records bytes that are not a request. They name no host, so the record has the destination that was dialled.
+    async fn record_malformed_stream(&self, ingress: &IngressKind, why: Http1ParseError) {
+        let (mut view, host, port) = (self.view(), ingress.host(), ingress.port());
+        let decision = self.decide_connection(&mut view, &host, port, ingress).await;
+        let mut record = Record::begin(Reporter::Source, "http", authority_of(&host, port));
+        ingress.record_decision(&mut record, &decision);
+        record.source = self.source(&view, ingress);
+        record.set_downstream_address(ingress.source(), None);
+        let service =
+            decision.service.as_ref().and_then(|name| view.services.get(name).or(view.service_entries.get(name)));
+        if let Some((service, port)) = service.and_then(|service| Some((service, service.port(decision.port)?)))
+            && port.protocol.is_http()
+        {
+            record.error = why.port_hint(&service.name.to_string(), port.number, &port.name);
+        }
+        self.config.recorder.http1_parse_error(record, why);
+    }
+
     async fn decide_and_open_flow(&self, io: &mut Rewind<BoxedStream>, ingress: IngressKind) -> Box<OpaqueFlow> {
         let mut view = self.view();
         let decision = self.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
@@ -104,26 +124,26 @@ impl Engine {
         Box::new(OpaqueFlow { established, of_server: Bytes::new(), record, decision })
     }
 
-    /// Records that no connection could be opened for a stream, and resets it.
-    fn record_connect_failure(&self, io: Rewind<BoxedStream>, error: &UpstreamError, mut record: Record) {
-        record.flags = if error.flag == flag::NONE { flag::NO_HEALTHY_UPSTREAM } else { error.flag };
-        record.error = Some(error.message.clone());
-        record.closed_by = ClosedBy::Us;
-        io.abort();
-        drop(io);
+    /// Records that a flow could not be opened.
+    pub(super) fn record_connect_failure(&self, error: &UpstreamError, mut record: Record) {
+        record.set_flow_error(error);
         self.config.recorder.connection_opened(&record);
         self.config.recorder.connection_closed(record);
     }
 
     /// Relays bytes both ways.
-    pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow) {
+    pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow, denied: UntilDenied) {
         let OpaqueFlow { established, of_server, mut record, decision } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
-            Err(error) => return self.record_connect_failure(io, &error, record),
+            Err(error) => {
+                io.abort();
+                drop(io);
+                return self.record_connect_failure(&error, record);
+            }
         };
         record.attempts = attempts;
-        self.relay(io, (connected, of_server), record, &decision).await;
+        self.relay(io, (connected, of_server), record, &decision, denied).await;
         // Until here the target counted as busy.
         drop((chosen, permit));
     }
@@ -134,6 +154,7 @@ impl Engine {
         (connected, first): (Connected, Bytes),
         mut record: Record,
         decision: &RouteDecision,
+        denied: UntilDenied,
     ) {
         let Connected { upstream, server, hold, .. } = connected;
         let mut upstream = Rewind::new(first, upstream);
@@ -142,18 +163,23 @@ impl Engine {
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;
         let idle = idle_timeout(decision);
-        let copy = copy_reporting(&mut io, &mut upstream, idle, report);
+        let copy = copy_reporting(&mut io, &mut upstream, idle, report, denied);
         let outcome = match pool.max_connection_duration {
             None => Some(copy.await),
             Some(most) => tokio::time::timeout(most, copy).await.ok(),
         };
-        if outcome.as_ref().is_none_or(|outcome| outcome.error.is_some()) {
+        if outcome.as_ref().is_none_or(|(outcome, _)| outcome.error.is_some()) {
             upstream.abort();
             io.abort();
         }
         drop((io, upstream, hold));
-        match &outcome {
-            Some(outcome) => note_copy(&mut record, outcome),
+        match outcome {
+            Some((outcome, denied)) => {
+                note_copy(&mut record, &outcome);
+                if let Some(denied) = denied {
+                    denied.record(&mut record);
+                }
+            }
             None => {
                 record.closed_by = ClosedBy::Us;
                 record.error = Some("the connection was open for as long as its policy allows".to_owned());
