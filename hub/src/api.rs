@@ -118,7 +118,7 @@ impl Hub for HubService {
             ttl_ms: u64::try_from(self.node.consensus().settings.lease_ttl.as_millis()).unwrap_or(u64::MAX),
             hub_addresses: self.node.api_addresses(),
             version,
-            quota: Some(self.node.replica().read(|state| quotas::quota_of(state, &cluster))),
+            quota: Some(self.node.replica().read(|state| wire::to_quota(state, &cluster))),
         }))
     }
 

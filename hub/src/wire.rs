@@ -194,3 +194,16 @@ mod tests {
         check(request(4, ["a:1", "a:2", "lb:1", ""]), "advertised_join_address: \"\"");
     }
 }
+
+pub(crate) fn to_quota(state: &hub_state::State, cluster: &ClusterName) -> pb::ClusterQuota {
+    let (used, limit) = (state.usage(cluster), state.quota(cluster));
+    let amounts = |exports: usize, bytes: usize, addresses: usize| {
+        Some(pb::QuotaAmounts { exports: exports as u64, bytes: bytes as u64, addresses: addresses as u64 })
+    };
+    pb::ClusterQuota {
+        cluster: cluster.to_string(),
+        used: amounts(used.exports, used.bytes, used.addresses),
+        limit: amounts(limit.exports, limit.total_bytes, limit.addresses),
+        custom: limit != hub_state::ClusterQuota::CURRENT,
+    }
+}

@@ -261,7 +261,9 @@ fn released_crds_keep_their_fields() {
         for version in crd["spec"]["versions"].as_array().expect("versions") {
             let name = version["name"].as_str().expect("a name");
             found.insert(format!("{name}: served {}", version["served"]));
-            fields(&version["schema"]["openAPIV3Schema"], name, &mut found);
+            // The chart's template gives a version without a schema that of the first.
+            let schema = version.get("schema").unwrap_or(&crd["spec"]["versions"][0]["schema"]);
+            fields(&schema["openAPIV3Schema"], name, &mut found);
         }
         found
     };

@@ -1,20 +1,20 @@
 //! Quotas as operators see and change them.
 
 use api::hub as pb;
-use hub_state::{Action, ClusterQuota, Kind, QuotaOverrides, State};
+use hub_state::{Action, Kind, QuotaOverrides};
 use mesh::model::ClusterName;
 use tonic::Status;
 
 use super::HubService;
 use crate::node::Caller;
-use crate::wire::invalid;
+use crate::wire::{invalid, to_quota};
 
 impl HubService {
     pub(super) async fn quotas(&self) -> Result<pb::ListQuotasResponse, Status> {
         self.node.barrier().await?;
         let quotas = self.node.replica().read(|state| {
             let members = state.of_kind(Kind::Cluster).filter_map(|(key, _)| key.cluster());
-            members.map(|cluster| quota_of(state, cluster)).collect()
+            members.map(|cluster| to_quota(state, cluster)).collect()
         });
         Ok(pb::ListQuotasResponse { quotas })
     }
@@ -30,7 +30,7 @@ impl HubService {
         let action = Action::SetQuota { cluster: cluster.clone(), overrides, reset };
         self.propose_if_supported(caller, action).await?;
         self.node.barrier().await?;
-        Ok(self.node.replica().read(|state| quota_of(state, &cluster)))
+        Ok(self.node.replica().read(|state| to_quota(state, &cluster)))
     }
 
     /// The leader checks the feature level too, but one of an older release could not even read the action.
@@ -39,18 +39,5 @@ impl HubService {
         let checked = self.node.replica().read(|state| state.check_before_proposing(&action));
         checked.map_err(|refusal| crate::wire::refusal_status(&refusal))?;
         self.node.propose(caller.id.to_string(), action).await.map(drop)
-    }
-}
-
-pub(super) fn quota_of(state: &State, cluster: &ClusterName) -> pb::ClusterQuota {
-    let (used, limit) = (state.usage(cluster), state.quota(cluster));
-    let amounts = |exports: usize, bytes: usize, addresses: usize| {
-        Some(pb::QuotaAmounts { exports: exports as u64, bytes: bytes as u64, addresses: addresses as u64 })
-    };
-    pb::ClusterQuota {
-        cluster: cluster.to_string(),
-        used: amounts(used.exports, used.bytes, used.addresses),
-        limit: amounts(limit.exports, limit.total_bytes, limit.addresses),
-        custom: limit != ClusterQuota::CURRENT,
     }
 }
