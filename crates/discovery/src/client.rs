@@ -126,6 +126,7 @@ impl Client {
             subscriptions: Mutex::new(subscriptions),
             subscriptions_changed: Notify::new(),
             lookup_timed_out: AtomicBool::new(false),
+            agent_unavailable: Notify::new(),
             disconnected_at: Mutex::new(Some(Instant::now())),
             cache_age: Mutex::new(cache_age),
         });
@@ -144,7 +145,7 @@ impl Client {
         tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
         let follower = stream::StreamTask {
             session,
-            standby: standby::start(&config.cache_dir, metrics.clone(), shutdown.clone()),
+            standby: standby::start(&config.cache_dir, Arc::clone(&shared), metrics.clone(), shutdown.clone()),
             is_agent_unavailable: false,
             addresses: config.credential.discovery_addresses.clone(),
             credentials: credentials.clone(),

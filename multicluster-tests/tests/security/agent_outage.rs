@@ -113,6 +113,8 @@ async fn hosts_outside_the_mesh_pass_through(scenario: &Scenario, client: &str) 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn first_calls_keep_mtls_and_routes_while_the_agent_is_down() {
     let scenario = Scenario::up(FLEET).await;
+    let saved_copy = || std::fs::read(scenario.fleet.layout.pod("east", "other-1").join("cache/standby.cache")).ok();
+    let saved_at_start = saved_copy();
     scenario.apply("east", ROUTES).await;
     scenario.wait_for_standby_copies("east").await;
     scenario.fleet.signal("east/agent", Signal::KILL).await.unwrap();
@@ -130,14 +132,14 @@ async fn first_calls_keep_mtls_and_routes_while_the_agent_is_down() {
     .await;
 
     step("a restarted sidecar has no certificate, and does not fall back to plain text");
-    scenario.fleet.signal("east/other-1/sidecar", Signal::TERM).await.unwrap();
-    until("it has exited", async || !scenario.fleet.record("east/other-1/sidecar").unwrap().is_alive()).await;
+    until("the copy is saved", async || saved_copy() != saved_at_start).await;
+    scenario.fleet.signal("east/other-1/sidecar", Signal::KILL).await.unwrap();
     scenario.fleet.spawn(&scenario.fleet.process("east/other-1/sidecar").unwrap()).unwrap();
     let admin = scenario.fleet.pod("east/other").unwrap().1.admin();
     until("it listens", async || fleet::http::get(admin, "/healthz", PATIENCE).await.is_ok()).await;
     hosts_outside_the_mesh_pass_through(&scenario, "east/other").await;
     assert_eq!(scenario.get_from("east/other", "http://legacy:9080/", &[]).await.status, 200);
-    let meshed = scenario.get_from("east/other", "http://near:9080/", &[]).await;
+    let meshed = scenario.get_from("east/other", "http://alias:9080/", &[]).await;
     assert!(meshed.status == 503 && meshed.body.contains("certificate"), "{meshed:?}");
 
     step("the agent's changes apply again when it returns");

@@ -52,16 +52,16 @@ impl Cache {
     pub(super) async fn run(self, saved: watch::Receiver<CachedResponses>, shutdown: CancellationToken) {
         let Self { path, node } = self;
         let encode = move |state: &ExportedState| encode(&node, &state.responses(), SystemTime::now());
-        save_changes(path, saved, encode, MIN_WRITE_INTERVAL, shutdown).await;
+        save_changes(path, saved, encode, || tokio::time::sleep(MIN_WRITE_INTERVAL), shutdown).await;
     }
 }
 
-/// Writes each new value to a file, at most once in `interval`, and once more at shutdown.
-pub(super) async fn save_changes<T: Send + Sync + 'static>(
+/// Writes each new value to a file, with a `pause` after each write, and once more at shutdown.
+pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()>>(
     path: PathBuf,
     mut values: watch::Receiver<Arc<T>>,
     encode: impl Fn(&T) -> Vec<u8> + Clone + Send + 'static,
-    interval: Duration,
+    pause: impl Fn() -> P,
     shutdown: CancellationToken,
 ) {
     loop {
@@ -78,7 +78,7 @@ pub(super) async fn save_changes<T: Send + Sync + 'static>(
             Ok(Err(error)) => tracing::warn!(path = %path.display(), %error, "the cache cannot be written"),
             Err(_) => return,
         }
-        shutdown.run_until_cancelled(tokio::time::sleep(interval)).await;
+        shutdown.run_until_cancelled(pause()).await;
     }
 }
 

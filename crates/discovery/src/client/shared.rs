@@ -18,6 +18,8 @@ pub(super) struct Shared {
     pub(super) subscriptions_changed: Notify,
     /// Tells that task that the agent did not answer a lookup in time.
     pub(super) lookup_timed_out: AtomicBool,
+    /// Wakes the task that saves the standby copy.
+    pub(super) agent_unavailable: Notify,
     /// Since when the agent is out of reach; `None` while connected.
     pub(super) disconnected_at: Mutex<Option<Instant>>,
     /// Age of the cache when the client started; added until the first contact.

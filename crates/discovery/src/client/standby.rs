@@ -14,13 +14,14 @@ use tonic::{Code, Status};
 
 use super::cache;
 use super::metrics::Metrics;
+use super::shared::Shared;
 use crate::standby::StandbyCopy;
 use crate::types::NodeId;
 
 /// An encoded [`Update`] with every shard.
 const FILE: &str = "standby.cache";
-/// The file is large and is needed only after a restart, so it is written less often than the discovery cache.
-const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(10);
+/// The file is large and is needed only after a restart without an agent, so it is written rarely while the agent answers.
+const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(300);
 /// The largest update accepted, in bytes.
 const MAX_MESSAGE: usize = 16 * 1024 * 1024;
 
@@ -28,11 +29,22 @@ const MAX_MESSAGE: usize = 16 * 1024 * 1024;
 pub(super) type SharedCopy = watch::Sender<Arc<StandbyCopy>>;
 
 /// Restores the saved copy, and saves every later one until `shutdown`.
-pub(super) fn start(directory: &Path, metrics: Metrics, shutdown: CancellationToken) -> SharedCopy {
+pub(super) fn start(
+    directory: &Path,
+    shared: Arc<Shared>,
+    metrics: Metrics,
+    shutdown: CancellationToken,
+) -> SharedCopy {
     let path = directory.join(FILE);
     let (copy, copies) = watch::channel(Arc::new(restore(&path)));
     let encode = |copy: &StandbyCopy| copy.export().encode_to_vec();
-    tokio::spawn(cache::save_changes(path, copies, encode, MIN_WRITE_INTERVAL, shutdown));
+    let pause = move || {
+        let shared = Arc::clone(&shared);
+        async move {
+            let _elapsed = tokio::time::timeout(MIN_WRITE_INTERVAL, shared.agent_unavailable.notified()).await;
+        }
+    };
+    tokio::spawn(cache::save_changes(path, copies, encode, pause, shutdown));
     tokio::spawn(report(copy.subscribe(), metrics));
     copy
 }

@@ -205,6 +205,7 @@ impl StreamTask {
         requests.extend(missing.into_iter().filter_map(|name| self.session.handle_subscribe(name)));
         self.is_agent_unavailable |= self.shared.lookup_timed_out.swap(false, Ordering::Relaxed);
         if self.is_agent_unavailable {
+            self.shared.agent_unavailable.notify_one();
             self.answer_from_standby();
         }
         requests
