@@ -3,8 +3,8 @@
 
 use bytes::BytesMut;
 use libfuzzer_sys::fuzz_target;
-use proxy::capsule::{CapsuleDecoder, put_capsule};
-use proxy::datagram_protection::{KEYING_MATERIAL_LEN, TlsRole, derive_keys};
+use proxy::udp::capsule::{CapsuleDecoder, put_capsule};
+use proxy::udp::datagram_protection::{KEYING_MATERIAL_LEN, TlsRole, derive_keys};
 
 fuzz_target!(|bytes: &[u8]| {
     let datagrams = |chunk: usize| {

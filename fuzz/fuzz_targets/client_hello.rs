@@ -2,10 +2,10 @@
 #![no_main]
 
 use libfuzzer_sys::fuzz_target;
-use proxy::sni::{self, SniResult};
+use proxy::io::sni::{self, SniResult};
 
 fuzz_target!(|bytes: &[u8]| {
-    let _protocol = proxy::detect::classify(bytes);
+    let _protocol = proxy::io::detect::classify(bytes);
     let whole = sni::parse(bytes);
     // However the packets fall: what is known of a prefix stays true.
     for cut in [bytes.len() / 2, bytes.len().saturating_sub(1)] {

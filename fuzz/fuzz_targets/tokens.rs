@@ -11,5 +11,5 @@ fuzz_target!(|bytes: &[u8]| {
         Some(end) => (&bytes[..end], &bytes[end + 1..]),
         None => (bytes, &b"{}"[..]),
     };
-    let _valid = proxy::policy_enforcer::is_valid_token(&String::from_utf8_lossy(token), keys, NOW);
+    let _valid = proxy::policy::enforcer::is_valid_token(&String::from_utf8_lossy(token), keys, NOW);
 });

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy, accept_tls};
-use proxy::batch::ReadAhead;
+use proxy::io::batch::ReadAhead;
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
 

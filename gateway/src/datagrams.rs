@@ -11,9 +11,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
-use proxy::capsule::{Capsule, CapsuleDecoder, DATAGRAM, put_capsule, put_varint, take_varint};
-use proxy::copy::{CopyOutcome, Side};
-use proxy::drop_oldest::DropOldestQueue;
+use proxy::io::copy::{CopyOutcome, Side};
+use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, put_capsule, put_varint, take_varint};
+use proxy::udp::drop_oldest::DropOldestQueue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio_util::task::AbortOnDropHandle;
 

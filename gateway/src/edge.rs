@@ -24,13 +24,13 @@ use mesh::model::{Namespace, ServiceName, View};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
-use proxy::access::Recorder;
-use proxy::listen::{Lifecycle, ListenerLimits};
-use proxy::metrics::Metrics;
+use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
-use proxy::policy_enforcer::{PolicyEnforcer, Reauthorizer};
-use proxy::resolve::{Resolve, ShimResolver, SystemResolver};
+use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
+use proxy::records::access::Recorder;
+use proxy::records::metrics::Metrics;
 use proxy::tls::ServerConfigs;
+use proxy::transport::resolve::{Resolve, ShimResolver, SystemResolver};
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
 use tokio::sync::{Semaphore, watch};
 
@@ -172,7 +172,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         views: client.view(),
         credentials: client.credentials(),
         resolver: resolver(listen_config.dns)?,
-        recorder: Recorder::new(metrics, proxy::access::log_sink(log, client.view())),
+        recorder: Recorder::new(metrics, proxy::records::access::log_sink(log, client.view())),
         life: life.clone(),
         namespace: workload.namespace().clone(),
         bind: listen_config.bind,

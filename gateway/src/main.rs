@@ -25,7 +25,7 @@ fn main() -> ExitCode {
 fn run(arguments: Arguments) -> anyhow::Result<()> {
     telemetry::init_logging("gateway");
     telemetry::raise_descriptor_limit();
-    proxy::batch::raise_trim_threshold();
+    proxy::io::batch::raise_trim_threshold();
     identity::install_crypto();
     let mut config = gateway::Config::load(&arguments.config)?;
     if let Some(name) = arguments.name {

@@ -10,10 +10,10 @@ use discovery::{Client, ClientConfig, Role};
 use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE, TrustDomain, View};
-use proxy::access::Recorder;
-use proxy::listen::Lifecycle;
+use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
-use proxy::resolve::SystemResolver;
+use proxy::records::access::Recorder;
+use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
 use serde_json::json;
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
@@ -116,7 +116,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let views = parts.view.clone();
     let current_view = move || Arc::clone(&views.borrow());
     let context = Arc::new(Context {
-        export_changes: proxy::open_flow::relevant_changes(
+        export_changes: proxy::policy::open_flow::relevant_changes(
             parts.view.clone(),
             current_view,
             mesh::transport::exports_differ,
@@ -153,7 +153,7 @@ fn start_unmeshed_engines(
     parts: &GatewayComponents,
     bind: IpAddr,
 ) -> (Arc<UnmeshedServers>, Arc<UnmeshedClientListeners>) {
-    let metrics = proxy::metrics::Metrics::default();
+    let metrics = proxy::records::metrics::Metrics::default();
     metrics.register(&parts.registry);
     let access = parts.access.clone();
     let recorder = Recorder::new(metrics, move |record| access.record(record));

@@ -11,10 +11,10 @@ use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
 use mesh::transport::TunnelMode;
-use proxy::batch::ReadAhead;
-use proxy::copy::{Side, copy_bidirectional};
-use proxy::hbone::{self, H2Io, H2Reader, Incoming, Responder};
-use proxy::tunnel;
+use proxy::io::batch::ReadAhead;
+use proxy::io::copy::{Side, copy_bidirectional};
+use proxy::transport::hbone::{self, H2Io, H2Reader, Incoming, Responder};
+use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 use tokio::net::{TcpListener, TcpStream};
 

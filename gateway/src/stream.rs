@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use mesh::transport::{DecayingByteCount, FlowClass, StalledFlow, Transport, stalled_to_reset};
-use proxy::copy::ChunkStream;
-use proxy::hbone::H2Io;
+use proxy::io::copy::ChunkStream;
+use proxy::transport::hbone::H2Io;
 use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;

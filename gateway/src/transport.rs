@@ -17,7 +17,7 @@ use loss_probing::LossProbing;
 use mesh::model::TrustDomain;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
-use proxy::hbone;
+use proxy::transport::hbone;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
 use quinn::{
     AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, IdleTimeout,

@@ -9,9 +9,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use mesh::model::{Denial, ServiceName, View};
-use proxy::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
-use proxy::open_flow::UntilDenied;
+use proxy::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
 use proxy::outbound::{OriginalDestination, Outbound};
+use proxy::policy::open_flow::UntilDenied;
 use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::watch;

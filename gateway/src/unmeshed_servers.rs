@@ -12,11 +12,11 @@ use dial::Dialer;
 use identity::Credentials;
 use mesh::model::{Denial, Namespace, Protocol, SpiffeId, View};
 use mesh::transport::EndpointCandidate;
-use proxy::access::{self, Recorder};
 use proxy::inbound::{AppPort, Inbound, InboundConfig};
-use proxy::listen::{Lifecycle, ListenerLimits};
+use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound};
-use proxy::policy_enforcer::PolicyEnforcer;
+use proxy::policy::enforcer::PolicyEnforcer;
+use proxy::records::access::{self, Recorder};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

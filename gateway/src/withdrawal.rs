@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use mesh::model::{Denial, Reason, View};
-use proxy::open_flow::{FlowDenial, GRACE, UntilDenied};
+use proxy::policy::open_flow::{FlowDenial, GRACE, UntilDenied};
 use tokio::sync::watch;
 
 /// Resolves when `denial` has found a reason before and after the grace period. It is evaluated at the start, and at each

@@ -9,7 +9,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use dial::Dialer;
-use proxy::listen::Lifecycle;
+use proxy::io::listen::Lifecycle;
 use proxy::outbound::{OriginalDestination, Outbound};
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpStream, UdpSocket};

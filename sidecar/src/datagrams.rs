@@ -10,7 +10,7 @@ use dial::Dialer;
 use nix::sys::socket::{
     ControlMessageOwned, MsgFlags, SockaddrIn, SockaddrIn6, SockaddrStorage, recvmsg, setsockopt, sockaddr_in6, sockopt,
 };
-use proxy::listen::Lifecycle;
+use proxy::io::listen::Lifecycle;
 use proxy::outbound::{OriginalDestination, Outbound};
 use socket2::{Domain, Protocol, Socket, Type};
 use tokio::io::Interest;

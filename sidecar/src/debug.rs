@@ -2,9 +2,9 @@
 
 use discovery::Client;
 use mesh::request::PortScope;
-use proxy::debug::{self, DebugRequest, to_json};
 use proxy::inbound::Inbound;
 use proxy::outbound::Outbound;
+use proxy::outbound::debug::{self, DebugRequest, to_json};
 use serde_json::{Value, json};
 use telemetry::{Admin, Query, Readiness, Registry};
 

@@ -6,12 +6,12 @@ use std::net::{IpAddr, SocketAddr};
 
 use http::{Method, Request, Response, StatusCode, Version};
 use hyper::body::Incoming;
-use proxy::body::{self, Body};
-use proxy::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use proxy::http::body::{self, Body};
+use proxy::http::reply;
+use proxy::http::serve::{Handler, serve, upgraded_stream};
+use proxy::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use proxy::io::stream::BoxFuture;
 use proxy::outbound::{OriginalDestination, Outbound};
-use proxy::reply;
-use proxy::serve::{Handler, serve, upgraded_stream};
-use proxy::stream::BoxFuture;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::association::Association;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use proxy::outbound::{OriginalDestination, Outbound};
-use proxy::udp::{Deliver, QUEUE_CAPACITY};
+use proxy::udp::flow::{Deliver, QUEUE_CAPACITY};
 use tokio::sync::mpsc::{self, error::TrySendError};
 use tokio::task::JoinSet;
 use tokio::time::Instant;

@@ -63,7 +63,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     let config = arguments.config.context("--config is needed")?;
     telemetry::init_logging("sidecar");
     telemetry::raise_descriptor_limit();
-    proxy::batch::raise_trim_threshold();
+    proxy::io::batch::raise_trim_threshold();
     identity::install_crypto();
     let mut config = sidecar::Config::load(&config)?;
     config.bind = arguments.bind.unwrap_or(config.bind);

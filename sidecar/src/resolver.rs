@@ -1,3 +1,3 @@
 //! Hosts outside the mesh, resolved by the cluster's DNS shim.
 
-pub use proxy::resolve::ShimResolver;
+pub use proxy::transport::resolve::ShimResolver;

@@ -4,9 +4,9 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use proxy::inbound::Inbound;
-use proxy::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use proxy::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use proxy::io::stream::AbortableStream as _;
 use proxy::outbound::{OriginalDestination, Outbound};
-use proxy::stream::AbortableStream as _;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpListener, TcpStream};
 

@@ -4,9 +4,9 @@ use http::{HeaderMap, StatusCode};
 use mesh::model::Denial;
 use mesh::request::Failure;
 
-use crate::body::chain;
-use crate::hbone::{RequestError, ResponseError};
-use crate::headers::DENIAL;
+use crate::http::body::chain;
+use crate::http::headers::DENIAL;
+use crate::transport::hbone::{RequestError, ResponseError};
 
 /// Istio's and Envoy's response flags, the ones that can happen here.
 pub mod flag {

@@ -22,16 +22,16 @@ use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, SpiffeId, View, W
 use mesh::request::{InboundDecision, InboundPeer, PortScope};
 use tokio::net::TcpListener;
 
-use crate::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
-use crate::circuit_breaker::CircuitBreaker;
-use crate::headers;
-use crate::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
-use crate::open_flow::UntilDenied;
+use crate::http::headers;
+use crate::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use crate::io::stream::{BoxFuture, Io};
 use crate::outbound::Directory;
 use crate::per_view::PerView;
-use crate::policy_enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
-use crate::pool::plain::PlainPool;
-use crate::stream::{BoxFuture, Io};
+use crate::policy::circuit_breaker::CircuitBreaker;
+use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
+use crate::policy::open_flow::UntilDenied;
+use crate::records::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
+use crate::transport::pool::plain::PlainPool;
 use plain_text::PlainTextClients;
 pub use plain_text::{PlainTextClient, PlainTextReport};
 

@@ -3,7 +3,7 @@
 //! What it is: the thin shell around the pure decisions of `mesh`. An [`outbound`] engine forwards what a workload
 //! sends (HTTP per request, everything else per connection) to a sidecar of the local cluster or, through a local
 //! gateway, of another cluster; an [`inbound`] engine terminates mutual TLS in front of a workload. Every hop makes one
-//! `mesh` decision, acts on it and records it in [`access`] and [`metrics`].
+//! `mesh` decision, acts on it and records it in [`records`].
 //!
 //! What it is not: it knows no hub, no Kubernetes and no capture. It is given streams, and watches views and
 //! credentials through plain handles.
@@ -14,88 +14,20 @@
 //! client's. **Invariant:** nothing here grows with the size of the mesh, only with what the workload connects to;
 //! every pool, buffer and label set has a bound.
 //!
-//! Start reading at [`outbound`].
+//! The engines use [`policy`], [`records`] and [`transport`]; those use [`mod@http`], [`udp`] and [`tls`]; and all of
+//! them use [`io`]. Start reading at [`outbound`].
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
-pub mod outbound;
-
-pub mod inbound;
-
-pub mod policy_enforcer;
-
-pub mod open_flow;
-
-pub mod listen;
-
-pub mod serve;
-
-pub mod tls;
-
-pub mod peers;
-
-pub mod debug;
-
-pub mod batch;
-
-mod circuit_breaker;
-
-mod delegate;
-
-mod per_view;
-
-pub mod when_woken;
-
-pub mod workers;
-
-pub mod detect;
-
-pub mod sni;
-
-pub mod body;
-
-mod h2body;
-
-mod framing;
-
-pub mod target;
-
-mod unpooled;
-
-pub mod headers;
-
 pub mod error;
-
-pub mod reply;
-
-pub mod grpc_web;
-
-mod upgrade;
-
-pub mod resolve;
-
-pub mod pool;
-
-pub mod balance;
-
-pub mod hbone;
-
-pub mod tunnel;
-
-pub mod capsule;
-
-pub mod drop_oldest;
-
-pub mod datagram_protection;
-
-pub mod side_channel;
-
+pub mod http;
+pub mod inbound;
+pub mod io;
+pub mod outbound;
+pub mod policy;
+pub mod records;
+pub mod tls;
+pub mod transport;
 pub mod udp;
 
-pub mod stream;
-
-pub mod copy;
-
-pub mod access;
-
-pub mod metrics;
+mod per_view;

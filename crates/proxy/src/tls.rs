@@ -20,8 +20,8 @@ pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
 pub use subject_alt_names::client_cert_header;
 
-use crate::copy::ChunkStream;
-use crate::stream::AbortableStream;
+use crate::io::copy::ChunkStream;
+use crate::io::stream::AbortableStream;
 
 impl<T: ChunkStream> ChunkStream for tokio_rustls::server::TlsStream<T> {}
 

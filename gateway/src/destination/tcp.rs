@@ -5,8 +5,8 @@ use std::sync::Arc;
 use http::{Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::transport::Transport;
-use proxy::batch::ReadAhead;
-use proxy::hbone::{self, Incoming};
+use proxy::io::batch::ReadAhead;
+use proxy::transport::hbone::{self, Incoming};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
 

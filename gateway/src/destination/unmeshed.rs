@@ -10,10 +10,10 @@ use std::time::Instant;
 use api::tunnel::Accepted;
 use mesh::model::{Denial, View};
 use mesh::transport::{EndpointCandidate, TunnelRequest};
-use proxy::access::unmeshed;
 use proxy::inbound::Inbound;
-use proxy::open_flow::UntilDenied;
-use proxy::when_woken::when_woken;
+use proxy::io::when_woken::when_woken;
+use proxy::policy::open_flow::UntilDenied;
+use proxy::records::access::unmeshed;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::{dial, write_reply};

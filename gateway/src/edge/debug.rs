@@ -4,7 +4,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
 use mesh::model::{Listener, ServerProtocol, ServerTlsMode};
-use proxy::debug::{self, DebugRequest, to_json};
+use proxy::outbound::debug::{self, DebugRequest, to_json};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use serde_json::{Value, json};
 use telemetry::{Admin, Query};

@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use discovery::{Client, ResourcePresence};
 use mesh::model::{ServiceName, View};
+use proxy::io::stream::BoxFuture;
 use proxy::outbound::{Directory, Lookup};
-use proxy::stream::BoxFuture;
 use tokio::sync::watch;
 
 /// The discovery client, as the engine sees it.

@@ -6,7 +6,7 @@ use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use mesh::model::{Listener, View};
-use proxy::listen::{Lifecycle, accept};
+use proxy::io::listen::{Lifecycle, accept};
 use serde::Serialize;
 use telemetry::ReadyBlock;
 use tokio::net::TcpListener;

@@ -6,18 +6,20 @@ use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Listener, Reason, ServerProtocol, ServerTlsMode, View};
 use mesh::request::{HeadRules, HttpRequest, InboundPeer, PortScope};
-use proxy::access::{ClosedBy, Record, Reporter, WorkloadMetadata};
-use proxy::body::{self, Body, TrackedBody};
 use proxy::error::flag;
-use proxy::grpc_web::GrpcWeb;
-use proxy::hbone::Incoming;
-use proxy::listen::{self, AcceptedConnection, Lifecycle};
-use proxy::open_flow::TunnelWatch;
+use proxy::http::body::{self, Body, TrackedBody};
+use proxy::http::grpc_web::GrpcWeb;
+use proxy::http::headers;
+use proxy::http::reply;
+use proxy::http::serve;
+use proxy::io::listen::{self, AcceptedConnection, Lifecycle};
+use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{PolicyVerdict, RequestContext};
-use proxy::peers::{self, PeerHandler};
-use proxy::policy_enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
-use proxy::stream::{BoxFuture, BoxedStream};
-use proxy::{headers, reply, serve};
+use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
+use proxy::policy::open_flow::TunnelWatch;
+use proxy::records::access::{ClosedBy, Record, Reporter, WorkloadMetadata};
+use proxy::transport::hbone::Incoming;
+use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
 use super::connection::{ConnectionInfo, listener};
@@ -262,7 +264,7 @@ impl PeerHandler for MeshConnection {
         peer: Arc<PeerIdentity>,
     ) -> BoxFuture<'static, Response<Body>> {
         Box::pin(async move {
-            proxy::target::read_headers(&mut request);
+            proxy::http::target::read_headers(&mut request);
             let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
             match port.and_then(|port| self.connection_info(&self.edge.view(), port, peer)) {

@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::model::{Labels, MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
-use proxy::access::Recorder;
-use proxy::hbone::H2Io;
-use proxy::listen::Lifecycle;
-use proxy::metrics::Metrics;
-use proxy::resolve::SystemResolver;
+use proxy::io::listen::Lifecycle;
+use proxy::records::access::Recorder;
+use proxy::records::metrics::Metrics;
 use proxy::tls::TlsOriginator;
+use proxy::transport::hbone::H2Io;
+use proxy::transport::resolve::SystemResolver;
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use serde_json::{Value, json};
 use telemetry::{Readiness, Registry};

@@ -5,7 +5,7 @@ use std::time::Instant;
 use api::tunnel::{Header, Reply, reply};
 use mesh::model::{Namespace, ServiceName};
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::tunnel;
+use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 
 use super::{Connection, PathsContext, Target};

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use identity::{PeerIdentity, PeerPolicy, connect_tls};
 use mesh::model::TrustDomain;
-use proxy::batch::ReadAhead;
-use proxy::hbone::{H2Io, HboneConnection};
+use proxy::io::batch::ReadAhead;
+use proxy::transport::hbone::{H2Io, HboneConnection};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 

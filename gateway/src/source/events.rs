@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::tunnel::PathEvent;
-use proxy::hbone::Incoming;
-use proxy::tunnel::encode_event;
+use proxy::transport::hbone::Incoming;
+use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
 
 use crate::context::Context;

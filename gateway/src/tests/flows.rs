@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use api::tunnel::{Reply, reply};
 use mesh::transport::{TunnelMode, TunnelRequest};
-use proxy::hbone::Connecting;
-use proxy::tunnel::{self, EventDecoder};
+use proxy::transport::hbone::Connecting;
+use proxy::transport::tunnel::{self, EventDecoder};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpListener;
 
@@ -126,7 +126,7 @@ async fn a_reset_stays_a_reset() {
     io.write_all(b"x").await.unwrap();
     let (mut stream, _) = listener.accept().await.unwrap();
     stream.read_u8().await.unwrap();
-    proxy::copy::abort_tcp(&stream);
+    proxy::io::copy::abort_tcp(&stream);
     drop(stream);
     let error = io.read_u8().await.unwrap_err();
     assert_eq!(error.kind(), std::io::ErrorKind::ConnectionReset);

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, Header, Mode};
-use proxy::tunnel;
+use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::UdpSocket;
 

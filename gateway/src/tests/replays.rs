@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use api::tunnel::{Accepted, Header, Mode};
 use identity::PeerPolicy;
-use proxy::tunnel;
+use proxy::transport::tunnel;
 use tokio::io::AsyncReadExt;
 
 use super::world::*;

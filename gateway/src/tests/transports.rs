@@ -5,8 +5,8 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::{Reply, reply};
 use mesh::transport::Transport;
-use proxy::hbone::{Connecting, H2Io, HboneConnection, ResponseError};
-use proxy::tunnel;
+use proxy::transport::hbone::{Connecting, H2Io, HboneConnection, ResponseError};
+use proxy::transport::tunnel;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::health::until_usable;

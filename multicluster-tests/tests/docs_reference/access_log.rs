@@ -66,8 +66,8 @@ Why a proxy refused a request or flow: `result` of a flow, and `denial` in the r
 
 /// The files that define the log.
 const FILES: [&str; 4] = [
-    "crates/proxy/src/access/record.rs",
-    "crates/proxy/src/access/workload_metadata.rs",
+    "crates/proxy/src/records/access/record.rs",
+    "crates/proxy/src/records/access/workload_metadata.rs",
     "gateway/src/record.rs",
     "crates/mesh/src/model/reason.rs",
 ];

@@ -39,8 +39,8 @@ const SECTIONS: [Section; 8] = [
                        only\nconnections of [unmeshed workloads](unmeshed.md). After 1000 label sets in a process, new ones have `unknown` in \
                        all labels that identify\nclient or server.",
         files: &[
-            "crates/proxy/src/metrics.rs",
-            "crates/proxy/src/metrics/policy.rs",
+            "crates/proxy/src/records/metrics.rs",
+            "crates/proxy/src/records/metrics/policy.rs",
             "crates/telemetry/src/access_log.rs",
         ],
     },

@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use fleet::network::NODE_ADDRESS;
 use fleet::plan::{ClusterPlan, Plan, port};
-use proxy::capsule::TLS_CAPSULE_FIRST_BYTE;
+use proxy::udp::capsule::TLS_CAPSULE_FIRST_BYTE;
 
 use super::capture::Captured;
 use super::packet::{End, Frame, Packet, parse};

@@ -14,8 +14,8 @@ use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{ClusterCa, Credentials, PeerPolicy, TrustBundles, connect_tls};
 use mesh::model::SpiffeId;
 use multicluster_tests::{Scenario, run_in_namespace, step, with_netns_fleet};
-use proxy::hbone::{HboneConnection, Settings};
-use proxy::tunnel::{read_frame, to_frame};
+use proxy::transport::hbone::{HboneConnection, Settings};
+use proxy::transport::tunnel::{read_frame, to_frame};
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, join};
 use tokio::net::TcpStream;
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use proxy::capsule::{Capsule, CapsuleDecoder, DATAGRAM, TLS};
+use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, TLS};
 
 use super::packet::{End, Packet, Segment};
 

@@ -6,13 +6,13 @@ use std::time::{Duration, Instant};
 
 use dial::Dialer;
 use mesh::model::Namespace;
-use proxy::access::Recorder;
 use proxy::inbound::{Application, Inbound, InboundConfig};
-use proxy::listen::{Lifecycle, ListenerLimits};
-use proxy::metrics::Metrics;
+use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Outbound, OutboundConfig};
-use proxy::policy_enforcer::PolicyEnforcer;
-use proxy::resolve::SystemResolver;
+use proxy::policy::enforcer::PolicyEnforcer;
+use proxy::records::access::Recorder;
+use proxy::records::metrics::Metrics;
+use proxy::transport::resolve::SystemResolver;
 use sidecar::{TransparentProxy, listen_on_all_addresses};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};

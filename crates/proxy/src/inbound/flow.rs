@@ -12,21 +12,21 @@ use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
-use crate::access::{ClosedBy, Record};
-use crate::body;
-use crate::circuit_breaker::Permit;
-use crate::copy::copy_reporting;
-use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
 use crate::error::flag;
-use crate::hbone::Incoming;
-use crate::headers::DENIAL;
-use crate::listen::AcceptedConnection;
-use crate::open_flow::{GRACE, UntilDenied};
+use crate::http::body;
+use crate::http::headers::DENIAL;
+use crate::http::serve;
+use crate::io::copy::copy_reporting;
+use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
+use crate::io::listen::AcceptedConnection;
+use crate::io::stream::{AbortableStream, BoxedStream};
+use crate::io::when_woken::when_woken;
 use crate::outbound::note_copy;
-use crate::policy_enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
-use crate::serve;
-use crate::stream::{AbortableStream, BoxedStream};
-use crate::when_woken::when_woken;
+use crate::policy::circuit_breaker::Permit;
+use crate::policy::enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
+use crate::policy::open_flow::{GRACE, UntilDenied};
+use crate::records::access::{ClosedBy, Record};
+use crate::transport::hbone::Incoming;
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {

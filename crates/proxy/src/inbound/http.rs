@@ -12,16 +12,18 @@ use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View}
 use mesh::request::{Failure, HeadRules};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
-use crate::access::{ClosedBy, OpenRecord, Record, Reporter};
-use crate::body::{self, Body, BodyEnd, Oversize, TrackedBody};
-use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
-use crate::open_flow::TunnelWatch;
-use crate::policy_enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
-use crate::pool::plain::UpstreamProtocol;
-use crate::stream::BoxFuture;
-use crate::upgrade::{self, Switch, Upgrade};
-use crate::{headers, reply, target};
+use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
+use crate::http::headers;
+use crate::http::reply;
+use crate::http::target;
+use crate::http::upgrade::{self, Switch, Upgrade};
+use crate::io::stream::BoxFuture;
+use crate::policy::circuit_breaker::Permit;
+use crate::policy::enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
+use crate::policy::open_flow::TunnelWatch;
+use crate::records::access::{ClosedBy, OpenRecord, Record, Reporter};
+use crate::transport::pool::plain::UpstreamProtocol;
 
 /// Ports whose name begins so belong to a forward proxy.
 const FORWARD_PROXY_PORT: &str = "http-proxy";

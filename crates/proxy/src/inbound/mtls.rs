@@ -12,19 +12,19 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite};
 use tokio::time::timeout;
 
 use super::{Caller, CallerIdentity, Engine};
-use crate::batch::ReadAhead;
-use crate::body::chain;
-use crate::capsule::TLS_CAPSULE_FIRST_BYTE;
-use crate::datagram_protection::TlsRole;
-use crate::detect::Rewind;
-use crate::h2body;
-use crate::hbone::{self, Incoming, Settings};
-use crate::listen::AcceptedConnection;
-use crate::pool::http::END_GRACE;
-use crate::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
-use crate::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
-use crate::stream::BoxedIo;
-use crate::when_woken::when_woken;
+use crate::http::body::chain;
+use crate::http::h2body;
+use crate::http::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
+use crate::io::batch::ReadAhead;
+use crate::io::detect::Rewind;
+use crate::io::listen::AcceptedConnection;
+use crate::io::stream::BoxedIo;
+use crate::io::when_woken::when_woken;
+use crate::transport::hbone::{self, Incoming, Settings};
+use crate::transport::pool::http::END_GRACE;
+use crate::udp::capsule::TLS_CAPSULE_FIRST_BYTE;
+use crate::udp::datagram_protection::TlsRole;
+use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
 
 /// How long a connection to a terminating pod takes new requests. Meanwhile gateways learn to pick another pod for the next.
 const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
@@ -133,7 +133,7 @@ impl Engine {
         if incoming.request.method() == Method::CONNECT {
             return Box::pin(engine.serve_connect(incoming, caller));
         }
-        crate::target::read_headers(&mut incoming.request);
+        crate::http::target::read_headers(&mut incoming.request);
         Box::pin(h2body::serve(incoming, move |request| engine.serve_request(request, &caller, None)))
     }
 }

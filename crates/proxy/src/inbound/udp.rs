@@ -7,15 +7,15 @@ use tokio::net::UdpSocket;
 
 use super::flow::{InboundConnection, refuse_connect};
 use super::{Caller, Engine};
-use crate::access::{ClosedBy, Record};
-use crate::copy::CopyProgress;
 use crate::error::flag;
-use crate::hbone::{self, Incoming};
-use crate::open_flow::UntilDenied;
-use crate::policy_enforcer::FlowContent;
-use crate::side_channel::DatagramChannel;
-use crate::udp::{self, DatagramCounters, FlowEnd, LocalEndpoint};
-use crate::when_woken::when_woken;
+use crate::io::copy::CopyProgress;
+use crate::io::when_woken::when_woken;
+use crate::policy::enforcer::FlowContent;
+use crate::policy::open_flow::UntilDenied;
+use crate::records::access::{ClosedBy, Record};
+use crate::transport::hbone::{self, Incoming};
+use crate::udp::flow::{self, DatagramCounters, FlowEnd, LocalEndpoint};
+use crate::udp::side_channel::DatagramChannel;
 
 impl Engine {
     /// Serves one flow. Everything is decided before it is accepted, so that its peer gets the reason of a refusal.
@@ -84,9 +84,9 @@ impl Engine {
         let relay = async {
             match datagrams {
                 Some(mut datagrams) => {
-                    udp::relay_protected(&mut local, (io, &mut datagrams), udp::IDLE, &counts, report).await
+                    flow::relay_protected(&mut local, (io, &mut datagrams), flow::IDLE, &counts, report).await
                 }
-                None => udp::relay(&mut local, io, udp::IDLE, &counts, report).await,
+                None => flow::relay(&mut local, io, flow::IDLE, &counts, report).await,
             }
         };
         let end = tokio::select! {

@@ -12,10 +12,10 @@ use tokio::time::Instant;
 use super::destinations::{Destination, OutlierContext};
 use super::spillover::{HealthView, InFlightGuard};
 use super::{Engine, TargetKey};
-use crate::balance::LoadGuard;
-use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
-use crate::metrics::{MetricEvent, Metrics};
+use crate::policy::circuit_breaker::Permit;
+use crate::records::metrics::{MetricEvent, Metrics};
+use crate::transport::balance::LoadGuard;
 
 /// The attempts at one request or connection.
 pub(super) struct Attempts<'a> {
@@ -168,7 +168,7 @@ impl<'a> Attempts<'a> {
     }
 
     pub(super) fn count(&self, event: MetricEvent) {
-        let service = self.decision.service.as_ref().map(crate::access::host_of).unwrap_or_default();
+        let service = self.decision.service.as_ref().map(crate::records::access::host_of).unwrap_or_default();
         self.engine.config.recorder.metrics.policy_event(event, &service);
     }
 

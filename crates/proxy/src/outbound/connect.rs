@@ -10,17 +10,17 @@ use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
 use super::exchange::{Origin, server_party, unmeshed_server_label};
 use super::{Engine, remote_key};
-use crate::access::{Party, Server};
-use crate::body::chain;
-use crate::circuit_breaker::Permit;
 use crate::error::UpstreamError;
-use crate::hbone::{H2Io, HboneConnection, Settings};
-use crate::metrics::MetricEvent;
-use crate::pool::dial::{self, LocalKey};
-use crate::pool::expiry::end_with_identity;
-use crate::pool::origin::{self, DialTarget};
-use crate::side_channel::DatagramChannel;
-use crate::stream::BoxedStream;
+use crate::http::body::chain;
+use crate::io::stream::BoxedStream;
+use crate::policy::circuit_breaker::Permit;
+use crate::records::access::{Party, Server};
+use crate::records::metrics::MetricEvent;
+use crate::transport::hbone::{H2Io, HboneConnection, Settings};
+use crate::transport::pool::dial::{self, LocalKey};
+use crate::transport::pool::expiry::end_with_identity;
+use crate::transport::pool::origin::{self, DialTarget};
+use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
 pub(super) struct Connected {
@@ -283,7 +283,7 @@ fn abort_on_identity_expiry(
     let (credentials, hbone) = (engine.config.credentials.clone(), hbone.clone());
     tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async move {
         let reason = credentials.wait_for_expiry(&peer).await;
-        tokio::time::sleep(reason.grace_period(crate::pool::http::END_GRACE)).await;
+        tokio::time::sleep(reason.grace_period(crate::transport::pool::http::END_GRACE)).await;
         hbone.abort();
     }))
 }

@@ -10,7 +10,7 @@ use mesh::model::{Reason, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
 use serde::Serialize;
 
-use crate::access::Record;
+use crate::records::access::Record;
 
 /// What a gateway knows about a connection that it accepted.
 #[derive(Debug, Clone)]

@@ -13,18 +13,18 @@ use super::context::{IngressKind, OriginalDestination};
 use super::exchange::Origin;
 use super::stream::authority_of;
 use super::{Engine, Outbound};
-use crate::access::{ClosedBy, Record, Reporter, Server};
-use crate::copy::CopyProgress;
 use crate::error::UpstreamError;
-use crate::stream::BoxFuture;
-use crate::udp::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
+use crate::io::copy::CopyProgress;
+use crate::io::stream::BoxFuture;
+use crate::records::access::{ClosedBy, Record, Reporter, Server};
+use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 
 /// How long datagrams to a refused destination are dropped before the next attempt, so that a flood of them causes no flood
 /// of attempts.
 const REFUSED_FOR: Duration = Duration::from_secs(1);
 
 impl Outbound {
-    /// Relays the datagrams of one flow until `from` closes, the server ends it, or none is relayed for [`udp::IDLE`]. When
+    /// Relays the datagrams of one flow until `from` closes, the server ends it, or none is relayed for [`flow::IDLE`]. When
     /// it returns, `from` is closed: a later datagram begins another flow.
     pub fn datagrams(
         &self,
@@ -75,9 +75,9 @@ impl Engine {
         };
         let end = match datagrams {
             Some(mut datagrams) => {
-                udp::relay_protected(local, (upstream, &mut datagrams), udp::IDLE, &counts, report).await
+                flow::relay_protected(local, (upstream, &mut datagrams), flow::IDLE, &counts, report).await
             }
-            None => udp::relay(local, upstream, udp::IDLE, &counts, report).await,
+            None => flow::relay(local, upstream, flow::IDLE, &counts, report).await,
         };
         drop(hold);
         record.bytes_received = counts.sent_bytes();
@@ -109,7 +109,7 @@ impl Engine {
             .map_err(|error| UpstreamError::connect(format!("{address}: {error}")))?;
         let (local, remote) = tokio::io::duplex(64 * 1024);
         let relaying = tokio::spawn(async move {
-            udp::relay(&mut LocalEndpoint::Socket(socket), remote, udp::IDLE, &DatagramCounters::default(), |_| {})
+            flow::relay(&mut LocalEndpoint::Socket(socket), remote, flow::IDLE, &DatagramCounters::default(), |_| {})
                 .await;
         });
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);

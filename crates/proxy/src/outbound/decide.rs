@@ -11,7 +11,7 @@ use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecis
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
 use super::{Engine, Lookup, Outbound};
-use crate::target::AbsoluteForm;
+use crate::http::target::AbsoluteForm;
 
 /// A decision may need one service after another (host, destination, mirrors), but not for ever.
 const ROUNDS_MAX: usize = 6;

@@ -14,10 +14,10 @@ use tokio::time::Instant;
 
 use super::TargetKey;
 use super::spillover::Spillover;
-use crate::access::Party;
-use crate::circuit_breaker::CircuitBreaker;
-use crate::metrics::{MetricEvent, Metrics};
 use crate::per_view::PerView;
+use crate::policy::circuit_breaker::CircuitBreaker;
+use crate::records::access::Party;
+use crate::records::metrics::{MetricEvent, Metrics};
 
 /// Maximum number of destinations; beyond it, unused ones are dropped first.
 const DESTINATIONS_MAX: usize = 2048;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use crate::error::UpstreamError;
-use crate::resolve::Resolve;
+use crate::transport::resolve::Resolve;
 
 /// How long a response is used; the resolver below knows the TTL and responds from its own cache.
 const CACHE_TTL: Duration = Duration::from_secs(5);

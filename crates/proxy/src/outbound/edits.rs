@@ -12,8 +12,8 @@ use mesh::request::{CorsDecision, FormatFacts, HttpRequest, RouteDecision, Route
 use super::context::IngressKind;
 use super::decide::facts;
 use super::forward::http_of_grpc;
-use crate::body::{self, Body};
-use crate::reply;
+use crate::http::body::{self, Body};
+use crate::http::reply;
 
 const ORIGINAL_PATH: HeaderName = HeaderName::from_static("x-envoy-original-path");
 const SERVICE_TIME: HeaderName = HeaderName::from_static("x-envoy-upstream-service-time");

@@ -14,16 +14,16 @@ use mesh::request::{Failure, RouteDecision, Target};
 use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
 use super::{Engine, TargetKey};
-use crate::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
-use crate::body::{Body, Replay};
 use crate::error::UpstreamError;
-use crate::headers;
-use crate::pool::dial::{self, LocalKey, RemoteKey};
-use crate::pool::http::{ConnectionParts, HttpConnection, Pings};
-use crate::pool::origin::DialTarget;
-use crate::pool::plain::{ConnectionLease, UpstreamProtocol};
-use crate::pool::preconnect::PoolRequest;
-use crate::pool::{Lease, Policy};
+use crate::http::body::{Body, Replay};
+use crate::http::headers;
+use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
+use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
+use crate::transport::pool::http::{ConnectionParts, HttpConnection, Pings};
+use crate::transport::pool::origin::DialTarget;
+use crate::transport::pool::plain::{ConnectionLease, UpstreamProtocol};
+use crate::transport::pool::preconnect::PoolRequest;
+use crate::transport::pool::{Lease, Policy};
 
 /// Which attempt at a request this is, the first being 1.
 const ATTEMPT_COUNT: HeaderName = HeaderName::from_static("x-envoy-attempt-count");
@@ -176,7 +176,7 @@ impl Engine {
         let sent = {
             let mut request = outgoing.request(Some(port))?;
             headers::to_http2(&mut request, outgoing.authority);
-            crate::target::write_headers(&mut request);
+            crate::http::target::write_headers(&mut request);
             lease.send(request, upstream)
         };
         let response = tokio::select! {

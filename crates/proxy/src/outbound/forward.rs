@@ -10,13 +10,13 @@ use mesh::request::{Failure, Outcome, ResponseStatus, RouteDecision, RouteOutcom
 use super::Engine;
 use super::attempt::{Attempts, DeferredOutcome, RetrySafety, SelectedTarget, refusal_error};
 use super::exchange::{Exchange, Origin, OutgoingRequest, upstream_protocol};
-use crate::access::Party;
-use crate::body::{self, Body, BodyEnd, BodyOutcome, Oversize, Replay};
-use crate::circuit_breaker::Permit;
 use crate::error::{UpstreamError, flag};
-use crate::metrics::MetricEvent;
-use crate::pool::plain::UpstreamProtocol;
-use crate::reply;
+use crate::http::body::{self, Body, BodyEnd, BodyOutcome, Oversize, Replay};
+use crate::http::reply;
+use crate::policy::circuit_breaker::Permit;
+use crate::records::access::Party;
+use crate::records::metrics::MetricEvent;
+use crate::transport::pool::plain::UpstreamProtocol;
 
 static RATE_LIMITED: HeaderName = HeaderName::from_static("x-envoy-ratelimited");
 

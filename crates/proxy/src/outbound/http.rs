@@ -19,13 +19,15 @@ use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
 use super::forward::{ForwardError, ForwardedResponse, outcome_at_end, route_timeout};
 use super::stream::authority_of;
-use crate::access::{ClosedBy, OpenRecord, Record, Reporter, host_of};
-use crate::body::{self, Body, Replay, TimeoutBody, TrackedBody};
 use crate::error::{UpstreamError, flag};
-use crate::metrics::MetricEvent;
-use crate::stream::BoxFuture;
-use crate::upgrade::{self, Switch, Upgrade};
-use crate::{headers, reply, target};
+use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
+use crate::http::headers;
+use crate::http::reply;
+use crate::http::target;
+use crate::http::upgrade::{self, Switch, Upgrade};
+use crate::io::stream::BoxFuture;
+use crate::records::access::{ClosedBy, OpenRecord, Record, Reporter, host_of};
+use crate::records::metrics::MetricEvent;
 
 /// A request whose head may be forwarded, and its context.
 struct AdmittedRequest {

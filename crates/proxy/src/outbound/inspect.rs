@@ -15,10 +15,10 @@ use super::connect::EarlyData;
 use super::context::{IngressKind, OriginalDestination};
 use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
-use crate::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
-use crate::open_flow::never_denied;
-use crate::sni::{self, SniResult};
-use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
+use crate::io::sni::{self, SniResult};
+use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::policy::open_flow::never_denied;
 
 /// How a stream is proxied.
 enum Handling {

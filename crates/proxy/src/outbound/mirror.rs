@@ -16,9 +16,9 @@ use mesh::request::RouteDecision;
 use tokio::sync::Semaphore;
 
 use super::Outbound;
-use crate::body::{self, Replay};
-use crate::headers;
-use crate::metrics::MetricEvent;
+use crate::http::body::{self, Replay};
+use crate::http::headers;
+use crate::records::metrics::MetricEvent;
 
 /// Copies in flight at once.
 const COPIES_MAX: usize = 256;
@@ -52,7 +52,7 @@ impl Outbound {
         body: &Replay,
     ) {
         let metrics = self.0.config.recorder.metrics.clone();
-        let service = destination.host.service().map(crate::access::host_of).unwrap_or_default();
+        let service = destination.host.service().map(crate::records::access::host_of).unwrap_or_default();
         let Ok(permit) = self.0.mirrors.0.clone().try_acquire_owned() else {
             return metrics.policy_event(MetricEvent::NotMirrored, &service);
         };

@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::TargetKey;
-use crate::balance::Backoff;
-use crate::pool::gateways::OnPathEvent;
+use crate::transport::balance::Backoff;
+use crate::transport::pool::gateways::OnPathEvent;
 
 /// Notifies the connections on a path that went down; when a path is usable again, the backoff of its cluster ends.
 pub(super) fn on_path_event(paths: Paths, backoff: Backoff<TargetKey>) -> OnPathEvent {
@@ -91,7 +91,7 @@ mod tests {
     use mesh::model::{ClusterName, GroupKey, Labels};
 
     use super::*;
-    use crate::pool::dial::RemoteKey;
+    use crate::transport::pool::dial::RemoteKey;
 
     fn reviews_in(cluster: &str) -> TargetKey {
         TargetKey::Remote(RemoteKey {

@@ -10,12 +10,12 @@ use hyper::upgrade::OnUpgrade;
 use super::Outbound;
 use super::connect::EarlyData;
 use super::context::{IngressKind, OriginalDestination};
-use crate::body::{self, Body};
-use crate::detect::Rewind;
-use crate::open_flow::never_denied;
-use crate::reply;
-use crate::serve::upgraded_stream;
-use crate::stream::BoxFuture;
+use crate::http::body::{self, Body};
+use crate::http::reply;
+use crate::http::serve::upgraded_stream;
+use crate::io::detect::Rewind;
+use crate::io::stream::BoxFuture;
+use crate::policy::open_flow::never_denied;
 
 impl Outbound {
     /// Whether a host is that of a probe.

@@ -16,12 +16,12 @@ use super::context::IngressKind;
 
 use super::decide::{RouteQuery, facts};
 use super::exchange::OutgoingRequest;
-use crate::body::{self, Body, Replay, TrackedBody};
 use crate::error::{UpstreamError, flag};
-use crate::headers;
-use crate::pool::origin::DialTarget;
-use crate::pool::plain::UpstreamProtocol;
-use crate::stream::BoxFuture;
+use crate::http::body::{self, Body, Replay, TrackedBody};
+use crate::http::headers;
+use crate::io::stream::BoxFuture;
+use crate::transport::pool::origin::DialTarget;
+use crate::transport::pool::plain::UpstreamProtocol;
 
 /// Maximum size of a fetched document.
 const FETCH_MAX: usize = 1 << 20;

@@ -9,10 +9,10 @@ use mesh::model::SpiffeId;
 
 use super::{Directory, Paths};
 use crate::error::UpstreamError;
-use crate::pool::dial::{self, RemoteKey, RemoteRequest};
-use crate::pool::gateways::Gateways;
-use crate::pool::http::{ConnectionParts, HttpConnection, Pings};
-use crate::pool::meter::{Meter, Metered};
+use crate::transport::pool::dial::{self, RemoteKey, RemoteRequest};
+use crate::transport::pool::gateways::Gateways;
+use crate::transport::pool::http::{ConnectionParts, HttpConnection, Pings};
+use crate::transport::pool::meter::{Meter, Metered};
 
 /// Opens connections to servers in other clusters; clones share it.
 #[derive(Clone)]

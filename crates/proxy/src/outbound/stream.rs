@@ -13,14 +13,14 @@ use mesh::request::RouteDecision;
 use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
 use super::{Engine, Outbound};
-use crate::access::{self, ClosedBy, Record, Reporter};
-use crate::body;
-use crate::copy::{CopyOutcome, copy_reporting};
-use crate::detect::Rewind;
 use crate::error::{UpstreamError, flag};
-use crate::open_flow::UntilDenied;
-use crate::serve::{self, Http1ParseError};
-use crate::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::http::body;
+use crate::http::serve::{self, Http1ParseError};
+use crate::io::copy::{CopyOutcome, copy_reporting};
+use crate::io::detect::Rewind;
+use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::policy::open_flow::UntilDenied;
+use crate::records::access::{self, ClosedBy, Record, Reporter};
 
 /// A connection without traffic for this long is closed (Envoy's default for TCP).
 const IDLE: Duration = Duration::from_secs(3600);

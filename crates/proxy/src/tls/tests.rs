@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
 use super::{ServerConfigs, TlsOriginator, read_client_hello};
-use crate::detect::Rewind;
+use crate::io::detect::Rewind;
 
 /// A certificate authority outside the mesh.
 struct Ca(CertifiedIssuer<'static, KeyPair>);

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use http::{Request, Response, StatusCode};
 use mesh::model::*;
-use proxy::body;
-use proxy::resolve::{Resolve, ResolveFuture};
+use proxy::http::body;
+use proxy::transport::resolve::{Resolve, ResolveFuture};
 use serde_json::json;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};

@@ -6,7 +6,7 @@ use std::time::Duration;
 use http::{HeaderValue, StatusCode};
 use identity::PeerPolicy;
 use mesh::model::{Denial, MTLS_PORT, Protocol};
-use proxy::hbone;
+use proxy::transport::hbone;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -74,7 +74,7 @@ async fn fail(world: &World, stream: TcpStream, failure: Failure) {
     });
     let mut incoming: hbone::Incoming = requests.recv().await.unwrap();
     assert_eq!(incoming.body.data().await.unwrap().unwrap(), "hello", "before any response");
-    let denial = (proxy::headers::DENIAL, HeaderValue::from_static(Denial::EndpointUnreachable.as_str()));
+    let denial = (proxy::http::headers::DENIAL, HeaderValue::from_static(Denial::EndpointUnreachable.as_str()));
     match failure {
         Failure::Refuses => incoming.refuse(StatusCode::SERVICE_UNAVAILABLE, vec![denial]),
         Failure::AcceptsAndResets => drop(incoming.accept(Vec::new())),

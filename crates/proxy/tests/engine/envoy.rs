@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use http::{Response, StatusCode};
 use mesh::model::*;
-use proxy::body;
+use proxy::http::body;
 
 use crate::policy::{routed, rule, unmeshed};
 use crate::world::*;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use http::{HeaderMap, Request, Response};
 use http_body_util::BodyExt;
 use mesh::model::*;
-use proxy::body;
+use proxy::http::body;
 
 use crate::policy::{routed, rule, unmeshed, with_policy};
 use crate::world::*;

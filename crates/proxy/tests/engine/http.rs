@@ -8,7 +8,7 @@ use http::{Method, Request, Response, StatusCode};
 use http_body::Frame;
 use http_body_util::{BodyExt, StreamBody};
 use mesh::model::Protocol;
-use proxy::body::{self, BodyError};
+use proxy::http::body::{self, BodyError};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::mpsc;
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use mesh::model::{ConnectionPool, MtlsMode, Protocol, TrafficPolicy};
-use proxy::listen::ListenerLimits;
+use proxy::io::listen::ListenerLimits;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

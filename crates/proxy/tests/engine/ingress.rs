@@ -8,7 +8,7 @@ use http::{Request, Response};
 use http_body_util::BodyExt;
 use mesh::model::*;
 use mesh::request::*;
-use proxy::body::{self, Body};
+use proxy::http::body::{self, Body};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use serde_json::json;
 

@@ -8,9 +8,9 @@ use std::time::Duration;
 use http::{Request, Version};
 use http_body_util::BodyExt;
 use mesh::model::*;
-use proxy::body;
-use proxy::listen::{Lifecycle, ListenerLimits};
-use proxy::serve::serve;
+use proxy::http::body;
+use proxy::http::serve::serve;
+use proxy::io::listen::{Lifecycle, ListenerLimits};
 use rcgen::{BasicConstraints, CertificateParams, CertifiedIssuer, IsCa, KeyPair};
 use rustls::pki_types::PrivateKeyDer;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -82,7 +82,7 @@ impl TlsApp {
                         Box::new(stream),
                         &ListenerLimits::default(),
                         &Lifecycle::default(),
-                        proxy::serve::handler(answer),
+                        proxy::http::serve::handler(answer),
                     )
                     .await;
                 });

@@ -9,7 +9,7 @@ use std::time::Duration;
 use http::{HeaderMap, Request, Response, StatusCode};
 use http_body_util::BodyExt;
 use mesh::model::*;
-use proxy::body::{self, Body};
+use proxy::http::body::{self, Body};
 use proxy::outbound::ExplainRequest;
 use tokio::io::AsyncReadExt;
 use tokio::net::TcpStream;

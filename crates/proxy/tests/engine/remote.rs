@@ -8,7 +8,7 @@ use api::tunnel::PathEvent;
 use bytes::Bytes;
 use http::Response;
 use mesh::model::{ConnectionPool, Denial, MTLS_PORT, Protocol, TrafficPolicy};
-use proxy::body;
+use proxy::http::body;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 

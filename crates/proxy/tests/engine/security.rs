@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{MTLS_PORT, MtlsMode, Protocol};
-use proxy::listen::ListenerLimits;
-use proxy::pool::gateways::Gateways;
+use proxy::io::listen::ListenerLimits;
+use proxy::transport::pool::gateways::Gateways;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 
@@ -68,7 +68,7 @@ async fn a_peer_without_a_certificate_or_with_one_of_an_unknown_root_is_refused(
         let refused = match identity::connect_tls(config, stream, Duration::from_secs(5)).await {
             Err(_) => true,
             Ok((mut tls, _)) => {
-                tls.write_all(proxy::detect::HTTP2_PREFACE).await.ok();
+                tls.write_all(proxy::io::detect::HTTP2_PREFACE).await.ok();
                 tls.read(&mut [0; 64]).await.map_or(true, |read| read == 0)
             }
         };
@@ -99,7 +99,7 @@ async fn a_connection_ends_within_five_seconds_of_its_peers_certificate() {
     let config = credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();
     let stream = TcpStream::connect((server.ip, MTLS_PORT)).await.unwrap();
     let (mut tls, _) = identity::connect_tls(config, stream, ttl).await.unwrap();
-    tls.write_all(proxy::detect::HTTP2_PREFACE).await.unwrap();
+    tls.write_all(proxy::io::detect::HTTP2_PREFACE).await.unwrap();
     tls.write_all(&[0, 0, 0, 4, 0, 0, 0, 0, 0]).await.unwrap();
     let mut all = Vec::new();
     let ended = tokio::time::timeout(Duration::from_secs(30), tls.read_to_end(&mut all)).await;
@@ -127,7 +127,7 @@ async fn handshakes_beyond_the_limit_per_source_queue() {
         tokio::spawn(async move {
             let (mut tls, _) = identity::connect_tls(config, stream, Duration::from_secs(5)).await.unwrap();
             // With TLS 1.3 a client knows only by the first byte whether its handshake was accepted.
-            tls.write_all(proxy::detect::HTTP2_PREFACE).await.unwrap();
+            tls.write_all(proxy::io::detect::HTTP2_PREFACE).await.unwrap();
             tls.write_all(&[0, 0, 0, 4, 0, 0, 0, 0, 0]).await.unwrap();
             tls.read_u8().await.unwrap();
         })
@@ -151,7 +151,7 @@ async fn a_proxy_may_assert_its_clients_identity_in_its_own_cluster_only() {
         tokio::spawn(connection);
         let request = http::Request::get(format!("http://reviews:{PORT}/"))
             .header("x-forwarded-client-cert", "URI=spiffe://somebody")
-            .body(proxy::body::empty())
+            .body(proxy::http::body::empty())
             .unwrap();
         let seen = json(&collect(sender.send_request(request).await.unwrap()).await);
         let xfcc = seen["headers"]["x-forwarded-client-cert"].as_str().unwrap();

@@ -65,7 +65,7 @@ async fn http_on_an_undeclared_port_is_detected_after_the_timeout_too() {
     // On the plain port the application is connected to after the detection timeout; later HTTP is still detected.
     let mut stream = TcpStream::connect((server.ip, PORT)).await.unwrap();
     let mut byte = [0; 1];
-    let waited = tokio::time::timeout(2 * proxy::detect::PROTOCOL_DETECTION_TIMEOUT, stream.read(&mut byte)).await;
+    let waited = tokio::time::timeout(2 * proxy::io::detect::PROTOCOL_DETECTION_TIMEOUT, stream.read(&mut byte)).await;
     assert!(waited.is_err(), "nothing was sent");
     stream
         .write_all(b"GET / HTTP/1.1\r\nhost: reviews\r\nx-forwarded-client-cert: forged\r\nconnection: close\r\n\r\n")
@@ -82,7 +82,7 @@ async fn a_reset_stays_a_reset() {
     let resetter = app(|mut stream: TcpStream| async move {
         let mut byte = [0];
         stream.read_exact(&mut byte).await.unwrap();
-        proxy::copy::abort_tcp(&stream);
+        proxy::io::copy::abort_tcp(&stream);
     })
     .await;
     let server = Server::start_meshed(&world, "east", "db", Protocol::Tcp, resetter).await;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use mesh::model::*;
 use proxy::outbound::OriginalDestination;
-use proxy::udp::QUEUE_CAPACITY;
+use proxy::udp::flow::QUEUE_CAPACITY;
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::sync::mpsc;
@@ -59,7 +59,7 @@ impl Flow {
 }
 
 /// The first record of one end, once it is written.
-async fn first(records: &std::sync::Mutex<Vec<proxy::access::Record>>) -> proxy::access::Record {
+async fn first(records: &std::sync::Mutex<Vec<proxy::records::access::Record>>) -> proxy::records::access::Record {
     let written = async {
         loop {
             if let Some(record) = records.lock().unwrap().first().cloned() {

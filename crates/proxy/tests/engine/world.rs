@@ -14,17 +14,17 @@ use hyper::body::Incoming;
 use hyper_util::rt::{TokioExecutor, TokioIo};
 use identity::{ClusterCa, Credentials, PeerPolicy, Svid, TrustBundles};
 use mesh::model::*;
-use proxy::access::{Record, Recorder};
-use proxy::body::{self, Body};
-use proxy::hbone;
+use proxy::http::body::{self, Body};
+use proxy::http::serve::serve;
 use proxy::inbound::{AppPort, Inbound, InboundConfig};
-use proxy::listen::{Lifecycle, ListenerLimits};
-use proxy::metrics::Metrics;
+use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{OriginalDestination, Outbound, OutboundConfig};
-use proxy::policy_enforcer::PolicyEnforcer;
-use proxy::resolve::{Resolve, SystemResolver};
-use proxy::serve::serve;
-use proxy::tunnel;
+use proxy::policy::enforcer::PolicyEnforcer;
+use proxy::records::access::{Record, Recorder};
+use proxy::records::metrics::Metrics;
+use proxy::transport::hbone;
+use proxy::transport::resolve::{Resolve, SystemResolver};
+use proxy::transport::tunnel;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{broadcast, mpsc, watch};
@@ -442,7 +442,7 @@ where
                     Box::new(stream),
                     &ListenerLimits::default(),
                     &Lifecycle::default(),
-                    proxy::serve::handler(handle),
+                    proxy::http::serve::handler(handle),
                 )
                 .await
             });
@@ -613,15 +613,15 @@ async fn serve_flow(
             let mut io = incoming.accept(reply_header(reply::Reply::Accepted(accepted))).unwrap();
             let outcome = pipe(&mut io, &mut server, &behaviour).await;
             if outcome.error.is_some() {
-                proxy::copy::abort_tcp(&server);
+                proxy::io::copy::abort_tcp(&server);
             }
         }
     }
 }
 
 /// Copies in both directions, except during a blackhole.
-async fn pipe(io: &mut hbone::H2Io, server: &mut TcpStream, behaviour: &Behaviour) -> proxy::copy::CopyOutcome {
-    let copy = proxy::copy::copy_bidirectional(io, server, None);
+async fn pipe(io: &mut hbone::H2Io, server: &mut TcpStream, behaviour: &Behaviour) -> proxy::io::copy::CopyOutcome {
+    let copy = proxy::io::copy::copy_bidirectional(io, server, None);
     tokio::pin!(copy);
     if let Behaviour::BlackHole(from, lasts, _) = behaviour {
         tokio::select! {

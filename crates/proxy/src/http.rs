@@ -1,0 +1,12 @@
+//! HTTP on one hop: serving it, and the heads, bodies and local replies of its messages.
+
+pub mod body;
+pub(crate) mod framing;
+pub mod grpc_web;
+pub(crate) mod h2body;
+pub mod headers;
+pub mod reply;
+pub mod serve;
+pub mod target;
+pub(crate) mod unpooled;
+pub(crate) mod upgrade;

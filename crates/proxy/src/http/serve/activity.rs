@@ -1,0 +1,127 @@
+//! When a connection was last used.
+
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+use std::time::Duration;
+
+use bytes::Bytes;
+use http::Response;
+use http_body::{Body as HttpBody, Frame, SizeHint};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::http::body::{Body, BodyError};
+
+/// The requests of one connection.
+#[derive(Debug, Clone)]
+pub(super) struct Activity {
+    state: Arc<Mutex<State>>,
+    /// Cancelled when the client resets too many of its requests.
+    reset_flood: CancellationToken,
+}
+
+#[derive(Debug)]
+struct State {
+    active: u32,
+    /// When the last request ended, or the connection began.
+    idle_since: Instant,
+    begun: u64,
+    /// Of these, reset by the client soon, and before the response started.
+    premature_resets: u64,
+}
+
+/// A request in flight.
+pub(super) struct ActiveRequest {
+    activity: Activity,
+    begun: Instant,
+    answered: bool,
+}
+
+impl Activity {
+    pub(super) fn new() -> Self {
+        let state = State { active: 0, idle_since: Instant::now(), begun: 0, premature_resets: 0 };
+        Self { state: Arc::new(Mutex::new(state)), reset_flood: CancellationToken::new() }
+    }
+
+    fn lock(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A request begins.
+    pub(super) fn begin(&self) -> ActiveRequest {
+        let mut state = self.lock();
+        state.active += 1;
+        state.begun += 1;
+        drop(state);
+        ActiveRequest { activity: self.clone(), begun: Instant::now(), answered: false }
+    }
+
+    /// Whether a request is in flight.
+    pub(super) fn is_busy(&self) -> bool {
+        self.lock().active > 0
+    }
+
+    /// Resolves when the client resets too many of its requests.
+    pub(super) async fn reset_flood(&self) {
+        self.reset_flood.cancelled().await;
+    }
+
+    /// Resolves when no request was in flight for so long.
+    pub(super) async fn idle(&self, limit: Duration) {
+        loop {
+            let left = {
+                let state = self.lock();
+                if state.active > 0 { limit } else { limit.saturating_sub(state.idle_since.elapsed()) }
+            };
+            if left.is_zero() {
+                return;
+            }
+            tokio::time::sleep(left).await;
+        }
+    }
+}
+
+impl Drop for ActiveRequest {
+    fn drop(&mut self) {
+        let mut state = self.activity.lock();
+        state.active -= 1;
+        state.idle_since = Instant::now();
+        if !self.answered && self.begun.elapsed() < mesh::request::PREMATURE_RESET_WINDOW {
+            state.premature_resets += 1;
+            if mesh::request::has_too_many_premature_resets(state.begun, state.premature_resets) {
+                self.activity.reset_flood.cancel();
+            }
+        }
+    }
+}
+
+impl ActiveRequest {
+    /// The request is in flight until the response has been forwarded.
+    pub(super) fn track_response(mut self, response: Response<Body>) -> Response<TrackedResponseBody> {
+        self.answered = true;
+        response.map(|inner| TrackedResponseBody { inner, _active: self })
+    }
+}
+
+pub(super) struct TrackedResponseBody {
+    inner: Body,
+    _active: ActiveRequest,
+}
+
+impl HttpBody for TrackedResponseBody {
+    type Data = Bytes;
+    type Error = BodyError;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        Pin::new(&mut self.inner).poll_frame(cx)
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}

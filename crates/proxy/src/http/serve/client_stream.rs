@@ -1,0 +1,166 @@
+//! A client's stream as the HTTP parser reads it: heads come in time, and their targets are URIs.
+
+use std::collections::VecDeque;
+use std::io;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use bytes::{Buf, Bytes};
+use mesh::request::{Http1Scanner, Scanned, TARGET_MAX, escape_target};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use tokio::time::{Sleep, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::activity::Activity;
+use crate::http::target::RawTarget;
+use crate::io::batch::Corked;
+use crate::io::delegate::delegate_async_write;
+
+/// How long a request goes on after its client has closed. A client that has left looks like one that closed only its sending
+/// side and still waits, as `printf … | nc` does.
+const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
+
+/// The client took too long for a head.
+#[derive(Debug, thiserror::Error)]
+#[error("the head of a request took too long")]
+pub(super) struct SlowHead;
+
+/// One entry for each request that was read and not yet handled: its target, if that was escaped.
+#[derive(Clone, Default)]
+pub(super) struct RawTargets(Arc<Mutex<VecDeque<Option<RawTarget>>>>);
+
+impl RawTargets {
+    fn lock(&self) -> MutexGuard<'_, VecDeque<Option<RawTarget>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// That of the next request.
+    pub(super) fn pop(&self) -> Option<RawTarget> {
+        self.lock().pop_front().flatten()
+    }
+}
+
+pub(super) struct ClientStream<T> {
+    inner: Corked<T>,
+    scanner: Http1Scanner,
+    /// The beginning of a target, held back until its end.
+    partial_target: Vec<u8>,
+    /// Scanned, and not yet read by the parser.
+    unread: Bytes,
+    raw_targets: RawTargets,
+    activity: Activity,
+    head_timeout: Duration,
+    /// With the number of the head that it is for.
+    head_deadline: Option<(u64, Pin<Box<Sleep>>)>,
+    grace: Option<Pin<Box<Sleep>>>,
+    /// Cancelled when heads can no longer be timed.
+    pub(super) untimed: CancellationToken,
+}
+
+impl<T> ClientStream<T> {
+    pub(super) fn new(inner: T, head_timeout: Duration, activity: Activity, raw_targets: RawTargets) -> Self {
+        let (scanner, partial_target, unread) = Default::default();
+        Self {
+            inner: Corked::open(inner),
+            scanner,
+            partial_target,
+            unread,
+            raw_targets,
+            activity,
+            head_timeout,
+            head_deadline: None,
+            grace: None,
+            untimed: CancellationToken::new(),
+        }
+    }
+
+    /// The bytes that were taken from the stream and not passed on, and the stream.
+    pub(super) fn into_parts(self) -> (Bytes, T) {
+        (self.unread, self.inner.into_inner())
+    }
+
+    /// What the parser gets in place of `input`; `None`: the same, as nearly always.
+    fn rewrite(&mut self, input: &[u8]) -> Option<Vec<u8>> {
+        let (mut output, mut at) = (None::<Vec<u8>>, 0);
+        while at < input.len() {
+            let scanned = self.scanner.scan(&input[at..]);
+            let (Scanned::TargetPart(count) | Scanned::TargetEnd(count) | Scanned::Other(count)) = scanned;
+            let bytes = &input[at..at + count];
+            let replacement = match scanned {
+                Scanned::Other(_) => None,
+                Scanned::TargetPart(_) => {
+                    self.partial_target.extend_from_slice(bytes);
+                    // One that is too long is for the parser to refuse.
+                    let too_long = self.partial_target.len() > TARGET_MAX;
+                    Some(if too_long { std::mem::take(&mut self.partial_target) } else { Vec::new() })
+                }
+                Scanned::TargetEnd(_) if self.partial_target.is_empty() => self.escape(bytes),
+                Scanned::TargetEnd(_) => {
+                    let whole = [&std::mem::take(&mut self.partial_target), bytes].concat();
+                    self.escape(&whole).or(Some(whole))
+                }
+            };
+            if replacement.is_some() || output.is_some() {
+                output
+                    .get_or_insert_with(|| input[..at].to_vec())
+                    .extend_from_slice(replacement.as_deref().unwrap_or(bytes));
+            }
+            at += count;
+        }
+        if self.scanner.is_http2() {
+            self.inner.cork();
+        }
+        if self.scanner.has_lost_track() {
+            self.untimed.cancel();
+        }
+        output
+    }
+
+    fn escape(&self, target: &[u8]) -> Option<Vec<u8>> {
+        let escaped = escape_target(target);
+        self.raw_targets.lock().push_back(escaped.is_some().then(|| RawTarget::new(target)));
+        escaped.map(String::into_bytes)
+    }
+
+    /// Ready when a head is overdue. Its time runs from when the parser first waits for it.
+    fn poll_head_deadline(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        let awaited = self.scanner.awaited_head();
+        self.head_deadline.take_if(|(head, _)| Some(*head) != awaited);
+        let Some(head) = awaited else { return Poll::Pending };
+        self.head_deadline.get_or_insert_with(|| (head, Box::pin(sleep(self.head_timeout)))).1.as_mut().poll(cx)
+    }
+
+    /// Ready when the parser may see the end of the stream, at which it drops the request in flight.
+    fn poll_grace(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        if self.scanner.is_http2() || !self.activity.is_busy() {
+            return Poll::Ready(());
+        }
+        self.grace.get_or_insert_with(|| Box::pin(sleep(HALF_CLOSE_GRACE))).as_mut().poll(cx)
+    }
+}
+
+impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let before = buf.filled().len();
+        while self.unread.is_empty() {
+            if Pin::new(&mut self.inner).poll_read(cx, buf)?.is_pending() {
+                ready!(self.poll_head_deadline(cx));
+                return Poll::Ready(Err(io::Error::new(io::ErrorKind::TimedOut, SlowHead)));
+            }
+            if buf.filled().len() == before {
+                return self.poll_grace(cx).map(Ok);
+            }
+            let Some(rewritten) = self.rewrite(&buf.filled()[before..]) else { return Poll::Ready(Ok(())) };
+            buf.set_filled(before);
+            self.unread = rewritten.into();
+        }
+        let count = self.unread.len().min(buf.remaining());
+        buf.put_slice(&self.unread[..count]);
+        self.unread.advance(count);
+        Poll::Ready(Ok(()))
+    }
+}
+
+delegate_async_write!(ClientStream);

@@ -1,0 +1,188 @@
+//! HTTP/1.1 upgrades, such as WebSocket, and CONNECT: the request and its response are HTTP, what follows is relayed unchanged.
+//!
+//! Between sidecars an upgrade has an opaque flow of its own; the server's sidecar reads the request from it again, so that
+//! authorisation and `x-forwarded-client-cert` are those of any request.
+
+use std::any::Any;
+
+use http::header::{CONNECTION, HeaderValue, UPGRADE};
+use http::uri::Authority;
+use http::{Method, Request, Response, StatusCode, Version};
+use hyper_util::rt::TokioIo;
+use mesh::request::{HeadRefusal, is_tunnel_response};
+
+use crate::error::UpstreamError;
+use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
+use crate::http::headers;
+use crate::http::reply;
+use crate::http::unpooled;
+use crate::io::copy::copy_reporting;
+use crate::io::stream::BoxedIo;
+use crate::policy::open_flow::{TunnelWatch, UntilDenied};
+use crate::records::access::OpenRecord;
+
+/// What a request wants its connection to become.
+pub(crate) enum Switch {
+    /// Another protocol.
+    Protocol(HeaderValue),
+    /// A tunnel through a forward proxy. Unless `any_success`, the response must show that the server is one.
+    Tunnel { any_success: bool },
+}
+
+impl Switch {
+    /// That of an admitted request, if it wants one.
+    pub(crate) fn of<B>(request: &Request<B>, any_success: bool) -> Option<Self> {
+        if request.method() == Method::CONNECT {
+            return Some(Self::Tunnel { any_success });
+        }
+        requested_protocol(request).map(Self::Protocol)
+    }
+}
+
+/// The protocol that a request asks to upgrade to. HTTP itself is not supported: on an `h2c` connection the application would
+/// read requests that nobody authorised, with whatever `x-forwarded-client-cert` the client wrote. As RFC 9110 §7.8 allows,
+/// such an upgrade is ignored.
+fn requested_protocol<B>(request: &Request<B>) -> Option<HeaderValue> {
+    let mut protocols = request.headers().get_all(UPGRADE).iter();
+    let (Some(protocol), None) = (protocols.next(), protocols.next()) else { return None };
+    let named = request.headers().get_all(CONNECTION).iter().any(|value| {
+        value.to_str().is_ok_and(|value| value.split(',').any(|name| name.trim().eq_ignore_ascii_case("upgrade")))
+    });
+    (named && request.version() == Version::HTTP_11 && !may_be_http(protocol)).then(|| protocol.clone())
+}
+
+fn may_be_http(protocol: &HeaderValue) -> bool {
+    let Ok(protocols) = protocol.to_str() else { return true };
+    protocols.split(',').map(|name| name.trim().to_ascii_lowercase()).any(|name| {
+        // `TLS/1.0` (RFC 2817) hides requests all the same.
+        name.starts_with("h2") || name.starts_with("h3") || name.starts_with("http") || name.starts_with("tls")
+    })
+}
+
+/// What an upgrade needs besides its stream.
+pub(crate) struct Upgrade {
+    /// The request, without hop-by-hop headers.
+    pub(crate) request: Request<Body>,
+    /// What it asks for.
+    pub(crate) switch: Switch,
+    /// The host that the server sees.
+    pub(crate) authority: Authority,
+    /// Its record, finished when the upgraded connection ends.
+    pub(crate) record: OpenRecord,
+    /// Kept as long as the connection.
+    pub(crate) hold: Box<dyn Any + Send>,
+}
+
+/// Sends the request over `io` and returns the response; if the server agrees, both streams are joined.
+pub(crate) async fn forward_upgrade(
+    io: BoxedIo,
+    upgrade: Upgrade,
+) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
+    let Upgrade { mut request, switch, authority, mut record, hold } = upgrade;
+    let (client, denied) = (hyper::upgrade::on(&mut request), TunnelWatch::detach(&mut request));
+    headers::to_http1(&mut request, &authority);
+    if let Switch::Protocol(protocol) = &switch {
+        set_upgrade_headers(request.headers_mut(), protocol.clone());
+    }
+    let mut response = match Box::pin(unpooled::send(io, request, authority.as_str())).await {
+        Ok(response) => response,
+        Err(error) => return Err((error, record)),
+    };
+    let status = response.status();
+    record.update(|record| record.status = status.as_u16());
+    let agreed = response.headers().get(UPGRADE).cloned().filter(|_| status == StatusCode::SWITCHING_PROTOCOLS);
+    let reason = response.extensions().get().map_or(&[][..], hyper::ext::ReasonPhrase::as_bytes);
+    let switched = match switch {
+        Switch::Protocol(_) => agreed.is_some(),
+        Switch::Tunnel { .. } if !status.is_success() => false,
+        Switch::Tunnel { any_success } if any_success || is_tunnel_response(status, reason, response.headers()) => {
+            response.headers_mut().remove(http::header::CONTENT_LENGTH);
+            true
+        }
+        Switch::Tunnel { .. } => return Ok(refuse_tunnel(record)),
+    };
+    headers::strip_hop_by_hop(response.headers_mut());
+    if !switched {
+        return Ok(response.map(|body| {
+            TrackedBody::wrap(body::incoming(body), move |ending| {
+                record.finish(&ending);
+                drop(hold);
+            })
+        }));
+    }
+    let server = hyper::upgrade::on(&mut response);
+    tokio::spawn(async move {
+        join(client, server, record, denied).await;
+        drop(hold);
+    });
+    if let Some(agreed) = agreed {
+        set_upgrade_headers(response.headers_mut(), agreed);
+    }
+    Ok(response.map(|_| body::empty()))
+}
+
+fn refuse_tunnel(mut record: OpenRecord) -> Response<Body> {
+    let refusal = HeadRefusal::Connect;
+    record.update(|record| {
+        record.set_protocol_error(refusal.status().as_u16(), refusal.as_str());
+        record.error = Some("the response is not that of a proxy; hint: if it is one, name its port http-proxy".into());
+    });
+    reply::for_refused_head(refusal, Version::HTTP_11, false)
+        .map(|body| TrackedBody::wrap(body, move |ending| record.finish(&ending)))
+}
+
+fn set_upgrade_headers(headers: &mut http::HeaderMap, protocol: HeaderValue) {
+    headers.insert(CONNECTION, HeaderValue::from_static("upgrade"));
+    headers.insert(UPGRADE, protocol);
+}
+
+async fn join(
+    client: hyper::upgrade::OnUpgrade,
+    server: hyper::upgrade::OnUpgrade,
+    record: OpenRecord,
+    denied: UntilDenied,
+) {
+    let (client, server) = match tokio::try_join!(client, server) {
+        Ok(both) => both,
+        Err(error) => {
+            let outcome = BodyOutcome::Broken(chain(&error));
+            return record.finish(&BodyEnd { bytes: 0, outcome, grpc_status: None });
+        }
+    };
+    // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
+    let (copied, denied) =
+        copy_reporting(&mut TokioIo::new(client), &mut TokioIo::new(server), None, drop, denied).await;
+    let mut record = record;
+    record.count_received(move || copied.a_to_b);
+    let error = copied.error.filter(|_| denied.is_none());
+    if let Some(denied) = denied {
+        record.update(|record| denied.record(record));
+    }
+    let outcome = error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(error.to_string()));
+    record.finish(&BodyEnd { bytes: copied.b_to_a, outcome, grpc_status: None });
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_request_upgrades_to_everything_but_http() {
+        let cases: [(&[&str], bool); 7] = [
+            (&["websocket"], true),
+            (&["SPDY/3.1"], true),
+            (&["h2c"], false),
+            (&["websocket, H2C"], false),
+            (&["websocket", "h2c"], false),
+            (&["HTTP/2.0"], false),
+            (&["TLS/1.2"], false),
+        ];
+        for (protocols, expected) in cases {
+            let mut request = Request::get("/").header(CONNECTION, "upgrade").body(()).unwrap();
+            for protocol in protocols {
+                request.headers_mut().append(UPGRADE, HeaderValue::from_static(protocol));
+            }
+            assert_eq!(requested_protocol(&request).is_some(), expected, "{protocols:?}");
+        }
+    }
+}

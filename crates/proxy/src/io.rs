@@ -1,0 +1,11 @@
+//! Byte streams: listening, detecting a protocol, relaying, and the threads that do it.
+
+pub mod batch;
+pub mod copy;
+pub(crate) mod delegate;
+pub mod detect;
+pub mod listen;
+pub mod sni;
+pub mod stream;
+pub mod when_woken;
+pub mod workers;

@@ -1,0 +1,381 @@
+//! Copies bytes both ways between two streams until both directions have ended.
+//!
+//! The end of one direction is passed on (`FIN` ↔ `END_STREAM`) while the other flows on. A failure in either direction
+//! ends both: the caller then resets the two streams ([`CopyOutcome::error`] is set), so that a reset is never turned
+//! into a clean end. Dropping an [`crate::transport::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
+
+mod chunks;
+
+use std::future::poll_fn;
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
+
+use bytes::Bytes;
+use tokio::net::TcpStream;
+use tokio::time::{Instant, sleep_until};
+
+use crate::io::when_woken::when_woken;
+
+pub use chunks::{ChunkBuffer, ChunkStream};
+
+/// How often a copy reports its progress; Istio's interval for TCP metrics is 5 to 15 s.
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Who ended a copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Side {
+    /// The first stream ended or failed first.
+    A,
+    /// The second stream ended or failed first.
+    B,
+    /// We did, because no byte moved for the idle time.
+    Us,
+}
+
+/// The progress of a copy.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct CopyProgress {
+    /// Bytes copied from the first to the second stream.
+    pub a_to_b: u64,
+    /// Bytes copied from the second to the first stream.
+    pub b_to_a: u64,
+}
+
+/// The outcome of a copy.
+#[derive(Debug)]
+pub struct CopyOutcome {
+    /// Bytes copied from the first to the second stream.
+    pub a_to_b: u64,
+    /// Bytes copied from the second to the first stream.
+    pub b_to_a: u64,
+    /// Who ended it.
+    pub closed_by: Side,
+    /// Why it ended before both directions did; the streams must be reset.
+    pub error: Option<io::Error>,
+}
+
+/// Copies until both directions ended, one failed, or no byte moved for `idle`.
+///
+/// Cancelling it loses bytes that are in its buffers.
+pub async fn copy_bidirectional(
+    a: &mut dyn ChunkStream,
+    b: &mut dyn ChunkStream,
+    idle: Option<Duration>,
+) -> CopyOutcome {
+    let mut copy = BidirectionalCopy::default();
+    loop {
+        let moved = copy.progress();
+        let error = match idle {
+            None => copy.run(a, b).await,
+            // The deadline restarts only when it fires and bytes have moved meanwhile: cheaper than on every byte.
+            Some(idle) => tokio::select! {
+                error = copy.run(a, b) => error,
+                () = sleep_until(Instant::now() + idle) => {
+                    if copy.progress() != moved {
+                        continue;
+                    }
+                    copy.time_out()
+                }
+            },
+        };
+        return copy.outcome(error);
+    }
+}
+
+/// Like [`copy_bidirectional`], and reports its progress every [`REPORT_INTERVAL`], if there is any. The copy itself reads no
+/// clock: one timer serves the reports and the idle time. If `stop` resolves first, the copy fails, and its value is
+/// returned too.
+pub(crate) async fn copy_reporting<T>(
+    a: &mut dyn ChunkStream,
+    b: &mut dyn ChunkStream,
+    idle: Option<Duration>,
+    mut report: impl FnMut(CopyProgress),
+    stop: impl Future<Output = T>,
+) -> (CopyOutcome, Option<T>) {
+    let mut stop = std::pin::pin!(when_woken(stop));
+    let mut copy = BidirectionalCopy::default();
+    let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
+    loop {
+        let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
+        let wake = deadline.map_or(report_at, |deadline| deadline.min(report_at));
+        let error = tokio::select! {
+            // The copy comes last: a busy one uses up the task's budget, and the others would never be ready.
+            biased;
+            stopped = &mut stop => {
+                copy.closed_by = Some(Side::Us);
+                return (copy.outcome(Some(io::ErrorKind::ConnectionAborted.into())), Some(stopped));
+            }
+            () = when_woken(sleep_until(wake)) => {
+                if copy.progress() != moved {
+                    (moved, quiet_since) = (copy.progress(), Instant::now());
+                    report(moved);
+                    continue;
+                }
+                if deadline.is_none_or(|deadline| deadline > Instant::now()) {
+                    continue;
+                }
+                copy.time_out()
+            }
+            error = copy.run(a, b) => error,
+        };
+        return (copy.outcome(error), None);
+    }
+}
+
+/// Makes the kernel send a reset instead of a clean end when the stream is dropped.
+pub fn abort_tcp(stream: &TcpStream) {
+    // Only fails on a socket that is gone already.
+    let _ = socket2::SockRef::from(stream).set_linger(Some(Duration::ZERO));
+}
+
+/// Both directions of one copy.
+#[derive(Default)]
+struct BidirectionalCopy {
+    forward: Direction,
+    backward: Direction,
+    /// The side that ended or failed first.
+    closed_by: Option<Side>,
+}
+
+impl BidirectionalCopy {
+    fn progress(&self) -> CopyProgress {
+        CopyProgress { a_to_b: self.forward.written, b_to_a: self.backward.written }
+    }
+
+    /// Goes on until both directions ended (`None`) or one failed. Cancelling it loses nothing.
+    async fn run(&mut self, a: &mut dyn ChunkStream, b: &mut dyn ChunkStream) -> Option<io::Error> {
+        poll_fn(|cx| self.poll(cx, a, b)).await
+    }
+
+    fn time_out(&mut self) -> Option<io::Error> {
+        self.closed_by = Some(Side::Us);
+        Some(io::Error::new(io::ErrorKind::TimedOut, "no byte moved for the idle time"))
+    }
+
+    fn outcome(self, error: Option<io::Error>) -> CopyOutcome {
+        let CopyProgress { a_to_b, b_to_a } = self.progress();
+        CopyOutcome { a_to_b, b_to_a, closed_by: self.closed_by.unwrap_or(Side::Us), error }
+    }
+
+    /// Ready when both directions ended (`None`) or one failed.
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+        a: &mut dyn ChunkStream,
+        b: &mut dyn ChunkStream,
+    ) -> Poll<Option<io::Error>> {
+        let forward = self.forward.poll(cx, a, b);
+        if self.forward.ended {
+            self.closed_by.get_or_insert(Side::A);
+        }
+        let backward = self.backward.poll(cx, b, a);
+        if self.backward.ended {
+            self.closed_by.get_or_insert(Side::B);
+        }
+        let failure = match (forward, backward) {
+            (Poll::Ready(Err(failure)), _) => (failure, Side::A, Side::B),
+            (_, Poll::Ready(Err(failure))) => (failure, Side::B, Side::A),
+            (Poll::Ready(Ok(())), Poll::Ready(Ok(()))) => return Poll::Ready(None),
+            _ => return Poll::Pending,
+        };
+        let (failure, source, target) = failure;
+        let (side, error) = match failure {
+            CopyError::Read(error) => (source, error),
+            CopyError::Write(error) => (target, error),
+        };
+        self.closed_by.get_or_insert(side);
+        Poll::Ready(Some(error))
+    }
+}
+
+/// Which half of a direction failed, and thereby which side.
+enum CopyError {
+    Read(io::Error),
+    Write(io::Error),
+}
+
+/// One direction: a buffer between a reader and a writer.
+#[derive(Default)]
+struct Direction {
+    buffer: ChunkBuffer,
+    /// Read, and not written yet.
+    chunk: Bytes,
+    /// Bytes passed to the writer.
+    written: u64,
+    /// The reader ended.
+    ended: bool,
+    /// The writer has bytes that it may still hold back.
+    unflushed: bool,
+    /// The end was passed on.
+    shut: bool,
+}
+
+impl Direction {
+    fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut dyn ChunkStream,
+        writer: &mut dyn ChunkStream,
+    ) -> Poll<Result<(), CopyError>> {
+        while !self.shut {
+            if !self.chunk.is_empty() {
+                let before = self.chunk.len();
+                ready!(writer.poll_write_chunk(cx, &mut self.chunk)).map_err(CopyError::Write)?;
+                if self.chunk.len() == before {
+                    return Poll::Ready(Err(CopyError::Write(io::ErrorKind::WriteZero.into())));
+                }
+                self.written += (before - self.chunk.len()) as u64;
+                self.unflushed = true;
+            } else if self.ended {
+                ready!(Pin::new(&mut *writer).poll_shutdown(cx)).map_err(CopyError::Write)?;
+                self.shut = true;
+            } else {
+                // An empty chunk may still hold the buffer.
+                self.chunk = Bytes::new();
+                match reader.poll_read_chunk(cx, &mut self.buffer) {
+                    Poll::Ready(chunk) => {
+                        self.chunk = chunk.map_err(CopyError::Read)?;
+                        self.ended = self.chunk.is_empty();
+                    }
+                    Poll::Pending => {
+                        if self.unflushed {
+                            ready!(Pin::new(&mut *writer).poll_flush(cx)).map_err(CopyError::Write)?;
+                            self.unflushed = false;
+                        }
+                        return Poll::Pending;
+                    }
+                }
+            }
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf, duplex};
+
+    use super::*;
+
+    async fn copy(mut a: impl ChunkStream, mut b: impl ChunkStream, idle: Option<Duration>) -> CopyOutcome {
+        copy_bidirectional(&mut a, &mut b, idle).await
+    }
+
+    #[tokio::test]
+    async fn each_direction_ends_on_its_own() {
+        let (mut client, a) = duplex(1024);
+        let (b, mut server) = duplex(1024);
+        let copy = tokio::spawn(copy(a, b, None));
+        client.write_all(b"question").await.unwrap();
+        client.shutdown().await.unwrap();
+        let mut question = String::new();
+        server.read_to_string(&mut question).await.unwrap();
+        assert_eq!(question, "question");
+        // The end of the request did not end the response.
+        server.write_all(b"a longer answer").await.unwrap();
+        server.shutdown().await.unwrap();
+        let mut answer = String::new();
+        client.read_to_string(&mut answer).await.unwrap();
+        assert_eq!(answer, "a longer answer");
+        let outcome = copy.await.unwrap();
+        assert_eq!((outcome.a_to_b, outcome.b_to_a, outcome.closed_by), (8, 15, Side::A));
+        assert!(outcome.error.is_none());
+    }
+
+    #[tokio::test]
+    async fn a_failing_writer_is_the_one_who_closed() {
+        let (mut client, a) = duplex(1024);
+        let (b, server) = duplex(1024);
+        drop(server);
+        client.write_all(b"lost").await.unwrap();
+        let outcome = copy(a, tokio_test_reader(b), None).await;
+        assert_eq!(outcome.closed_by, Side::B);
+        assert!(outcome.error.is_some());
+    }
+
+    /// A stream whose reads never end, so that only its writes can fail.
+    fn tokio_test_reader<W: AsyncWrite + Unpin + Send>(writer: W) -> impl ChunkStream {
+        struct Endless<W>(W);
+        impl<W: AsyncWrite + Unpin + Send> ChunkStream for Endless<W> {}
+        impl<W: Unpin> AsyncRead for Endless<W> {
+            fn poll_read(self: Pin<&mut Self>, _: &mut Context<'_>, _: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+                Poll::Pending
+            }
+        }
+        impl<W: AsyncWrite + Unpin> AsyncWrite for Endless<W> {
+            fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
+                Pin::new(&mut self.0).poll_write(cx, bytes)
+            }
+            fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+                Pin::new(&mut self.0).poll_flush(cx)
+            }
+            fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+                Pin::new(&mut self.0).poll_shutdown(cx)
+            }
+        }
+        Endless(writer)
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_copy_ends_and_a_moving_one_does_not() {
+        let (mut client, a) = duplex(1024);
+        let (b, mut server) = duplex(1024);
+        let copy = tokio::spawn(copy(a, b, Some(Duration::from_secs(10))));
+        for _ in 0..5 {
+            tokio::time::sleep(Duration::from_secs(8)).await;
+            client.write_all(b"x").await.unwrap();
+            server.read_u8().await.unwrap();
+        }
+        assert!(!copy.is_finished());
+        let outcome = copy.await.unwrap();
+        assert_eq!(outcome.closed_by, Side::Us);
+        assert_eq!(outcome.error.unwrap().kind(), io::ErrorKind::TimedOut);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_long_copy_reports_its_progress_and_still_ends_when_idle() {
+        let (mut client, mut a) = duplex(1024);
+        let (mut b, mut server) = duplex(1024);
+        let (tx, mut rx) = tokio::sync::mpsc::unbounded_channel();
+        let idle = Duration::from_secs(35);
+        let started = Instant::now();
+        let copy = tokio::spawn(async move {
+            let report = |moved| tx.send((Instant::now(), moved)).unwrap();
+            copy_reporting(&mut a, &mut b, Some(idle), report, std::future::pending::<()>()).await.0
+        });
+        for _ in 0..2 {
+            client.write_all(b"xyz").await.unwrap();
+            server.read_exact(&mut [0; 3]).await.unwrap();
+            server.write_all(b"y").await.unwrap();
+            client.read_u8().await.unwrap();
+            tokio::time::sleep(Duration::from_secs(12)).await;
+        }
+        let outcome = copy.await.unwrap();
+        assert_eq!((outcome.a_to_b, outcome.b_to_a, outcome.closed_by), (6, 2, Side::Us));
+        let reports: Vec<_> = std::iter::from_fn(|| rx.try_recv().ok()).collect();
+        let expected = [CopyProgress { a_to_b: 3, b_to_a: 1 }, CopyProgress { a_to_b: 6, b_to_a: 2 }];
+        assert_eq!(reports.iter().map(|(_, moved)| *moved).collect::<Vec<_>>(), expected);
+        assert_eq!((reports[0].0 - started).as_secs(), 10);
+        assert!(started.elapsed() >= idle + Duration::from_secs(12), "{:?}", started.elapsed());
+    }
+
+    #[tokio::test]
+    async fn bulk_arrives_whole_through_growing_buffers() {
+        let sent: Vec<u8> = (0..3_000_000u32).map(|i| (i % 251) as u8).collect();
+        let (mut client, a) = duplex(1 << 20);
+        let (b, mut server) = duplex(1 << 20);
+        tokio::spawn(copy(a, b, None));
+        let expected = sent.clone();
+        tokio::spawn(async move {
+            client.write_all(&sent).await.unwrap();
+            client.shutdown().await.unwrap();
+            // Kept open for the other direction.
+            let _ = client.read_u8().await;
+        });
+        let mut received = Vec::new();
+        server.read_to_end(&mut received).await.unwrap();
+        assert!(received == expected);
+    }
+}

@@ -1,0 +1,95 @@
+//! Reads and writes of owned bytes. HTTP/2 and QUIC queue what they send and receive, so a slice costs them a copy.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
+use bytes::{Buf, Bytes, BytesMut};
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use crate::transport::hbone::LOCAL_FRAME;
+
+/// A buffer's first size in bytes; most flows never need more.
+const BUFFER_MIN: usize = LOCAL_FRAME as usize / 4;
+/// A buffer's last size in bytes, whole frames; it doubles towards it while reads fill it.
+const BUFFER_MAX: usize = LOCAL_FRAME as usize * 4;
+
+/// A stream that can be relayed. The provided methods copy; streams that need not, and their wrappers, override them.
+pub trait ChunkStream: AsyncRead + AsyncWrite + Unpin + Send {
+    /// The next bytes; none at the end of the stream.
+    fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
+        buffer.poll_read(cx, self)
+    }
+
+    /// Writes some of the first bytes of `chunk`, and removes them from it.
+    fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
+        Pin::new(self).poll_write(cx, chunk).map_ok(|count| chunk.advance(count))
+    }
+}
+
+impl ChunkStream for tokio::net::TcpStream {}
+
+impl ChunkStream for tokio::io::DuplexStream {}
+
+impl ChunkStream for hyper_util::rt::TokioIo<hyper::upgrade::Upgraded> {}
+
+/// Memory that the chunks of one direction are cut from, one behind the other. So chunks that wait in a queue hold little
+/// more than their own bytes.
+#[derive(Debug, Default)]
+pub struct ChunkBuffer {
+    /// Nothing before the first read.
+    room: BytesMut,
+    /// In bytes.
+    size: usize,
+}
+
+impl ChunkBuffer {
+    /// Reads what there is into a chunk.
+    pub fn poll_read<R>(&mut self, cx: &mut Context<'_>, reader: &mut R) -> Poll<io::Result<Bytes>>
+    where
+        R: AsyncRead + Unpin + ?Sized,
+    {
+        self.size = self.size.max(BUFFER_MIN);
+        if !self.room.try_reclaim(self.size) && self.room.capacity() < self.size / 4 {
+            self.room = BytesMut::with_capacity(self.size);
+        }
+        ready!(tokio_util::io::poll_read_buf(Pin::new(reader), cx, &mut self.room))?;
+        if self.room.len() >= self.size {
+            self.size = (self.size * 2).min(BUFFER_MAX);
+        }
+        Poll::Ready(Ok(self.room.split().freeze()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::task::Waker;
+
+    use super::*;
+
+    fn read(buffer: &mut ChunkBuffer, mut source: &[u8]) -> Bytes {
+        let Poll::Ready(chunk) = buffer.poll_read(&mut Context::from_waker(Waker::noop()), &mut source) else {
+            panic!("a slice is ready")
+        };
+        chunk.unwrap()
+    }
+
+    #[test]
+    fn chunks_grow_while_reads_fill_them() {
+        let (mut buffer, source) = (ChunkBuffer::default(), vec![0; 1 << 20]);
+        let lengths: Vec<usize> = (0..6).map(|_| read(&mut buffer, &source).len() / BUFFER_MIN).collect();
+        assert_eq!(lengths, [1, 2, 4, 8, 16, 16]);
+    }
+
+    #[test]
+    fn small_chunks_that_wait_share_their_memory_and_it_is_used_again_afterwards() {
+        let mut buffer = ChunkBuffer::default();
+        let waiting: Vec<Bytes> = (0..100).map(|number| read(&mut buffer, &[number; 10])).collect();
+        let first = waiting[0].as_ptr();
+        for (number, chunk) in (0..).zip(&waiting) {
+            assert_eq!((&chunk[..], chunk.as_ptr()), (&[number; 10][..], first.wrapping_add(10 * usize::from(number))));
+        }
+        drop(waiting);
+        assert_eq!(read(&mut buffer, b"again").as_ptr(), first);
+    }
+}

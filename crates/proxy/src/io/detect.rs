@@ -1,0 +1,304 @@
+//! Protocol detection from a stream's first bytes, and a stream that replays them.
+
+use std::io;
+use std::pin::Pin;
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use bytes::{Buf, Bytes, BytesMut};
+use mesh::request::HEAD_MAX;
+pub use mesh::request::HTTP2_PREFACE;
+use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
+
+use crate::io::copy::{ChunkBuffer, ChunkStream};
+use crate::io::delegate::delegate_async_write;
+use crate::io::stream::{AbortableStream, BoxedStream};
+
+/// How long an undeclared port waits for its client before it connects to the application (design: point 4).
+pub const PROTOCOL_DETECTION_TIMEOUT: Duration = Duration::from_millis(100);
+const METHODS: [&[u8]; 9] =
+    [b"GET ", b"HEAD ", b"POST ", b"PUT ", b"DELETE ", b"OPTIONS ", b"PATCH ", b"CONNECT ", b"TRACE "];
+
+/// The protocol of a stream.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum DetectedProtocol {
+    /// HTTP/1.x.
+    Http1,
+    /// HTTP/2 with prior knowledge.
+    Http2,
+    /// Something else, or nothing yet.
+    Opaque,
+}
+
+/// Classifies the first bytes; `None` while they may still become HTTP. Empty lines before a request are skipped, as
+/// servers do (RFC 9112 §2.2).
+pub fn classify(first: &[u8]) -> Option<DetectedProtocol> {
+    let first = after_empty_lines(first);
+    if first.starts_with(HTTP2_PREFACE) {
+        return Some(DetectedProtocol::Http2);
+    }
+    if METHODS.iter().any(|method| first.starts_with(method)) {
+        return Some(DetectedProtocol::Http1);
+    }
+    if begins_like_http(first) {
+        return None;
+    }
+    classify_request_line(first)
+}
+
+fn after_empty_lines(first: &[u8]) -> &[u8] {
+    &first[first.iter().take_while(|byte| matches!(byte, b'\r' | b'\n')).count()..]
+}
+
+/// Whether the bytes are the beginning of a common method or of HTTP/2.
+fn begins_like_http(first: &[u8]) -> bool {
+    METHODS.iter().chain([&HTTP2_PREFACE]).any(|whole| whole.starts_with(first))
+}
+
+/// Any other method, such as WebDAV's. Text protocols have commands like `COPY` and `SEARCH` too, so the version decides.
+fn classify_request_line(first: &[u8]) -> Option<DetectedProtocol> {
+    const VERSION: &[u8] = b"HTTP/1.";
+    let mut words = first.splitn(3, |byte| *byte == b' ');
+    let (method, target, version) = (words.next()?, words.next().unwrap_or_default(), words.next().unwrap_or_default());
+    let fits = !method.is_empty()
+        && method.iter().all(|byte| byte.is_ascii_uppercase() || b"-_".contains(byte))
+        && target.first().is_none_or(|byte| b"/*h".contains(byte))
+        && !target.iter().any(u8::is_ascii_control);
+    match fits {
+        true if version.starts_with(VERSION) => Some(DetectedProtocol::Http1),
+        true if VERSION.starts_with(version) && first.len() < HEAD_MAX => None,
+        _ => Some(DetectedProtocol::Opaque),
+    }
+}
+
+/// What was detected about a stream.
+#[derive(Debug)]
+pub struct SniffResult {
+    /// The protocol; [`DetectedProtocol::Opaque`] if the client sent nothing.
+    pub protocol: DetectedProtocol,
+    /// The bytes read; empty if the client sent nothing.
+    pub first: Bytes,
+    /// The client closed its side before any byte.
+    pub closed: bool,
+}
+
+/// How long a client may pause within the method of a request.
+const PARTIAL_REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
+/// The maximum number of bytes of empty lines that are skipped.
+const EMPTY_LINES_MAX: usize = 1024;
+
+/// Reads until the protocol is known or `detection_timeout` has passed without a first byte. A client that has begun
+/// a common method is not treated as opaque when it pauses: a pause would bypass all HTTP policies.
+pub async fn sniff<T: AsyncRead + Unpin>(io: &mut T, detection_timeout: Duration) -> io::Result<SniffResult> {
+    let mut first = BytesMut::with_capacity(1024);
+    loop {
+        let line = after_empty_lines(&first);
+        let like_http = !first.is_empty() && begins_like_http(line);
+        let timeout = match like_http {
+            true => PARTIAL_REQUEST_TIMEOUT,
+            false if first.is_empty() => detection_timeout,
+            // Some capitals may be all that a client of another protocol sends.
+            false => PROTOCOL_DETECTION_TIMEOUT,
+        };
+        if first.len() - line.len() > EMPTY_LINES_MAX {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "nothing but empty lines"));
+        }
+        match tokio::time::timeout(timeout, io.read_buf(&mut first)).await {
+            Err(_) if like_http => {
+                return Err(io::Error::new(io::ErrorKind::TimedOut, "the client stopped within a request's method"));
+            }
+            Err(_) => {
+                return Ok(SniffResult { protocol: DetectedProtocol::Opaque, first: first.freeze(), closed: false });
+            }
+            Ok(Err(error)) => return Err(error),
+            Ok(Ok(0)) => {
+                return Ok(SniffResult {
+                    protocol: DetectedProtocol::Opaque,
+                    closed: first.is_empty(),
+                    first: first.freeze(),
+                });
+            }
+            Ok(Ok(_)) => {
+                if let Some(protocol) = classify(&first) {
+                    return Ok(SniffResult { protocol, first: first.freeze(), closed: false });
+                }
+            }
+        }
+    }
+}
+
+/// A stream that replays the first bytes, which were read already.
+#[derive(Debug)]
+pub struct Rewind<T> {
+    first: Bytes,
+    /// Follows those bytes. A socket reports a reset only once.
+    error: Option<io::Error>,
+    inner: T,
+}
+
+impl<T> Rewind<T> {
+    /// Replays `first` before the bytes of `inner`.
+    pub fn new(first: Bytes, inner: T) -> Self {
+        Self { first, error: None, inner }
+    }
+
+    /// Puts back bytes that were read from this stream.
+    pub fn unread(&mut self, bytes: Bytes) {
+        self.first = if self.first.is_empty() { bytes } else { [&bytes[..], &self.first].concat().into() };
+    }
+}
+
+/// The most that [`Rewind::peek_now`] reads, in bytes.
+const PEEK_MAX: usize = 16 * 1024;
+
+impl<T: AsyncRead + Unpin> Rewind<T> {
+    /// The next bytes if any have arrived, without waiting. They will be read as usual.
+    pub(crate) fn peek_now(&mut self) -> Bytes {
+        if self.first.is_empty() && self.error.is_none() {
+            let (mut buffer, mut cx) = (BytesMut::with_capacity(PEEK_MAX), Context::from_waker(Waker::noop()));
+            if let Poll::Ready(Err(error)) =
+                tokio_util::io::poll_read_buf(Pin::new(&mut self.inner), &mut cx, &mut buffer)
+            {
+                self.error = Some(error);
+            }
+            self.first = Bytes::copy_from_slice(&buffer);
+        }
+        self.first.slice(..self.first.len().min(PEEK_MAX))
+    }
+}
+
+impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
+    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        if self.first.is_empty() {
+            return match self.error.take() {
+                Some(error) => Poll::Ready(Err(error)),
+                None => Pin::new(&mut self.inner).poll_read(cx, buf),
+            };
+        }
+        let length = self.first.len().min(buf.remaining());
+        buf.put_slice(&self.first[..length]);
+        self.first.advance(length);
+        Poll::Ready(Ok(()))
+    }
+}
+
+delegate_async_write!(Rewind);
+
+impl Rewind<BoxedStream> {
+    /// As [`Rewind::new`], for those that take any stream.
+    pub(crate) fn boxed(first: Bytes, inner: BoxedStream) -> BoxedStream {
+        Box::new(Self::new(first, inner))
+    }
+}
+
+impl ChunkStream for Rewind<BoxedStream> {
+    fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
+        match self.first.is_empty() && self.error.is_none() {
+            true => self.inner.poll_read_chunk(cx, buffer),
+            false => buffer.poll_read(cx, self),
+        }
+    }
+
+    fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
+        self.inner.poll_write_chunk(cx, chunk)
+    }
+}
+
+impl AbortableStream for Rewind<BoxedStream> {
+    fn abort(&self) {
+        self.inner.abort();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::AsyncWriteExt;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn peeking_and_putting_back_lose_nothing_and_keep_the_order() {
+        let (mut client, io) = tokio::io::duplex(64);
+        let mut io = Rewind::new(Bytes::new(), io);
+        assert_eq!(io.peek_now(), "");
+        client.write_all(b"abc").await.unwrap();
+        assert_eq!([io.peek_now(), io.peek_now()], ["abc"; 2]);
+        assert_eq!(io.read_u8().await.unwrap(), b'a');
+        io.unread("a".into());
+        drop(client);
+        let mut all = String::new();
+        io.read_to_string(&mut all).await.unwrap();
+        assert_eq!(all, "abc");
+    }
+
+    #[tokio::test]
+    async fn an_error_that_a_peek_met_is_that_of_the_next_read() {
+        let once = tokio_stream::once(Err::<Bytes, _>(io::Error::from(io::ErrorKind::ConnectionReset)));
+        let mut io = Rewind::new(Bytes::new(), tokio_util::io::StreamReader::new(once));
+        assert_eq!(io.peek_now(), "");
+        assert_eq!(io.read_u8().await.unwrap_err().kind(), io::ErrorKind::ConnectionReset);
+    }
+
+    #[test]
+    fn first_bytes_decide() {
+        let cases: [(&[u8], Option<DetectedProtocol>); 15] = [
+            (b"GET / HTTP/1.1\r\n", Some(DetectedProtocol::Http1)),
+            (b"\r\n\r\nGET / HTTP/1.1\r\n", Some(DetectedProtocol::Http1)),
+            (b"\r\n", None),
+            (b"GE", None),
+            (b"PRI * HT", None),
+            (HTTP2_PREFACE, Some(DetectedProtocol::Http2)),
+            (b"GETX\r\n", Some(DetectedProtocol::Opaque)),
+            (b"PROPFIND /a HTTP/1.1\r\n", Some(DetectedProtocol::Http1)),
+            (b"VERSION-CONTROL http://a/ HTTP/1.0", Some(DetectedProtocol::Http1)),
+            (b"MKCOL /a HT", None),
+            (b"COPY a", Some(DetectedProtocol::Opaque)),
+            (b"LOCK /a\r\n", Some(DetectedProtocol::Opaque)),
+            (b"SETUP * RTSP/1.0", Some(DetectedProtocol::Opaque)),
+            (b"\x16\x03\x01", Some(DetectedProtocol::Opaque)),
+            (b"", None),
+        ];
+        for (first, expected) in cases {
+            assert_eq!(classify(first), expected, "{first:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_silent_client_is_opaque_after_the_wait() {
+        let (mut server, _sender) = tokio::io::duplex(64);
+        let sniffed = sniff(&mut server, PROTOCOL_DETECTION_TIMEOUT).await.unwrap();
+        assert_eq!((sniffed.protocol, sniffed.first.len(), sniffed.closed), (DetectedProtocol::Opaque, 0, false));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pause_inside_the_method_does_not_make_a_request_opaque() {
+        let (mut server, mut sender) = tokio::io::duplex(64);
+        let client = async {
+            sender.write_all(b"GE").await.unwrap();
+            tokio::time::sleep(PROTOCOL_DETECTION_TIMEOUT * 3).await;
+            sender.write_all(b"T / HTTP/1.1\r\n").await.unwrap();
+        };
+        let (sniffed, ()) = tokio::join!(sniff(&mut server, PROTOCOL_DETECTION_TIMEOUT), client);
+        assert_eq!(sniffed.unwrap().protocol, DetectedProtocol::Http1);
+    }
+
+    #[tokio::test]
+    async fn bytes_that_were_read_are_replayed() {
+        let (mut server, mut sender) = tokio::io::duplex(64);
+        sender.write_all(b"GET / HTTP/1.1\r\n\r\n").await.unwrap();
+        let sniffed = sniff(&mut server, PROTOCOL_DETECTION_TIMEOUT).await.unwrap();
+        assert_eq!(sniffed.protocol, DetectedProtocol::Http1);
+        drop(sender);
+        let mut all = Vec::new();
+        Rewind::new(sniffed.first, server).read_to_end(&mut all).await.unwrap();
+        assert_eq!(all, b"GET / HTTP/1.1\r\n\r\n");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_word_in_capitals_alone_is_opaque() {
+        let (mut server, mut sender) = tokio::io::duplex(64);
+        sender.write_all(b"PING").await.unwrap();
+        let sniffed = sniff(&mut server, PROTOCOL_DETECTION_TIMEOUT).await.unwrap();
+        assert_eq!((sniffed.protocol, &sniffed.first[..]), (DetectedProtocol::Opaque, &b"PING"[..]));
+    }
+}

@@ -1,0 +1,257 @@
+//! Accepting connections within limits, and draining them.
+//!
+//! A [`Lifecycle`] is shared by everything that serves: `draining` means accept nothing new and finish what runs,
+//! `ended` means stop now. Neither is ever reset.
+
+use std::future::Future;
+use std::io;
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use identity::{HandshakeLimiter, HandshakeLimits};
+use mesh::request::{SourceConnectionCap, SourceConnectionPermit};
+use tokio::net::{TcpListener, TcpStream};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use crate::io::when_woken::when_woken;
+use crate::io::workers::{WorkerHandles, Workers};
+
+pub use identity::run_in_cpu_slot;
+
+/// How long a client's connection is quiet before the kernel probes it.
+const KEEP_ALIVE_AFTER: Duration = Duration::from_secs(300);
+
+/// The limits of a listener.
+#[derive(Debug, Clone)]
+pub struct ListenerLimits {
+    /// The listener's name in metrics.
+    pub listener: &'static str,
+    /// Connections open at once; more wait in the kernel's backlog.
+    pub max_connections: usize,
+    /// Of these, connections of one address (of IPv6: of one /64); more are closed at once.
+    pub max_connections_per_source: usize,
+    /// TLS handshakes running at once; they are what costs CPU.
+    pub max_handshakes: usize,
+    /// How long one TLS handshake may take.
+    pub handshake_timeout: Duration,
+    /// How long a peer may take to send a request's head: the first from when it connects, later ones from their first byte.
+    pub header_timeout: Duration,
+    /// Requests open at once on one HTTP/2 connection.
+    pub max_concurrent_streams: u32,
+    /// How long a connection may go without a request, or an opaque one in plain text without a byte
+    /// (Envoy's and Istio's default: one hour).
+    pub idle_timeout: Duration,
+}
+
+impl Default for ListenerLimits {
+    fn default() -> Self {
+        Self {
+            listener: "inbound",
+            max_connections: 8192,
+            // No source may take all of them, though a gateway connects for whole clusters.
+            max_connections_per_source: 6144,
+            max_handshakes: 64,
+            handshake_timeout: Duration::from_secs(5),
+            header_timeout: Duration::from_secs(10),
+            max_concurrent_streams: 1024,
+            idle_timeout: Duration::from_secs(3600),
+        }
+    }
+}
+
+impl ListenerLimits {
+    /// The handshake limiter of a listener for all kinds of peers. A gateway opens a connection for every flow, so one
+    /// source may take a large part of the slots.
+    pub fn handshakes(&self) -> HandshakeLimiter {
+        let (pending, per_source) = (self.max_connections / 2, self.max_connections / 4);
+        HandshakeLimiter::new(HandshakeLimits { cpu_slots: self.max_handshakes, pending, per_source })
+    }
+
+    /// For the workload's own connections: it may send a head at its own pace.
+    pub fn for_own_workload() -> Self {
+        let limits = Self::default();
+        Self {
+            listener: "outbound",
+            max_connections_per_source: limits.max_connections,
+            header_timeout: Duration::from_secs(75),
+            ..limits
+        }
+    }
+}
+
+/// The lifecycle of a process: serving, draining, ended.
+#[derive(Debug, Clone, Default)]
+pub struct Lifecycle {
+    /// The pod ends soon: serve everything, but let peers keep no connection.
+    pub terminating: CancellationToken,
+    /// Take nothing new; finish what runs.
+    pub draining: CancellationToken,
+    /// Stop now.
+    pub ended: CancellationToken,
+    tasks: TaskTracker,
+    workers: WorkerHandles,
+}
+
+impl Lifecycle {
+    /// Follows tokens that are cancelled elsewhere.
+    pub fn new(draining: CancellationToken, ended: CancellationToken) -> Self {
+        Self { draining, ended, ..Self::default() }
+    }
+
+    /// Runs connections on these threads instead of the caller's runtime.
+    #[must_use]
+    pub fn with_workers(self, workers: &Workers) -> Self {
+        Self { workers: workers.handles(), ..self }
+    }
+
+    /// Runs a task that draining waits for, on the caller's runtime; it is dropped when the process ends.
+    pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        let ended = self.ended.clone();
+        self.tasks.spawn(async move {
+            tokio::select! {
+                () = task => {}
+                () = when_woken(ended.cancelled()) => {}
+            }
+        });
+    }
+
+    /// The same on the worker with the fewest connections. `open` makes the task in that worker's context, with which
+    /// it must register its sockets.
+    pub fn spawn_connection<F>(&self, open: impl FnOnce() -> io::Result<F>) -> io::Result<()>
+    where
+        F: Future<Output = ()> + Send + 'static,
+    {
+        let worker = self.workers.least_busy();
+        let _context = worker.as_ref().map(|worker| worker.enter());
+        let (task, counted) = (Box::pin(open()?), worker.clone());
+        self.spawn(async move {
+            task.await;
+            drop(counted);
+        });
+        Ok(())
+    }
+
+    /// Waits until no task runs; ends nothing.
+    pub async fn finished(&self) {
+        self.tasks.close();
+        self.tasks.wait().await;
+    }
+
+    /// Drains: waits until no task runs, at most `grace`, then ends everything.
+    pub async fn drain(&self, grace: Duration) {
+        self.draining.cancel();
+        self.tasks.close();
+        // Tasks that still run after the grace period are aborted.
+        let _ = tokio::time::timeout(grace, self.tasks.wait()).await;
+        self.ended.cancel();
+    }
+}
+
+/// One accepted connection; counts against the listener's limit until it is dropped.
+#[derive(Debug)]
+pub struct AcceptedConnection {
+    /// The connection.
+    pub stream: TcpStream,
+    /// Who connected.
+    pub peer: SocketAddr,
+    /// Drop it when the connection ends.
+    pub permit: ConnectionPermit,
+}
+
+impl AcceptedConnection {
+    /// Moves the socket to the runtime of the current context.
+    fn register_here(self) -> io::Result<Self> {
+        Ok(Self { stream: TcpStream::from_std(self.stream.into_std()?)?, ..self })
+    }
+}
+
+/// A permit for one connection.
+#[derive(Debug)]
+pub struct ConnectionPermit {
+    _connection: OwnedSemaphorePermit,
+    _source: SourceConnectionPermit,
+}
+
+/// Accepts until draining; every connection runs `handle` in a task of its own.
+pub async fn accept<H, F>(listener: TcpListener, limits: &ListenerLimits, life: &Lifecycle, handle: H)
+where
+    H: Fn(AcceptedConnection) -> F,
+    F: Future<Output = ()> + Send + 'static,
+{
+    let connections = Arc::new(Semaphore::new(limits.max_connections));
+    let sources = SourceConnectionCap::default();
+    // Connections inherit it. They may be quiet for long, and those of clients that vanished must not use up the limits.
+    let probes = socket2::TcpKeepalive::new().with_time(KEEP_ALIVE_AFTER);
+    if let Err(error) = socket2::SockRef::from(&listener).set_tcp_keepalive(&probes) {
+        tracing::warn!(%error, "a listener has no TCP keep-alive");
+    }
+    loop {
+        let next = async {
+            let connection = connections.clone().acquire_owned().await.map_err(io::Error::other)?;
+            let (stream, peer) = listener.accept().await?;
+            // A listener of both families reports IPv4 addresses as IPv4-mapped IPv6.
+            let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
+            let Some(source) = sources.try_acquire(peer.ip(), limits.max_connections_per_source) else {
+                tracing::debug!(%peer, "too many connections of one address");
+                telemetry::record_shed_connection(limits.listener, "per-source");
+                return Ok(None);
+            };
+            // Fails if the client has closed already, which is no reason to pause.
+            let _ = stream.set_nodelay(true);
+            let permit = ConnectionPermit { _connection: connection, _source: source };
+            Ok::<_, io::Error>(Some(AcceptedConnection { stream, peer, permit }))
+        };
+        tokio::select! {
+            () = life.draining.cancelled() => return,
+            () = life.ended.cancelled() => return,
+            accepted = next => match accepted {
+                Ok(Some(accepted)) => {
+                    if let Err(error) = life.spawn_connection(|| accepted.register_here().map(&handle)) {
+                        tracing::warn!(%error, "a worker cannot take a connection");
+                    }
+                }
+                Ok(None) => {}
+                Err(error) => {
+                    tracing::warn!(%error, "cannot accept a connection");
+                    // Out of file descriptors: give connections time to end instead of spinning.
+                    tokio::time::sleep(Duration::from_millis(20)).await;
+                }
+            },
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+
+    use super::*;
+
+    #[tokio::test]
+    async fn connections_are_spread_over_the_workers_and_draining_waits_for_them() {
+        let threads = Workers::start(2).unwrap();
+        let life = Lifecycle::default().with_workers(&threads);
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let (address, accepting) = (listener.local_addr().unwrap(), life.clone());
+        tokio::spawn(async move {
+            let tell_worker = |mut accepted: AcceptedConnection| async move {
+                accepted.stream.write_u8(u8::try_from(crate::io::workers::current()).unwrap()).await.unwrap();
+                let _closed = accepted.stream.read_u8().await;
+            };
+            accept(listener, &ListenerLimits::default(), &accepting, tell_worker).await;
+        });
+        let (mut clients, mut workers) = (Vec::new(), Vec::new());
+        for _ in 0..4 {
+            let mut client = TcpStream::connect(address).await.unwrap();
+            workers.push(client.read_u8().await.unwrap());
+            clients.push(client);
+        }
+        assert_eq!(workers, [1, 2, 1, 2]);
+        assert_eq!(life.tasks.len(), 4);
+        drop(clients);
+        life.finished().await;
+    }
+}

@@ -1,0 +1,41 @@
+//! The byte streams that proxies relay and serve.
+//!
+//! They are boxed where they enter. HTTP/1, HTTP/2 and the engines are then not compiled for each type of stream in
+//! each program.
+
+use std::pin::Pin;
+
+use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
+use tokio::net::TcpStream;
+
+use crate::io::copy::{ChunkStream, abort_tcp};
+
+/// A stream that can be reset instead of ended cleanly, so that a reset on one side becomes one on the other.
+pub trait AbortableStream: Io + ChunkStream {
+    /// Makes a later drop reset the stream.
+    fn abort(&self);
+}
+
+/// Any stream that can be reset.
+pub type BoxedStream = Box<dyn AbortableStream>;
+
+/// What a protocol runs on.
+pub trait Io: AsyncRead + AsyncWrite + Unpin + Send + 'static {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send + 'static> Io for T {}
+
+pub(crate) type BoxedIo = Box<dyn Io>;
+
+/// The future of an `async fn` is compiled in every crate that awaits it, with all that it calls. This one is not.
+pub type BoxFuture<'a, T> = Pin<Box<dyn Future<Output = T> + Send + 'a>>;
+
+impl AbortableStream for TcpStream {
+    fn abort(&self) {
+        abort_tcp(self);
+    }
+}
+
+/// A pipe knows only one way to end.
+impl AbortableStream for DuplexStream {
+    fn abort(&self) {}
+}

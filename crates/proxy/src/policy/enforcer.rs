@@ -1,0 +1,404 @@
+//! Policies in front of a workload or a gateway's routes: verifies tokens, applies policies, counts rate limits.
+//!
+//! [`PolicyEnforcer::admit`] decides on one HTTP request, [`PolicyEnforcer::admit_connection`] on a connection whose
+//! bytes are opaque. Pure decisions are in `mesh` (`authorize`, `limits`); here are the keys of token issuers, the
+//! external authorizers and the buckets of rate limits. A process has one enforcer: buckets and keys outlive the
+//! configurations that use them.
+
+mod authorizer;
+mod rate_limit;
+mod reauthorize;
+mod refusal_reason;
+mod responses;
+mod size_limits;
+mod tokens;
+
+use std::borrow::Cow;
+use std::future::Future;
+use std::net::{IpAddr, SocketAddr};
+use std::pin::Pin;
+use std::sync::Arc;
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use http::{HeaderMap, Request, Response};
+use identity::PeerIdentity;
+use mesh::model::{
+    AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
+    Reason,
+};
+use mesh::request::{AccessDecision, AccessRequest, Claims, ConnectionFacts, HttpRequest};
+
+use crate::error::flag;
+use crate::http::body::Body;
+use crate::http::headers;
+use crate::outbound::Outbound;
+
+use authorizer::{BodyPrefix, HeaderEdit, Verdict};
+use refusal_reason::RefusalReason;
+
+pub use reauthorize::{FlowContent, OpenFlow, Reauthorizer};
+pub use tokens::is_valid_token;
+
+/// Applies inbound policies; clones share it.
+#[derive(Clone)]
+pub struct PolicyEnforcer(Arc<Engine>);
+
+struct Engine {
+    outbound: Outbound,
+    keys: tokens::KeyStore,
+    limiter: rate_limit::RateLimiter,
+}
+
+/// What is known about the downstream connection of a request or flow.
+#[derive(Debug, Clone)]
+pub struct DownstreamInfo {
+    /// The client's identity by mTLS; for callers of other clusters the inner, end-to-end identity.
+    pub peer: Option<Arc<PeerIdentity>>,
+    /// The port of the workload, or of the gateway's listener, as configuration names it.
+    pub port: u16,
+    /// The peer's address.
+    pub source: Option<SocketAddr>,
+    /// The client's address behind trusted hops (`mesh::request::remote_ip`); `None`: it is the peer's.
+    pub remote_ip: Option<IpAddr>,
+    /// The original destination.
+    pub destination_ip: Option<IpAddr>,
+    /// The server name in the ClientHello.
+    pub sni: Option<Arc<str>>,
+    /// `http` or `https`, as the client used.
+    pub scheme: &'static str,
+}
+
+/// A request that is allowed.
+pub struct Admission {
+    /// Header changes for the response to the client.
+    pub response_headers: ResponseHeaders,
+    /// The claims of a verified token.
+    pub claims: Option<Arc<Claims>>,
+    /// The reasons of the decision; part of the access log.
+    pub reasons: Vec<Reason>,
+    /// An AUDIT policy matched.
+    pub audit: bool,
+}
+
+/// A request that is refused.
+pub struct Refusal {
+    /// The response to the client, headers complete.
+    pub response: Response<Body>,
+    /// Why.
+    pub denial: Denial,
+    /// The response flag of the access log.
+    pub flag: &'static str,
+    /// `response_code_details` of the access log.
+    pub details: Cow<'static, str>,
+    /// The reasons of the decision.
+    pub reasons: Vec<Reason>,
+    /// An AUDIT policy matched.
+    pub audit: bool,
+}
+
+/// A connection that is allowed.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ConnectionAdmission {
+    /// The reasons of the decision.
+    pub reasons: Vec<Reason>,
+    /// An AUDIT policy matched.
+    pub audit: bool,
+}
+
+/// A connection that is refused.
+#[derive(Debug, Clone, PartialEq)]
+pub struct ConnectionRefusal {
+    /// Why.
+    pub denial: Denial,
+    /// The response flag of the access log.
+    pub flag: &'static str,
+    /// The reasons of the decision.
+    pub reasons: Vec<Reason>,
+    /// An AUDIT policy matched.
+    pub audit: bool,
+}
+
+/// Changes of a response's headers.
+#[derive(Debug, Default)]
+pub struct ResponseHeaders(Vec<HeaderEdit>);
+
+impl ResponseHeaders {
+    /// Makes the changes.
+    pub fn apply(&self, headers: &mut HeaderMap) {
+        self.0.iter().for_each(|edit| edit.apply(headers));
+    }
+
+    fn edit(&mut self, edit: HeaderEdit) {
+        self.0.push(edit);
+    }
+
+    fn set_all(&mut self, headers: HeaderMap) {
+        let action = authorizer::AppendAction::Overwrite;
+        let named = headers.into_iter().filter_map(|(name, value)| Some((name?, value)));
+        self.0.extend(named.map(|(name, value)| HeaderEdit { name, value, action }));
+    }
+}
+
+/// The decision on a request so far.
+#[derive(Default)]
+struct PolicyEvaluation {
+    claims: Option<Arc<Claims>>,
+    reasons: Vec<Reason>,
+    audit: bool,
+    response: ResponseHeaders,
+}
+
+impl PolicyEnforcer {
+    /// An enforcer that reaches key servers and authorizers through the process's outbound engine.
+    pub fn new(outbound: Outbound) -> Self {
+        let fetching = outbound.clone();
+        let fetch: tokens::Fetch = Arc::new(move |url, timeout| {
+            let outbound = fetching.clone();
+            Box::pin(async move { outbound.fetch(&url, timeout).await.map_err(|error| error.message) })
+        });
+        let (keys, limiter) = (tokens::KeyStore::new(fetch), rate_limit::RateLimiter::default());
+        Self(Arc::new(Engine { outbound, keys, limiter }))
+    }
+
+    /// Decides on a request before any of it is forwarded: tokens, then policies, then limits. The request has been
+    /// admitted ([`headers::admit`]): policies match the path that is forwarded. They may remove or add headers.
+    pub async fn admit(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+    ) -> Result<Admission, Box<Refusal>> {
+        let mut evaluation = PolicyEvaluation::default();
+        // Most workloads have no policy, and skip the work.
+        if policy.tokens.is_empty()
+            && policy.authorization.is_empty()
+            && policy.rate_limits.is_empty()
+            && policy.body_limits.is_empty()
+        {
+            evaluation.reasons.push(Reason::AllowedByDefault);
+            return Ok(evaluation.admit());
+        }
+        let grpc = crate::http::reply::is_grpc(request.headers());
+        let decided: Pin<Box<dyn Future<Output = Result<(), RefusalReason>> + Send + '_>> =
+            Box::pin(self.decide(policy, downstream, request, &mut evaluation));
+        match decided.await {
+            Ok(()) => Ok(evaluation.admit()),
+            Err(reason) => Err(Box::new(reason.into_refusal(evaluation, request, downstream, grpc))),
+        }
+    }
+
+    async fn decide(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+        evaluation: &mut PolicyEvaluation,
+    ) -> Result<(), RefusalReason> {
+        let downstream = &downstream.with_remote_ip(policy, request.headers());
+        evaluation.claims = self.authenticate(policy, request, evaluation).await?.map(Arc::new);
+        let claims = evaluation.claims.clone();
+        let claims = claims.as_deref();
+        if !policy.authorization.is_empty() {
+            self.authorize(policy, downstream, request, claims, evaluation).await?;
+        }
+        size_limits::limit_body(policy, request, evaluation)?;
+        let applied = with_access_request(downstream, Some(&*request), claims, |access| {
+            let applied = mesh::request::applicable_rate_limits(policy, access);
+            (!applied.is_empty()).then(|| self.0.limiter.take(&applied))
+        });
+        let Some(limited) = applied else { return Ok(()) };
+        if let Some(origin) = limited.exceeded.clone() {
+            evaluation.reasons.push(Reason::Rule { origin });
+            return Err(RefusalReason::RateLimited(Box::new(limited)));
+        }
+        evaluation.response.set_all(limited.headers);
+        Ok(())
+    }
+
+    async fn authenticate(
+        &self,
+        policy: &InboundPolicy,
+        request: &mut Request<Body>,
+        evaluation: &mut PolicyEvaluation,
+    ) -> Result<Option<Claims>, RefusalReason> {
+        if policy.tokens.is_empty() {
+            return Ok(None);
+        }
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+        let accepted = tokens::authenticate(&self.0.keys, &policy.tokens, request, now).await;
+        let Some(accepted) = accepted.map_err(RefusalReason::InvalidToken)? else { return Ok(None) };
+        evaluation.reasons.push(Reason::Rule { origin: accepted.rule.origin.clone() });
+        Ok(Some(accepted.claims))
+    }
+
+    /// Authorizers first: the other policies match the request as authorizers changed it, as in Istio.
+    async fn authorize(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+        claims: Option<&Claims>,
+        evaluation: &mut PolicyEvaluation,
+    ) -> Result<(), RefusalReason> {
+        let decide = |request: &Request<Body>| -> AccessDecision {
+            with_access_request(downstream, Some(request), claims, |access| mesh::request::authorize(policy, access))
+        };
+        let mut decision = decide(request);
+        if !decision.external_authorizers.is_empty() {
+            for authorizer in std::mem::take(&mut decision.external_authorizers) {
+                self.ask_authorizer(&authorizer, downstream, request, evaluation).await?;
+            }
+            decision = decide(request);
+        }
+        evaluation.reasons.extend(decision.reasons);
+        evaluation.audit = decision.audit;
+        decision.outcome.map_err(RefusalReason::Policy)
+    }
+
+    async fn ask_authorizer(
+        &self,
+        authorizer: &mesh::model::ExternalAuthorizer,
+        downstream: &DownstreamInfo,
+        request: &mut Request<Body>,
+        evaluation: &mut PolicyEvaluation,
+    ) -> Result<(), RefusalReason> {
+        let body = std::mem::replace(request.body_mut(), crate::http::body::empty());
+        let (body_prefix, body) =
+            BodyPrefix::read(body, authorizer.body).await.map_err(RefusalReason::BodyUnavailable)?;
+        *request.body_mut() = body;
+        let verdict =
+            authorizer::check_request(&self.0.outbound, authorizer, downstream, &clone_head(request), &body_prefix)
+                .await;
+        evaluation.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
+        match verdict {
+            Verdict::Allowed(edits) => {
+                edits.apply(request);
+                evaluation.response.0.extend(edits.response.0);
+                Ok(())
+            }
+            Verdict::Denied(written) => Err(RefusalReason::DeniedByAuthorizer(written)),
+            Verdict::Failed(_) if authorizer.fail_open => Ok(()),
+            Verdict::Failed(_) => Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error)),
+        }
+    }
+
+    /// Decides on a connection whose bytes are opaque, before the application is connected to.
+    pub async fn admit_connection(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+    ) -> Result<ConnectionAdmission, Box<ConnectionRefusal>> {
+        let decision = with_access_request(downstream, None::<&Request<()>>, None, |access| {
+            mesh::request::authorize(policy, access)
+        });
+        let AccessDecision { outcome, external_authorizers: ask, audit, mut reasons } = decision;
+        let refuse = |flag, reasons| ConnectionRefusal { denial: Denial::Policy, flag, reasons, audit };
+        for authorizer in ask {
+            let verdict = Box::pin(authorizer::check_connection(&self.0.outbound, &authorizer, downstream)).await;
+            reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
+            let passes = match verdict {
+                Verdict::Allowed(_) => true,
+                Verdict::Denied(_) => false,
+                Verdict::Failed(_) => authorizer.fail_open,
+            };
+            if !passes {
+                return Err(Box::new(refuse(flag::UNAUTHORIZED_EXTERNAL_SERVICE, reasons)));
+            }
+        }
+        match outcome {
+            Ok(()) => Ok(ConnectionAdmission { reasons, audit }),
+            Err(_) => Err(Box::new(refuse(flag::NONE, reasons))),
+        }
+    }
+}
+
+impl PolicyEvaluation {
+    fn admit(self) -> Admission {
+        let Self { claims, reasons, audit, response } = self;
+        Admission { response_headers: response, claims, reasons, audit }
+    }
+}
+
+impl DownstreamInfo {
+    /// The same with the client's address, if trusted hops report it and it is not known yet.
+    fn with_remote_ip(&self, policy: &InboundPolicy, headers: &HeaderMap) -> Self {
+        let mut downstream = self.clone();
+        if let (None, Some(source)) = (downstream.remote_ip, downstream.source) {
+            let values = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
+            downstream.remote_ip = Some(mesh::request::remote_ip(values, source.ip(), policy.trusted_hops));
+        }
+        downstream
+    }
+}
+
+/// The reason for a denial by [`evades_authorizer`].
+pub(crate) const EVADES_AUTHORIZER: &str =
+    "an HTTP authorizer applies, and this is not an HTTP request; hint: declare the port's protocol";
+
+/// Whether a CUSTOM policy whose authorizer supports only HTTP requests applies to a connection. On a port declared as
+/// opaque the policy cannot be meant. Where the client's first bytes decide, it must not be skipped: they may be a
+/// request in a form that the application understands and this proxy does not.
+pub(crate) fn evades_authorizer(policy: &InboundPolicy, downstream: &DownstreamInfo) -> bool {
+    let asks = |rules: &&Arc<AuthorizationRules>| {
+        let http =
+            |authorizer: &ExternalAuthorizer| matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. });
+        !rules.dry_run && matches!(&rules.action, AuthorizationAction::Custom(authorizer) if http(authorizer))
+    };
+    // As DENY, the policy matches what it would query about.
+    let deny = |rules: &Arc<AuthorizationRules>| {
+        Arc::new(AuthorizationRules { action: AuthorizationAction::Deny, ..AuthorizationRules::clone(rules) })
+    };
+    let authorization: Vec<_> = policy.authorization.iter().filter(asks).map(deny).collect();
+    let policy = InboundPolicy { authorization, ..InboundPolicy::default() };
+    with_access_request(downstream, None::<&http::Request<()>>, None, |access| {
+        mesh::request::authorize(&policy, access).outcome.is_err()
+    })
+}
+
+/// Builds the request attributes, for a request or for a connection without one.
+pub(crate) fn with_access_request<B, T>(
+    downstream: &DownstreamInfo,
+    request: Option<&Request<B>>,
+    claims: Option<&Claims>,
+    decide: impl FnOnce(&AccessRequest<'_>) -> T,
+) -> T {
+    let authority = request.and_then(headers::authority);
+    let http = request.map(|request| HttpRequest {
+        method: request.method().as_str(),
+        scheme: downstream.scheme,
+        authority: authority.as_ref().map_or("", |authority| authority.as_str()),
+        path_and_query: request.uri().path_and_query().map_or("/", |target| target.as_str()),
+        headers: request.headers(),
+    });
+    decide(&AccessRequest {
+        peer: downstream.peer.as_ref().map(|peer| &peer.id),
+        port: downstream.port,
+        http: http.as_ref(),
+        claims,
+        connection: ConnectionFacts {
+            source_ip: downstream.source.map(|source| source.ip()),
+            remote_ip: downstream.remote_ip,
+            destination_ip: downstream.destination_ip,
+            sni: downstream.sni.as_deref(),
+            udp: false,
+        },
+    })
+}
+
+/// The head without the body, which cannot be shared.
+fn clone_head<B>(request: &Request<B>) -> Request<()> {
+    let mut head = Request::new(());
+    *head.method_mut() = request.method().clone();
+    *head.uri_mut() = request.uri().clone();
+    *head.version_mut() = request.version();
+    *head.headers_mut() = request.headers().clone();
+    head
+}
+
+fn describe_verdict(name: &str, verdict: &Verdict) -> String {
+    match verdict {
+        Verdict::Allowed(_) => format!("{name} allowed it"),
+        Verdict::Denied(response) => format!("{name} denied it with {}", response.status.as_u16()),
+        Verdict::Failed(why) => format!("{name} failed: {why}"),
+    }
+}

@@ -1,0 +1,155 @@
+//! Applies changes of a workload's policies to its open connections, UDP flows and tunnels.
+
+use std::sync::Arc;
+
+use http::Request;
+use mesh::model::{AuthorizationAction, Denial, InboundPolicy, Reason, View, Workload, WorkloadPort};
+use mesh::request::{Claims, InboundPeer};
+use tokio::sync::watch;
+
+use super::{DownstreamInfo, PolicyEnforcer, PolicyEvaluation, clone_head, evades_authorizer, with_access_request};
+use crate::outbound::Directory;
+use crate::policy::open_flow::{FlowDenial, UntilDenied, relevant_changes};
+
+/// What is needed to authorize a flow again.
+pub struct OpenFlow {
+    /// Its client.
+    pub downstream: DownstreamInfo,
+    /// At a sidecar: the port that was opened, and the number by which the peer requested it.
+    pub port: Option<(WorkloadPort, u16)>,
+    /// What it carries.
+    pub content: FlowContent,
+}
+
+/// What a flow carries.
+pub enum FlowContent {
+    /// HTTP requests. Each is authorized when it arrives, so only the transport is checked again.
+    Requests,
+    /// Bytes or datagrams, on a port that declares such a protocol.
+    Opaque,
+    /// Bytes that were found not to be HTTP, on a port without a declared protocol.
+    Undeclared,
+    /// An upgraded connection or a CONNECT tunnel, which is authorized as the request that opened it.
+    Tunnel(Box<Request<()>>, Option<Arc<Claims>>),
+}
+
+impl FlowContent {
+    /// The tunnel that an admitted request opens, with the claims of its verified token.
+    pub fn tunnel<B>(request: &Request<B>, claims: Option<Arc<Claims>>) -> Self {
+        Self::Tunnel(Box::new(clone_head(request)), claims)
+    }
+}
+
+/// Watches the policies of one workload; clones share it.
+#[derive(Clone)]
+pub struct Reauthorizer {
+    enforcer: PolicyEnforcer,
+    directory: Arc<dyn Directory>,
+    changes: watch::Receiver<()>,
+}
+
+type Denied = (Denial, Vec<Reason>);
+
+impl Reauthorizer {
+    /// Starts to watch the workload in the views of a directory.
+    pub fn start(enforcer: PolicyEnforcer, directory: Arc<dyn Directory>) -> Self {
+        let watched = Arc::clone(&directory);
+        let changes = relevant_changes(directory.changes(), move || watched.view(), policies_differ);
+        Self { enforcer, directory, changes }
+    }
+
+    /// Resolves when the policies deny a flow that was admitted on `view`.
+    pub fn until_denied(&self, view: &Arc<View>, mut flow: OpenFlow) -> UntilDenied {
+        let mut this = self.clone();
+        this.changes.mark_unchanged();
+        // The policies may have changed while the flow was being opened.
+        let mut is_due = !Arc::ptr_eq(view, &this.directory.view());
+        let mut previous = view.workload.clone();
+        Box::pin(async move {
+            while std::mem::take(&mut is_due) || this.changes.changed().await.is_ok() {
+                let view = this.directory.view();
+                if let Err((denial, reasons)) = Box::pin(this.check(&view, previous.as_deref(), &mut flow)).await {
+                    return FlowDenial { denial, revision: view.revision, reasons };
+                }
+                previous = view.workload.clone().or(previous);
+            }
+            std::future::pending().await
+        })
+    }
+
+    async fn check(&self, view: &View, previous: Option<&Workload>, flow: &mut OpenFlow) -> Result<(), Denied> {
+        // A terminating pod may lose its workload while it still serves.
+        let Some(workload) = &view.workload else { return Ok(()) };
+        let peer = flow.downstream.peer.as_ref().map(|peer| &peer.id);
+        if let Some((opened, requested)) = &flow.port {
+            let peer = peer.map_or(InboundPeer::Plain, InboundPeer::Mutual);
+            let decision = mesh::request::reauthorize_inbound(view, peer, opened, *requested);
+            decision.outcome.map_err(|denial| (denial, decision.reasons))?;
+        }
+        let mut policy = mesh::request::policy_for_peer(view, &workload.config.inbound, peer).into_owned();
+        if let Some(previous) = previous {
+            skip_consulted_authorizers(&mut policy, &previous.config.inbound, flow);
+        }
+        match &mut flow.content {
+            FlowContent::Requests => Ok(()),
+            FlowContent::Undeclared if evades_authorizer(&policy, &flow.downstream) => {
+                Err((Denial::Policy, vec![Reason::Note { text: super::EVADES_AUTHORIZER.into() }]))
+            }
+            FlowContent::Opaque | FlowContent::Undeclared => {
+                let admitted = self.enforcer.admit_connection(&policy, &flow.downstream).await;
+                admitted.map(drop).map_err(|refusal| (refusal.denial, refusal.reasons))
+            }
+            FlowContent::Tunnel(head, claims) => self.check_tunnel(&policy, &flow.downstream, head, claims).await,
+        }
+    }
+
+    /// A token that was verified stays valid for the tunnel while its issuer is configured. Rate limits count requests,
+    /// and are not applied again.
+    async fn check_tunnel(
+        &self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        head: &mut Request<()>,
+        claims: &mut Option<Arc<Claims>>,
+    ) -> Result<(), Denied> {
+        let downstream = &downstream.with_remote_ip(policy, head.headers());
+        let (mut request, mut evaluation) =
+            (head.clone().map(|()| crate::http::body::empty()), PolicyEvaluation::default());
+        let is_issuer = |claims: &Claims, issuer: &str| claims.all.get("iss").is_some_and(|named| named == issuer);
+        claims.take_if(|claims| !policy.tokens.iter().any(|rule| is_issuer(claims, &rule.issuer)));
+        let checked = async {
+            if claims.is_none() {
+                *claims = self.enforcer.authenticate(policy, &mut request, &mut evaluation).await?.map(Arc::new);
+            }
+            self.enforcer.authorize(policy, downstream, &mut request, claims.as_deref(), &mut evaluation).await
+        };
+        if let Err(reason) = checked.await {
+            let refusal = reason.into_refusal(evaluation, &request, downstream, false);
+            return Err((refusal.denial, refusal.reasons));
+        }
+        *head = clone_head(&request);
+        Ok(())
+    }
+}
+
+/// Removes the CUSTOM policies whose authorizer has already allowed the flow. Asking again at every unrelated change would
+/// flood the authorizer, and end allowed flows whenever it is unavailable.
+fn skip_consulted_authorizers(policy: &mut InboundPolicy, previous: &InboundPolicy, flow: &OpenFlow) {
+    let (head, claims) = match &flow.content {
+        FlowContent::Tunnel(head, claims) => (Some(&**head), claims.as_deref()),
+        _ => (None, None),
+    };
+    let downstream = head.map(|head| flow.downstream.with_remote_ip(previous, head.headers()));
+    let consulted = with_access_request(downstream.as_ref().unwrap_or(&flow.downstream), head, claims, |access| {
+        mesh::request::authorize(previous, access).external_authorizers
+    });
+    policy.authorization.retain(|rules| match &rules.action {
+        AuthorizationAction::Custom(authorizer) => consulted.iter().all(|asked| asked.name != authorizer.name),
+        _ => true,
+    });
+}
+
+fn policies_differ(before: &View, after: &View) -> bool {
+    let is_shared = before.workload.as_ref().map(Arc::as_ptr) == after.workload.as_ref().map(Arc::as_ptr);
+    (!is_shared && before.workload != after.workload) || before.federated.keys().ne(after.federated.keys())
+}

@@ -1,0 +1,219 @@
+//! The keys of token issuers: parsed once, fetched and cached.
+
+use std::collections::BTreeMap;
+use std::future::Future;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use bytes::Bytes;
+use mesh::model::JwksSource;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::signature::{KeyType, PublicKey};
+
+/// Fetches a document within a timeout; the error is for people.
+pub(in crate::policy::enforcer) type Fetch =
+    Arc<dyn Fn(String, Duration) -> Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>> + Send + Sync>;
+
+/// A JSON Web Key Set (RFC 7517), reduced to keys that can verify.
+pub(super) struct KeySet(Vec<Key>);
+
+struct Key {
+    id: Option<String>,
+    /// The only algorithm that the key is for, if it names one.
+    algorithm: Option<String>,
+    key: PublicKey,
+}
+
+impl KeySet {
+    /// Parses a key set; keys of other kinds are skipped.
+    pub(super) fn parse(document: &[u8]) -> Result<Self, String> {
+        let set: Value = serde_json::from_slice(document).map_err(|_| "Jwks is an invalid JSON")?;
+        let keys = set.get("keys").and_then(Value::as_array).ok_or("Jwks does not have [keys] field")?;
+        let keys: Vec<Key> = keys.iter().filter_map(Key::read).take(KEYS_MAX).collect();
+        if keys.is_empty() { Err("Jwks doesn't have any valid public key".into()) } else { Ok(Self(keys)) }
+    }
+
+    /// The keys that may have signed.
+    pub(super) fn candidates(&self, id: Option<&str>, algorithm: &str) -> impl Iterator<Item = &PublicKey> {
+        let fits = move |key: &&Key| {
+            id.is_none_or(|id| key.id.as_deref().is_none_or(|own| own == id))
+                && key.algorithm.as_ref().is_none_or(|own| own == algorithm)
+                && KeyType::of_algorithm(algorithm) == Some(key.key.key_type())
+        };
+        self.0.iter().filter(fits).map(|key| &key.key)
+    }
+
+    /// Whether a key of this id may be among them.
+    fn may_contain(&self, id: Option<&str>) -> bool {
+        id.is_none_or(|id| self.0.iter().any(|key| key.id.as_deref().is_none_or(|own| own == id)))
+    }
+}
+
+impl Key {
+    fn read(value: &Value) -> Option<Self> {
+        let text = |name: &str| value.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
+        let key = PublicKey::from_jwk(value).filter(|_| text("use") != Some("enc"))?;
+        Some(Self { id: text("kid").map(Into::into), algorithm: text("alg").map(Into::into), key })
+    }
+}
+
+/// The key sets that rules use. Both kinds are bounded; configurations use far fewer.
+pub(in crate::policy::enforcer) struct KeyStore {
+    fetch: Fetch,
+    inline: Mutex<BTreeMap<String, Arc<KeySet>>>,
+    remote: Mutex<BTreeMap<JwksSource, Arc<RemoteKeySet>>>,
+}
+
+/// The maximum number of keys in a set: a token without a key id is tried with all of them.
+const KEYS_MAX: usize = 100;
+/// The maximum number of key sets; beyond it the cache is cleared.
+const SETS_MAX: usize = 256;
+/// Keys are fetched again at this age, as in Istio.
+const REFRESH_INTERVAL: Duration = Duration::from_secs(20 * 60);
+/// The minimum time between two attempts, whatever key ids tokens name.
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+/// The same after a failure without any cached keys.
+const FAILED_RETRY_INTERVAL: Duration = Duration::from_secs(1);
+
+impl KeyStore {
+    pub(in crate::policy::enforcer) fn new(fetch: Fetch) -> Self {
+        Self { fetch, inline: Mutex::default(), remote: Mutex::default() }
+    }
+
+    /// The keys of a source, among them one with this id if it has one. The error is the response text.
+    pub(super) async fn keys(
+        &self,
+        source: &JwksSource,
+        id: Option<&str>,
+        timeout: Duration,
+    ) -> Result<Arc<KeySet>, String> {
+        match source {
+            JwksSource::Inline(document) => self.read(document),
+            JwksSource::Uri(_) | JwksSource::Issuer(_) => {
+                let remote = {
+                    let mut all = lock(&self.remote);
+                    if all.len() >= SETS_MAX && !all.contains_key(source) {
+                        all.clear();
+                    }
+                    all.entry(source.clone())
+                        .or_insert_with(|| Arc::new(RemoteKeySet::new(source, &self.fetch)))
+                        .clone()
+                };
+                remote.keys(id, timeout).await
+            }
+        }
+    }
+
+    fn read(&self, document: &str) -> Result<Arc<KeySet>, String> {
+        if let Some(known) = lock(&self.inline).get(document) {
+            return Ok(known.clone());
+        }
+        let keys = Arc::new(KeySet::parse(document.as_bytes())?);
+        let mut all = lock(&self.inline);
+        if all.len() >= SETS_MAX {
+            all.clear();
+        }
+        all.insert(document.to_owned(), keys.clone());
+        Ok(keys)
+    }
+}
+
+/// One key set that is fetched.
+struct RemoteKeySet {
+    source: JwksSource,
+    fetch: Fetch,
+    state: Mutex<State>,
+    /// Held while fetching; others wait for the result.
+    fetch_lock: tokio::sync::Mutex<()>,
+}
+
+#[derive(Default, Clone)]
+struct State {
+    /// The last valid ones; a failure does not remove them.
+    keys: Option<Arc<KeySet>>,
+    last_fetch: Option<Instant>,
+    last_attempt: Option<Instant>,
+}
+
+impl RemoteKeySet {
+    fn new(source: &JwksSource, fetch: &Fetch) -> Self {
+        Self {
+            source: source.clone(),
+            fetch: fetch.clone(),
+            state: Mutex::default(),
+            fetch_lock: tokio::sync::Mutex::default(),
+        }
+    }
+
+    async fn keys(self: &Arc<Self>, id: Option<&str>, timeout: Duration) -> Result<Arc<KeySet>, String> {
+        let now = Instant::now();
+        let state = lock(&self.state).clone();
+        let pause = if state.keys.is_some() { RETRY_INTERVAL } else { FAILED_RETRY_INTERVAL };
+        let may_try = state.last_attempt.is_none_or(|tried| now.duration_since(tried) >= pause);
+        if let Some(keys) = state.keys.filter(|keys| keys.may_contain(id)) {
+            if may_try && state.last_fetch.is_none_or(|fetched| now.duration_since(fetched) >= REFRESH_INTERVAL) {
+                let remote = self.clone();
+                tokio::spawn(async move { remote.refresh(now, timeout).await });
+            }
+            return Ok(keys);
+        }
+        // During a fetch `last_attempt` is old: requests that come meanwhile wait for that attempt.
+        if may_try {
+            self.refresh(now, timeout).await;
+        }
+        lock(&self.state).keys.clone().ok_or_else(|| "Jwks remote fetch is failed".to_owned())
+    }
+
+    /// Fetches, unless another attempt ended since `requested_at`.
+    async fn refresh(&self, requested_at: Instant, timeout: Duration) {
+        let _guard = self.fetch_lock.lock().await;
+        if lock(&self.state).last_attempt.is_some_and(|tried| tried >= requested_at) {
+            return;
+        }
+        let keys = self.fetch_keys(timeout).await;
+        let now = Instant::now();
+        let mut state = lock(&self.state);
+        state.last_attempt = Some(now);
+        match keys {
+            Ok(keys) => {
+                state.keys = Some(Arc::new(keys));
+                state.last_fetch = Some(now);
+            }
+            Err(error) => {
+                tracing::warn!(source = ?self.source, error, kept = state.keys.is_some(), "no keys of an issuer");
+            }
+        }
+    }
+
+    /// `timeout` applies to each document.
+    async fn fetch_keys(&self, timeout: Duration) -> Result<KeySet, String> {
+        let url = match &self.source {
+            JwksSource::Inline(document) => return KeySet::parse(document.as_bytes()),
+            JwksSource::Uri(url) => url.clone(),
+            JwksSource::Issuer(issuer) => {
+                let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
+                keys_url(&(self.fetch)(url, timeout).await?, issuer)?
+            }
+        };
+        KeySet::parse(&(self.fetch)(url, timeout).await?)
+    }
+}
+
+/// The keys' URL in an issuer's configuration, which must be that issuer's (OpenID Connect Discovery 1.0 §4.3).
+fn keys_url(document: &[u8], issuer: &str) -> Result<String, String> {
+    let configuration: Value =
+        serde_json::from_slice(document).map_err(|_| "the issuer's openid-configuration is no JSON")?;
+    let text = |name: &str| configuration.get(name).and_then(Value::as_str);
+    let own = text("issuer").ok_or("the issuer's openid-configuration has no issuer")?;
+    if own.trim_end_matches('/') != issuer.trim_end_matches('/') {
+        return Err(format!("the openid-configuration is of the issuer {own:?}"));
+    }
+    text("jwks_uri").map(str::to_owned).ok_or_else(|| "the issuer's openid-configuration has no jwks_uri".to_owned())
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}

@@ -1,0 +1,111 @@
+//! One record per request or connection: a line of the access log, and the source of the standard metrics.
+
+mod grpc_messages;
+mod istio_keys;
+mod json;
+mod open;
+mod party;
+pub(crate) mod record;
+pub(crate) mod workload_metadata;
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use crate::error::flag;
+use crate::http::body::{self, Body, TrackedBody};
+use crate::http::reply;
+use crate::http::serve::Http1ParseError;
+use crate::io::copy::CopyProgress;
+use crate::records::metrics::Metrics;
+use crate::udp::flow::DatagramCounters;
+
+pub use istio_keys::log_sink;
+pub use open::OpenRecord;
+pub use party::Party;
+pub use record::{ClosedBy, GatewayPath, Record, Reporter, Timestamp, unmeshed};
+pub(crate) use record::{INBOUND_PASSTHROUGH, Server, host_of};
+pub use workload_metadata::WorkloadMetadata;
+
+/// Takes finished records. The sink is the access log in processes and a list in tests.
+#[derive(Clone)]
+pub struct Recorder {
+    /// The standard metrics.
+    pub metrics: Arc<Metrics>,
+    sink: Arc<dyn Fn(&Record) + Send + Sync>,
+}
+
+impl Recorder {
+    /// Records into `metrics` and `sink`.
+    pub fn new(metrics: Metrics, sink: impl Fn(&Record) + Send + Sync + 'static) -> Self {
+        Self { metrics: Arc::new(metrics), sink: Arc::new(sink) }
+    }
+
+    /// A request has ended.
+    pub fn request_finished(&self, record: &mut Record) {
+        if record.response_code_details.is_empty() {
+            record.response_code_details =
+                Cow::Borrowed(flag::response_code_details(record.flags, record.closed_by == ClosedBy::Us));
+        }
+        let elapsed = record.elapsed();
+        record.duration_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+        self.metrics.request(record, elapsed);
+        (self.sink)(record);
+    }
+
+    /// Tracks a request until it ends; see [`OpenRecord`].
+    pub fn open(&self, record: impl Into<Box<Record>>) -> OpenRecord {
+        OpenRecord::new(record.into(), self.clone())
+    }
+
+    /// Responds to a request whose head is rejected, and logs the reason.
+    pub fn refused_head<B>(
+        &self,
+        mut record: Record,
+        request: &http::Request<B>,
+        refusal: mesh::request::HeadRefusal,
+    ) -> http::Response<Body> {
+        let response = reply::for_refused_head(refusal, request.version(), reply::is_grpc(request.headers()));
+        record.set_protocol_error(response.status().as_u16(), refusal.as_str());
+        record.grpc_status = body::grpc_status(response.headers());
+        let open = self.open(record);
+        response.map(|body| TrackedBody::wrap(body, move |ending| open.finish(&ending)))
+    }
+
+    /// Records bytes that are not a request; whoever read them has responded.
+    pub fn http1_parse_error(&self, mut record: Record, why: Http1ParseError) {
+        record.set_protocol_error(why.status(), why.as_str());
+        self.request_finished(&mut record);
+    }
+
+    /// A connection has opened.
+    pub fn connection_opened(&self, record: &Record) {
+        self.metrics.tcp_opened(record);
+    }
+
+    /// An open connection has relayed this many bytes so far.
+    pub(crate) fn connection_progress(&self, record: &mut Record, moved: CopyProgress) {
+        record.bytes_received = moved.a_to_b;
+        record.bytes_sent = moved.b_to_a;
+        self.metrics.tcp_progress(record);
+    }
+
+    /// Counts the datagrams of a flow that has ended.
+    pub(crate) fn count_datagrams(&self, record: &Record, counts: &DatagramCounters) {
+        let reporter = record.reporter.as_str();
+        // The local end is the client at the source, the server at the destination.
+        let [sent, received] = match record.reporter {
+            Reporter::Source => ["to_server", "to_client"],
+            Reporter::Destination => ["to_client", "to_server"],
+        };
+        self.metrics.datagrams(reporter, sent, "carried", counts.sent());
+        self.metrics.datagrams(reporter, received, "carried", counts.received());
+        self.metrics.datagrams(reporter, received, "dropped", counts.dropped());
+    }
+
+    /// A connection has ended.
+    pub fn connection_closed(&self, mut record: Record) {
+        record.duration_ms = u64::try_from(record.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.metrics.tcp_closed(&mut record);
+        (self.sink)(&record);
+    }
+}

@@ -1,0 +1,103 @@
+//! The record of a request in flight.
+
+use super::grpc_messages::MessageCount;
+use super::{ClosedBy, Record, Recorder};
+use crate::error::flag;
+use crate::http::body::{Body, BodyEnd, BodyOutcome};
+
+type Received = Box<dyn Fn() -> u64 + Send>;
+
+/// The record of a request in flight. If dropped before [`OpenRecord::finish`], it reports that the client went away.
+pub struct OpenRecord {
+    /// `None` only once it was passed to the recorder.
+    record: Option<Box<Record>>,
+    recorder: Recorder,
+    received: Option<Received>,
+    /// Of a gRPC request and its response, until their series are known.
+    messages: Option<[MessageCount; 2]>,
+}
+
+impl OpenRecord {
+    pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
+        let messages = (record.protocol == "grpc").then(Default::default);
+        Self { record: Some(record), recorder, messages, received: None }
+    }
+
+    /// Changes the record.
+    pub fn update(&mut self, change: impl FnOnce(&mut Record)) {
+        if let Some(record) = &mut self.record {
+            change(record);
+        }
+    }
+
+    /// Sets how to read the number of bytes from the client when the request ends.
+    pub fn count_received(&mut self, received: impl Fn() -> u64 + Send + 'static) {
+        self.received = Some(Box::new(received));
+    }
+
+    /// Counts the messages of the request's body, if it is gRPC.
+    pub(crate) fn count_request_messages(&self, body: Body) -> Body {
+        match &self.messages {
+            Some([request, _]) => request.wrap(body),
+            None => body,
+        }
+    }
+
+    /// The same for the response. The record must name the server by now.
+    pub(crate) fn count_response_messages(&mut self, body: Body) -> Body {
+        let Some([_, response]) = &self.messages else { return body };
+        let body = response.wrap(body);
+        self.report_messages();
+        body
+    }
+
+    fn report_messages(&mut self) {
+        if let (Some(counts), Some(record)) = (self.messages.take(), &self.record) {
+            for (count, series) in counts.into_iter().zip(self.recorder.metrics.grpc_messages(record)) {
+                count.report_to(series);
+            }
+        }
+    }
+
+    /// The response was forwarded completely, or failed.
+    pub fn finish(mut self, ending: &BodyEnd) {
+        self.update(|record| {
+            record.bytes_sent = ending.bytes;
+            record.grpc_status = ending.grpc_status.clone().or(record.grpc_status.take());
+            match &ending.outcome {
+                BodyOutcome::Complete => {}
+                BodyOutcome::Broken(error) => {
+                    record.set_response_flag(flag::UPSTREAM_CONNECTION_TERMINATION);
+                    record.error = Some(error.clone());
+                    record.closed_by = ClosedBy::Upstream;
+                }
+                BodyOutcome::Abandoned => {
+                    record.set_response_flag(flag::DOWNSTREAM_CONNECTION_TERMINATION);
+                    record.closed_by = ClosedBy::Downstream;
+                }
+            }
+        });
+        self.submit();
+    }
+
+    fn submit(&mut self) {
+        self.report_messages();
+        if let Some(mut record) = self.record.take() {
+            if let Some(received) = &self.received {
+                record.bytes_received = received();
+            }
+            self.recorder.request_finished(&mut record);
+            record.recycle();
+        }
+    }
+}
+
+impl Drop for OpenRecord {
+    fn drop(&mut self) {
+        self.update(|record| {
+            record.set_response_flag(flag::DOWNSTREAM_CONNECTION_TERMINATION);
+            record.closed_by = ClosedBy::Downstream;
+        });
+        self.submit();
+    }
+}

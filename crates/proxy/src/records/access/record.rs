@@ -1,0 +1,430 @@
+//! What is recorded of a request or connection.
+
+use std::borrow::Cow;
+use std::cell::RefCell;
+use std::fmt::Write;
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use http::Method;
+use http::header::{HeaderName, USER_AGENT};
+use mesh::model::{Reason, ServiceName};
+use mesh::request::{RouteDecision, RouteOutcome};
+use serde::{Serialize, Serializer};
+
+use super::party::Party;
+use crate::error::flag;
+use crate::io::copy::Side;
+
+/// Which end of the mesh hop reports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Reporter {
+    /// The client's proxy.
+    Source,
+    /// The server's proxy.
+    Destination,
+}
+
+impl Reporter {
+    /// The value of Istio's `reporter` label.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Source => "source",
+            Self::Destination => "destination",
+        }
+    }
+}
+
+/// Who ended a request or connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ClosedBy {
+    /// The server, or a proxy before it.
+    Upstream,
+    /// The client, or a proxy before it.
+    Downstream,
+    /// This proxy.
+    Us,
+}
+
+impl ClosedBy {
+    /// For a copy whose first stream is the client's.
+    pub fn of_copy(side: Side) -> Self {
+        match side {
+            Side::A => Self::Downstream,
+            Side::B => Self::Upstream,
+            Side::Us => Self::Us,
+        }
+    }
+}
+
+/// The path between clusters.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct GatewayPath {
+    /// The gateway of the client's cluster.
+    pub source_gateway: String,
+    /// The gateway of the server's cluster.
+    pub gateway: String,
+    /// The connection between the two, such as `gateway-1/west/gateway-2#quic-1`.
+    pub path: String,
+}
+
+/// How records mark an unmeshed end that a gateway (`<cluster>/<name>`) serves.
+pub fn unmeshed(gateway: &str) -> Arc<str> {
+    format!("unmeshed (gateway {gateway})").into()
+}
+
+/// The server of a request or connection.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct Server {
+    pub(crate) party: Party,
+    pub(crate) upstream: Arc<str>,
+    pub(crate) via: Option<Arc<GatewayPath>>,
+    pub(crate) mutual_tls: bool,
+    /// Set where a gateway serves on behalf of the server.
+    pub(crate) unmeshed: Option<Arc<str>>,
+}
+
+/// A time since the Unix epoch, written as RFC 3339 in UTC.
+#[derive(Debug, Clone, Copy)]
+pub struct Timestamp(Duration);
+
+impl Timestamp {
+    pub(super) fn ascii(self) -> [u8; 24] {
+        mesh::request::rfc3339_ascii(self.0)
+    }
+}
+
+impl Serialize for Timestamp {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(&mesh::request::rfc3339(self.0))
+    }
+}
+
+/// Everything that is recorded of one request or connection.
+#[derive(Debug, Clone, Serialize)]
+pub struct Record {
+    /// Start of the request or connection, RFC 3339 in UTC.
+    pub time: Timestamp,
+    /// Which proxy reports.
+    pub reporter: Reporter,
+    /// `http`, `grpc` or `tcp`, as in Istio's `request_protocol`; `udp` for flows of datagrams.
+    pub protocol: &'static str,
+    /// HTTP method.
+    #[serde(skip_serializing_if = "Option::is_none", serialize_with = "as_text")]
+    pub method: Option<Method>,
+    /// `host` or `:authority` of the request; of a connection the destination that the client named.
+    pub authority: String,
+    /// Path of the request, without the query, which may contain secrets.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub path: String,
+    /// HTTP status; 0 for connections, and if there was no response.
+    pub status: u16,
+    /// gRPC status.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub grpc_status: Option<String>,
+    /// The [response flags](#response-flags).
+    pub flags: &'static str,
+    /// Who made the response, and why, as in Envoy: `via_upstream`, `route_not_found`, …
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub response_code_details: Cow<'static, str>,
+    /// `ip:port` of the client: the peer, or the client that trusted proxies report, with port 0.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub downstream_remote_address: Option<SocketAddr>,
+    /// Header `x-forwarded-for` of the request.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub x_forwarded_for: String,
+    /// Header `user-agent` of the request.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub user_agent: String,
+    /// Milliseconds from the first byte to the last.
+    pub duration_ms: u64,
+    /// Bytes sent to the client.
+    pub bytes_sent: u64,
+    /// Bytes received from the client.
+    pub bytes_received: u64,
+    /// Header `x-request-id`, the same at all proxies of a request.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub request_id: String,
+    /// The client's workload, as far as it is known.
+    pub source: Party,
+    /// The server's workload, with the fields of `source`.
+    pub destination: Party,
+    /// The service, such as `default/reviews`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub service: Option<ServiceName>,
+    /// The rule that matched, such as `VirtualService default/reviews spec.http[0]`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub route: String,
+    /// Istio's name of the destination, such as `outbound|9080|v1|reviews.default.svc.cluster.local`.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub upstream_cluster: String,
+    /// The endpoint that was connected to.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub upstream: Arc<str>,
+    /// The east-west gateways, if the server is in another cluster.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub gateways: Option<Arc<GatewayPath>>,
+    /// `unmeshed (gateway east/gateway-1)` if the client has no sidecar and that gateway serves it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "client")]
+    pub unmeshed_client: Option<Arc<str>>,
+    /// `unmeshed (gateway west/gateway-1)` if the server has no sidecar. The connection from that gateway to it is plain
+    /// text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[serde(rename = "server")]
+    pub unmeshed_server: Option<Arc<str>>,
+    /// Attempts to reach an endpoint, with retries.
+    pub attempts: u32,
+    /// Whether client and server authenticated with mutual TLS.
+    pub mutual_tls: bool,
+    /// Revision of the proxy's configuration.
+    pub revision: u64,
+    /// The [reasons](#reasons) of the decision, in order.
+    pub reasons: Vec<Reason>,
+    /// `true` if an AuthorizationPolicy with action `AUDIT` matched.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub audit: bool,
+    /// Who ended the request or connection.
+    pub closed_by: ClosedBy,
+    /// Whether a client can safely retry a failed request.
+    pub retriable: bool,
+    /// The error, as text.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+    /// Of the request; `None` for connections.
+    #[serde(skip)]
+    pub(super) http_version: Option<http::Version>,
+    #[serde(skip)]
+    pub(super) started: Instant,
+    /// The bytes sent and received that the metrics have counted already, while the connection ran.
+    #[serde(skip)]
+    pub(super) counted: [u64; 2],
+}
+
+fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::Ok, S::Error> {
+    method.as_ref().map(Method::as_str).serialize(serializer)
+}
+
+/// How many finished records a thread keeps.
+const SPARE_MAX: usize = 64;
+
+thread_local! {
+    #[expect(clippy::vec_box, reason = "the boxes are what is used again")]
+    static SPARE: RefCell<Vec<Box<Record>>> = const { RefCell::new(Vec::new()) };
+}
+
+fn emptied(text: &mut String) -> String {
+    text.clear();
+    std::mem::take(text)
+}
+
+impl Record {
+    /// Begins the record of a request, in the memory of a finished one if this thread has any.
+    pub(crate) fn begin_request(reporter: Reporter, authority: &str) -> Box<Self> {
+        let Some(mut spare) = SPARE.with_borrow_mut(Vec::pop) else {
+            return Box::new(Self::begin(reporter, "http", authority.to_owned()));
+        };
+        spare.reasons.clear();
+        *spare = Self {
+            path: emptied(&mut spare.path),
+            x_forwarded_for: emptied(&mut spare.x_forwarded_for),
+            user_agent: emptied(&mut spare.user_agent),
+            request_id: emptied(&mut spare.request_id),
+            route: emptied(&mut spare.route),
+            upstream_cluster: emptied(&mut spare.upstream_cluster),
+            reasons: std::mem::take(&mut spare.reasons),
+            ..Self::begin(reporter, "http", emptied(&mut spare.authority) + authority)
+        };
+        spare
+    }
+
+    /// Leaves the memory of a finished record to [`Record::begin_request`].
+    pub(super) fn recycle(self: Box<Self>) {
+        // A runtime drops its tasks while its thread ends.
+        let _ended = SPARE.try_with(|spare| {
+            let mut spare = spare.borrow_mut();
+            if spare.len() < SPARE_MAX {
+                spare.push(self);
+            }
+        });
+    }
+
+    /// Begins a record.
+    pub fn begin(reporter: Reporter, protocol: &'static str, authority: String) -> Self {
+        Self {
+            time: Timestamp(SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default()),
+            reporter,
+            protocol,
+            method: None,
+            authority,
+            path: String::new(),
+            status: 0,
+            grpc_status: None,
+            flags: "-",
+            response_code_details: Cow::Borrowed(""),
+            downstream_remote_address: None,
+            x_forwarded_for: String::new(),
+            user_agent: String::new(),
+            duration_ms: 0,
+            bytes_sent: 0,
+            bytes_received: 0,
+            request_id: String::new(),
+            source: Party::default(),
+            destination: Party::default(),
+            service: None,
+            route: String::new(),
+            upstream_cluster: String::new(),
+            upstream: Arc::default(),
+            gateways: None,
+            unmeshed_client: None,
+            unmeshed_server: None,
+            attempts: 0,
+            mutual_tls: false,
+            revision: 0,
+            reasons: Vec::new(),
+            audit: false,
+            closed_by: ClosedBy::Upstream,
+            retriable: false,
+            error: None,
+            http_version: None,
+            started: Instant::now(),
+            counted: [0; 2],
+        }
+    }
+
+    /// Copies the decision's fields.
+    pub fn set_decision(&mut self, decision: &RouteDecision) {
+        self.revision = decision.revision;
+        self.reasons.clone_from(&decision.reasons);
+        self.service = decision.service.clone();
+        self.route.clear();
+        if let Some(rule) = &decision.rule {
+            let _infallible = write!(self.route, "{}", rule.origin);
+        }
+        self.upstream_cluster.clear();
+        write_upstream_cluster(decision, &mut self.upstream_cluster);
+    }
+
+    /// Copies fields of the request's head.
+    pub fn set_request<B>(&mut self, request: &http::Request<B>) {
+        self.http_version = Some(request.version());
+        self.method = Some(request.method().clone());
+        // The client controls the path, so limit its length in the log.
+        cut(request.uri().path(), 1024).clone_into(&mut self.path);
+        let content_type = request.headers().get(http::header::CONTENT_TYPE);
+        if content_type.is_some_and(|value| value.as_bytes().starts_with(b"application/grpc")) {
+            self.protocol = "grpc";
+        }
+        copy_header(request, &FORWARDED_FOR, &mut self.x_forwarded_for);
+        copy_header(request, &USER_AGENT, &mut self.user_agent);
+    }
+
+    /// Sets the client's address: `remote` if trusted hops report another one, else `source`.
+    pub fn set_downstream_address(&mut self, source: Option<SocketAddr>, remote: Option<IpAddr>) {
+        let dialled = source.map(|source| SocketAddr::new(source.ip().to_canonical(), source.port()));
+        let other = remote.filter(|remote| dialled.is_none_or(|dialled| dialled.ip() != *remote));
+        // The port of a reported client is unknown.
+        self.downstream_remote_address = other.map(|remote| SocketAddr::new(remote, 0)).or(dialled);
+    }
+
+    /// Copies what is known about the server.
+    pub(crate) fn set_server(&mut self, server: &Server) {
+        self.destination.clone_from(&server.party);
+        self.upstream.clone_from(&server.upstream);
+        self.gateways.clone_from(&server.via);
+        self.unmeshed_server.clone_from(&server.unmeshed);
+        self.mutual_tls = server.mutual_tls;
+    }
+
+    /// The proxy rejects the client's request for this reason.
+    pub(crate) fn set_protocol_error(&mut self, status: u16, reason: &'static str) {
+        self.status = status;
+        self.set_response_flag(flag::DOWNSTREAM_PROTOCOL_ERROR);
+        self.response_code_details = Cow::Borrowed(reason);
+        self.closed_by = ClosedBy::Us;
+    }
+
+    /// A connection or UDP flow could not be opened. As in Istio, a denial by policy has no flag, and a destination outside
+    /// the registry (BlackHoleCluster) has UH.
+    pub(crate) fn set_flow_error(&mut self, error: &crate::error::UpstreamError) {
+        self.flags = error.flag;
+        match error.denial {
+            Some(denial) if error.flag == flag::NONE => self.response_code_details = denial.as_str().into(),
+            None if error.flag == flag::NONE => self.flags = flag::NO_HEALTHY_UPSTREAM,
+            _ => {}
+        }
+        self.error = Some(error.message.clone());
+        self.closed_by = ClosedBy::Us;
+    }
+
+    /// Sets the response flag, and keeps that of an injected delay.
+    pub fn set_response_flag(&mut self, flag: &'static str) {
+        self.flags =
+            if self.flags.split(',').any(|one| one == flag::DELAY_INJECTED) { flag::with_delay(flag) } else { flag };
+    }
+
+    /// The bytes sent and received since the last call.
+    pub(crate) fn take_uncounted_bytes(&mut self) -> [u64; 2] {
+        let total = [self.bytes_sent, self.bytes_received];
+        let counted = std::mem::replace(&mut self.counted, total);
+        [total[0].saturating_sub(counted[0]), total[1].saturating_sub(counted[1])]
+    }
+
+    /// How long it has taken so far.
+    pub fn elapsed(&self) -> Duration {
+        self.started.elapsed()
+    }
+}
+
+/// Istio's cluster name for connections to undeclared ports of the workload.
+pub(crate) const INBOUND_PASSTHROUGH: &str = "InboundPassthroughCluster";
+
+/// Istio's name for the cluster of a record without a service, if it has one.
+pub(crate) fn unrouted_cluster(record: &Record) -> Option<&'static str> {
+    ["PassthroughCluster", "BlackHoleCluster", INBOUND_PASSTHROUGH]
+        .into_iter()
+        .find(|name| *name == record.upstream_cluster)
+}
+
+static FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
+
+/// A request header, cut because the client controls it.
+fn copy_header<B>(request: &http::Request<B>, name: &HeaderName, text: &mut String) {
+    let value = request.headers().get(name).map(|value| String::from_utf8_lossy(value.as_bytes()));
+    cut(&value.unwrap_or_default(), 512).clone_into(text);
+}
+
+/// The first so many characters.
+fn cut(text: &str, most: usize) -> &str {
+    if text.len() <= most { text } else { text.char_indices().nth(most).map_or(text, |(end, _)| &text[..end]) }
+}
+
+/// Istio's name for the cluster that a decision selects.
+fn write_upstream_cluster(decision: &RouteDecision, text: &mut String) {
+    match (&decision.outcome, &decision.service) {
+        (RouteOutcome::Passthrough, _) | (RouteOutcome::Forward { .. }, None) => text.push_str("PassthroughCluster"),
+        (RouteOutcome::Refuse, _) if decision.reasons.contains(&Reason::NotInMesh) => text.push_str("BlackHoleCluster"),
+        (RouteOutcome::Forward { .. }, Some(service)) => {
+            let _infallible =
+                write!(text, "outbound|{}|{}|", decision.port, decision.subset.as_deref().unwrap_or_default());
+            text.extend(host_parts(service));
+        }
+        _ => {}
+    }
+}
+
+/// The host name of a service in metrics and logs.
+pub(crate) fn host_of(service: &ServiceName) -> String {
+    host_parts(service).concat()
+}
+
+fn host_parts(service: &ServiceName) -> [&str; 4] {
+    if service.is_service_entry() {
+        [service.name(), "", "", ""]
+    } else {
+        [service.name(), ".", service.namespace().as_str(), ".svc.cluster.local"]
+    }
+}

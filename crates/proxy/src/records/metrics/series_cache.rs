@@ -1,0 +1,62 @@
+//! Finds the series of a request without making its labels, which are two dozen texts.
+
+use std::collections::HashMap;
+use std::sync::{PoisonError, RwLock};
+
+use foldhash::fast::RandomState;
+use mesh::model::ServiceName;
+
+use crate::records::access::record::{Record, Reporter, unrouted_cluster};
+
+/// The most keys; further requests make their labels each time.
+const KEYS_MAX: usize = 1000;
+
+/// **Invariant:** records with the same key have the same labels.
+#[derive(PartialEq, Eq, Hash)]
+pub(super) struct SeriesKey {
+    parties: [u64; 2],
+    service: Result<ServiceName, Option<&'static str>>,
+    texts: [&'static str; 3],
+    status: u16,
+    is_source: bool,
+    mutual_tls: bool,
+}
+
+impl SeriesKey {
+    /// For the labels of a record's connection, and those of its response.
+    pub(super) fn of(record: &Record, status: u16, grpc_status: &'static str) -> Self {
+        Self {
+            parties: [record.source.labels_hash(), record.destination.labels_hash()],
+            service: record.service.clone().ok_or_else(|| unrouted_cluster(record)),
+            texts: [record.protocol, record.flags, grpc_status],
+            status,
+            is_source: record.reporter == Reporter::Source,
+            mutual_tls: record.mutual_tls,
+        }
+    }
+}
+
+/// Series by what their labels are made of.
+pub(super) struct SeriesCache<S>(RwLock<HashMap<SeriesKey, S, RandomState>>);
+
+impl<S> Default for SeriesCache<S> {
+    fn default() -> Self {
+        Self(RwLock::default())
+    }
+}
+
+impl<S> SeriesCache<S> {
+    /// Calls `add` with the series of a key; `resolve` finds them the first time.
+    pub(super) fn with<T>(&self, key: SeriesKey, resolve: impl FnOnce() -> S, add: impl FnOnce(&S) -> T) -> T {
+        if let Some(series) = self.0.read().unwrap_or_else(PoisonError::into_inner).get(&key) {
+            return add(series);
+        }
+        let series = resolve();
+        let added = add(&series);
+        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if known.len() < KEYS_MAX {
+            known.insert(key, series);
+        }
+        added
+    }
+}

@@ -1,0 +1,8 @@
+//! Connections between proxies and to applications: HBONE, the tunnel's messages, and the pools.
+
+pub(crate) mod balance;
+pub mod hbone;
+pub mod peers;
+pub mod pool;
+pub mod resolve;
+pub mod tunnel;

@@ -1,0 +1,98 @@
+//! Mesh peers on a port that serves all ports: one handshake, one authenticated identity, one HTTP/2 connection of
+//! requests and flows.
+//!
+//! An edge gateway handles them by its [`PeerHandler`].
+
+use std::sync::Arc;
+
+use http::{Method, Request, Response};
+use identity::{Credentials, PeerIdentity, PeerPolicy};
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio::net::TcpStream;
+use tokio::sync::Semaphore;
+use tokio_util::sync::CancellationToken;
+
+use crate::http::body::{Body, chain};
+use crate::http::h2body;
+use crate::http::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
+use crate::io::batch::ReadAhead;
+use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
+use crate::io::stream::BoxFuture;
+use crate::transport::hbone::{self, Incoming, Settings};
+use crate::transport::pool::http::END_GRACE;
+
+/// Handles what peers send.
+pub trait PeerHandler: Send + Sync + 'static {
+    /// A request, still with the mesh's internal headers.
+    fn request(self: Arc<Self>, request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<'static, Response<Body>>;
+    /// A flow, to be accepted or refused.
+    fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
+}
+
+/// Terminates mTLS and serves the peer until it closes, until its certificate expires, or, after `draining`, until all
+/// requests in flight have ended.
+pub async fn serve<P: PeerHandler>(
+    stream: TcpStream,
+    credentials: &Credentials,
+    (limits, handshakes): (&ListenerLimits, &Semaphore),
+    draining: &CancellationToken,
+    handler: Arc<P>,
+) {
+    let handshake = async {
+        let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
+        let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
+        let accepted = identity::accept_tls(config, ReadAhead::new(stream), limits.handshake_timeout).await;
+        let refused = |error: &identity::TlsError| {
+            tracing::info!(error = chain(error), "a peer was refused");
+            telemetry::record_shed_connection(limits.listener, "handshake");
+        };
+        accepted.inspect_err(refused).ok()
+    };
+    let Some(Some((stream, peer))) = run_in_cpu_slot(handshakes, handshake).await else { return };
+    let peer = Arc::new(peer);
+    let drain = draining.child_token();
+    let serving = serve_streams(stream, limits, drain.clone(), peer.clone(), handler);
+    tokio::pin!(serving);
+    tokio::select! {
+        () = serving.as_mut() => {}
+        reason = credentials.wait_for_expiry(&peer) => {
+            tracing::info!(peer = %peer.id, ?reason, "a connection must end");
+            // GOAWAY, a grace period for requests in flight, then close.
+            drain.cancel();
+            let _ = tokio::time::timeout(reason.grace_period(END_GRACE), serving).await;
+        }
+    }
+}
+
+async fn serve_streams<T, P>(
+    stream: T,
+    limits: &ListenerLimits,
+    drain: CancellationToken,
+    peer: Arc<PeerIdentity>,
+    handler: Arc<P>,
+) where
+    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    P: PeerHandler,
+{
+    let settings = Settings {
+        max_concurrent_streams: limits.max_concurrent_streams,
+        stream_window: STREAM_WINDOW,
+        connection_window: CONNECTION_WINDOW,
+        max_header_list: mesh::request::HTTP2_BOUNDS.header_list,
+        listener: limits.listener,
+        ..Settings::default()
+    };
+    let proven = peer.clone();
+    let served =
+        hbone::serve(stream, &settings, drain, move |incoming| handle(incoming, handler.clone(), proven.clone()));
+    if let Err(error) = served.await {
+        tracing::debug!(peer = %peer.id, error = chain(&error), "a peer does not speak HTTP/2");
+    }
+}
+
+async fn handle<P: PeerHandler>(incoming: Incoming, handler: Arc<P>, peer: Arc<PeerIdentity>) {
+    if incoming.request.method() == Method::CONNECT {
+        return handler.flow(incoming, peer).await;
+    }
+    h2body::serve(incoming, |request| handler.request(request, peer)).await;
+}

@@ -1,0 +1,417 @@
+//! Shared connections: how many there are per destination, and which of them gets the next request.
+//!
+//! A [`Pool`] knows no protocol. It counts what is in flight on each connection ([`Lease`]), prefers one with capacity, dials
+//! if there is none, and shares the least busy one when no more may be dialled. Over high-latency paths it dials before a
+//! connection is needed, and lets short requests share one meanwhile: see [`preconnect`].
+
+pub mod dial;
+pub mod direct;
+pub(crate) mod expiry;
+pub mod gateways;
+pub mod http;
+pub mod http1;
+pub(crate) mod meter;
+pub mod origin;
+pub mod plain;
+mod policy;
+pub(crate) mod preconnect;
+
+use std::collections::HashMap;
+use std::future::Future;
+use std::hash::Hash;
+use std::ops::Deref;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use foldhash::fast::RandomState;
+use tokio::sync::Notify;
+
+use crate::error::UpstreamError;
+use crate::io::workers;
+
+pub use policy::{Policy, Preconnect};
+
+/// A connection for several requests or flows at once.
+pub trait Pooled: Send + Sync + 'static {
+    /// Whether it accepts new requests.
+    fn is_usable(&self) -> bool;
+
+    /// Whether it is lightly loaded, so that a short request does not wait behind a long one.
+    fn is_light(&self) -> bool {
+        true
+    }
+}
+
+/// Shared connections by destination.
+pub struct Pool<K, C> {
+    slots: Mutex<Slots<K, C>>,
+    policy: Policy,
+}
+
+/// By worker, if the policy says so, and destination.
+type Slots<K, C> = HashMap<(usize, K), Arc<Slot<C>>, RandomState>;
+
+struct Slot<C> {
+    state: Mutex<SlotState<C>>,
+    /// Notified when a connection was added, removed, or has capacity.
+    changed: Notify,
+}
+
+struct SlotState<C> {
+    connections: Vec<Arc<PooledConnection<C>>>,
+    dialling: usize,
+    /// The last failed dial, for the callers that waited for it.
+    failed: Option<(Instant, UpstreamError)>,
+}
+
+struct PooledConnection<C> {
+    connection: C,
+    active: AtomicUsize,
+    /// Requests so far, those in flight included.
+    total_requests: AtomicUsize,
+    /// Accepts nothing new from then on.
+    retires_at: Option<Instant>,
+    /// Should be replaced from then on.
+    replace_from: Option<Instant>,
+    last_used: Mutex<Instant>,
+    /// Closed when it is unused for this long.
+    idle: Duration,
+}
+
+impl<C: Pooled> PooledConnection<C> {
+    fn is_usable(&self, now: Instant) -> bool {
+        self.connection.is_usable() && self.retires_at.is_none_or(|until| now < until)
+    }
+
+    fn has_requests_left(&self, policy: &Policy) -> bool {
+        policy.max_requests.is_none_or(|most| self.total_requests.load(Ordering::Relaxed) < most as usize)
+    }
+
+    fn active(&self) -> usize {
+        self.active.load(Ordering::Relaxed)
+    }
+
+    fn is_young(&self, now: Instant) -> bool {
+        self.replace_from.is_none_or(|ages| now < ages)
+    }
+}
+
+/// A permit for one request or flow on a connection; released on drop.
+pub struct Lease<C: Pooled> {
+    member: Arc<PooledConnection<C>>,
+    slot: Arc<Slot<C>>,
+}
+
+impl<C: Pooled> Deref for Lease<C> {
+    type Target = C;
+    fn deref(&self) -> &C {
+        &self.member.connection
+    }
+}
+
+impl<C: Pooled> Drop for Lease<C> {
+    fn drop(&mut self) {
+        *lock(&self.member.last_used) = Instant::now();
+        self.member.active.fetch_sub(1, Ordering::Relaxed);
+        self.slot.changed.notify_waiters();
+    }
+}
+
+/// The next step for a caller.
+enum AcquireStep<C: Pooled> {
+    Use(Lease<C>),
+    Dial(DialGuard<C>),
+    Wait,
+    Fail(UpstreamError),
+}
+
+/// Counts a dial until it is over, also when its caller went away.
+struct DialGuard<C> {
+    slot: Arc<Slot<C>>,
+}
+
+impl<C> Drop for DialGuard<C> {
+    fn drop(&mut self) {
+        lock(&self.slot.state).dialling -= 1;
+        self.slot.changed.notify_waiters();
+    }
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
+    /// An empty pool.
+    pub fn new(policy: Policy) -> Self {
+        Self { slots: Mutex::default(), policy }
+    }
+
+    fn slot(&self, key: &K) -> Arc<Slot<C>> {
+        let worker = if self.policy.per_worker { workers::current() } else { 0 };
+        lock(&self.slots).entry((worker, key.clone())).or_insert_with(Slot::empty).clone()
+    }
+
+    /// A connection to `key`, dialled by `dial` if needed. Callers that wait for another's dial share its failure.
+    pub async fn get<D, F>(&self, key: &K, dial: D) -> Result<Lease<C>, UpstreamError>
+    where
+        D: FnOnce() -> F,
+        F: Future<Output = Result<C, UpstreamError>>,
+    {
+        self.get_with_policy(key, self.policy, dial).await
+    }
+
+    /// The same under the policy of this destination.
+    pub async fn get_with_policy<D, F>(&self, key: &K, policy: Policy, dial: D) -> Result<Lease<C>, UpstreamError>
+    where
+        D: FnOnce() -> F,
+        F: Future<Output = Result<C, UpstreamError>>,
+    {
+        let slot = self.slot(key);
+        let began = Instant::now();
+        let guard = loop {
+            let changed = slot.changed.notified();
+            tokio::pin!(changed);
+            changed.as_mut().enable();
+            match try_acquire(&policy, &slot, began) {
+                AcquireStep::Use(lease) => return Ok(lease),
+                AcquireStep::Dial(guard) => break guard,
+                AcquireStep::Fail(error) => return Err(error),
+                AcquireStep::Wait => changed.await,
+            }
+        };
+        // Boxed: a handshake is large and rare, and every request would carry room for it.
+        match Box::pin(dial()).await {
+            Ok(connection) => {
+                let member = slot.admit(&policy, connection);
+                let lease = slot.lease(&member);
+                drop(guard);
+                Ok(lease)
+            }
+            Err(error) => {
+                slot.fail(&error);
+                Err(error)
+            }
+        }
+    }
+
+    /// Gives no more requests to some connections to `key`. Those in flight go on.
+    pub fn evict(&self, key: &K, selected: impl Fn(&C) -> bool) {
+        for (_, slot) in lock(&self.slots).iter().filter(|((_, known), _)| known == key) {
+            lock(&slot.state).connections.retain(|member| !selected(&member.connection));
+            slot.changed.notify_waiters();
+        }
+    }
+
+    /// Closes unused connections; called every few seconds.
+    pub fn sweep(&self) {
+        let now = Instant::now();
+        let mut slots = lock(&self.slots);
+        slots.retain(|_, slot| {
+            let mut state = lock(&slot.state);
+            state.connections.retain(|member| {
+                let idle = member.active() == 0 && now.duration_since(*lock(&member.last_used)) >= member.idle;
+                member.is_usable(now) && !idle
+            });
+            // A caller that waits or dials holds the slot.
+            !state.connections.is_empty() || state.dialling > 0 || Arc::strong_count(slot) > 1
+        });
+    }
+
+    /// Every connection with its destination and what is in flight on it.
+    pub fn for_each(&self, mut visit: impl FnMut(&K, &C, usize)) {
+        for ((_, key), slot) in &*lock(&self.slots) {
+            for member in &lock(&slot.state).connections {
+                visit(key, &member.connection, member.active());
+            }
+        }
+    }
+}
+
+fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, began: Instant) -> AcquireStep<C> {
+    let now = Instant::now();
+    let mut state = lock(&slot.state);
+    // Connections in use live on through their leases.
+    state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
+    let best = state.connections.iter().min_by_key(|member| member.active());
+    if let Some(best) = best.filter(|best| best.active() < policy.soft_max_streams) {
+        return AcquireStep::Use(slot.lease(best));
+    }
+    if let Some((at, error)) = &state.failed
+        && *at >= began
+        && state.connections.is_empty()
+    {
+        return AcquireStep::Fail(error.clone());
+    }
+    let best = state.connections.iter().min_by_key(|member| member.active());
+    let shared = best.filter(|best| policy.max_streams.is_none_or(|most| best.active() < most));
+    // When all have reached the destination's own limit of streams, the number of connections is not limited.
+    let room = state.connections.len() + state.dialling < policy.max_connections || shared.is_none();
+    if room && state.dialling < policy.max_dials {
+        state.dialling += 1;
+        return AcquireStep::Dial(DialGuard { slot: slot.clone() });
+    }
+    match shared {
+        Some(best) => AcquireStep::Use(slot.lease(best)),
+        None => AcquireStep::Wait,
+    }
+}
+
+impl<C: Pooled> Slot<C> {
+    fn empty() -> Arc<Self> {
+        let state = SlotState { connections: Vec::new(), dialling: 0, failed: None };
+        Arc::new(Self { state: Mutex::new(state), changed: Notify::new() })
+    }
+
+    fn lease(self: &Arc<Self>, member: &Arc<PooledConnection<C>>) -> Lease<C> {
+        member.active.fetch_add(1, Ordering::Relaxed);
+        member.total_requests.fetch_add(1, Ordering::Relaxed);
+        Lease { member: member.clone(), slot: self.clone() }
+    }
+
+    /// Adds a new connection.
+    fn admit(&self, policy: &Policy, connection: C) -> Arc<PooledConnection<C>> {
+        let now = Instant::now();
+        let lifetime = policy.lifetime.map(|lifetime| lifetime.mul_f64(1.0 - rand::random::<f64>() / 3.0));
+        let member = Arc::new(PooledConnection {
+            connection,
+            active: AtomicUsize::new(0),
+            total_requests: AtomicUsize::new(0),
+            retires_at: lifetime.map(|lifetime| now + lifetime),
+            replace_from: lifetime.map(|lifetime| now + lifetime.mul_f64(preconnect::YOUNG)),
+            last_used: Mutex::new(now),
+            idle: policy.idle,
+        });
+        let mut state = lock(&self.state);
+        state.failed = None;
+        state.connections.push(member.clone());
+        member
+    }
+
+    /// Reports a failed dial to the callers that wait.
+    fn fail(&self, error: &UpstreamError) {
+        lock(&self.state).failed = Some((Instant::now(), error.clone()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::atomic::AtomicBool;
+
+    use mesh::model::ConnectionPool;
+
+    use super::*;
+
+    struct Fake(AtomicBool);
+
+    impl Pooled for Fake {
+        fn is_usable(&self) -> bool {
+            !self.0.load(Ordering::Relaxed)
+        }
+    }
+
+    async fn get(pool: &Pool<u8, Fake>) -> Lease<Fake> {
+        pool.get(&1, || async { Ok(Fake(AtomicBool::new(false))) }).await.unwrap()
+    }
+
+    fn count(pool: &Pool<u8, Fake>) -> usize {
+        let mut count = 0;
+        pool.for_each(|_, _, _| count += 1);
+        count
+    }
+
+    #[tokio::test]
+    async fn a_connection_with_capacity_is_used_before_another_is_dialled() {
+        let pool = Pool::new(Policy { max_connections: 2, ..Policy::REMOTE });
+        let one = get(&pool).await;
+        let two = get(&pool).await;
+        assert_eq!(count(&pool), 2);
+        let shared = get(&pool).await;
+        assert_eq!(count(&pool), 2, "the third shares");
+        drop((one, two, shared));
+        drop(get(&pool).await);
+        assert_eq!(count(&pool), 2);
+    }
+
+    #[tokio::test]
+    async fn a_connection_ends_after_its_maximum_of_requests() {
+        let limits = ConnectionPool { max_requests_per_connection: Some(2), ..ConnectionPool::default() };
+        let pool = Pool::new(Policy::SHARED.within(&limits));
+        let first = get(&pool).await;
+        drop(get(&pool).await);
+        assert_eq!(count(&pool), 1, "two on one connection");
+        drop(get(&pool).await);
+        assert_eq!(count(&pool), 1, "the third has another, and the first accepts no more");
+        assert!(first.is_usable(), "requests in flight go on");
+    }
+
+    #[tokio::test]
+    async fn no_connection_exceeds_the_stream_limit_of_the_destination() {
+        for policy in [Policy { max_connections: 2, ..Policy::SHARED }, Policy { max_connections: 2, ..Policy::REMOTE }]
+        {
+            let limits = ConnectionPool { max_concurrent_streams: Some(3), ..ConnectionPool::default() };
+            let pool = Pool::new(policy.within(&limits));
+            let mut leases = Vec::new();
+            for _ in 0..10 {
+                leases.push(get(&pool).await);
+            }
+            pool.for_each(|_, _, active| assert!(active <= 3, "{active}"));
+            assert_eq!(count(&pool), 4);
+        }
+    }
+
+    #[tokio::test]
+    async fn an_unused_connection_ends_after_the_destinations_idle_time() {
+        let limits = ConnectionPool { http_idle_timeout: Some(Duration::from_nanos(1)), ..ConnectionPool::default() };
+        for (limits, left) in [(limits, 0), (ConnectionPool::default(), 1)] {
+            let pool = Pool::new(Policy::SHARED.within(&limits));
+            drop(get(&pool).await);
+            pool.sweep();
+            assert_eq!(count(&pool), left);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_connection_that_is_not_usable_is_replaced_and_its_lease_lives_on() {
+        let pool = Pool::new(Policy::SHARED);
+        let old = get(&pool).await;
+        old.0.store(true, Ordering::Relaxed);
+        let new = get(&pool).await;
+        assert!(new.is_usable() && !old.is_usable());
+        assert_eq!(count(&pool), 1);
+    }
+
+    #[tokio::test]
+    async fn callers_that_wait_for_a_dial_share_its_failure() {
+        let pool: Arc<Pool<u8, Fake>> = Arc::new(Pool::new(Policy::SHARED));
+        let (tx, rx) = tokio::sync::oneshot::channel::<()>();
+        let first = tokio::spawn({
+            let pool = pool.clone();
+            async move {
+                let dial = || async {
+                    let _ = rx.await;
+                    Err(UpstreamError::connect("refused"))
+                };
+                pool.get(&1, dial).await.map(drop)
+            }
+        });
+        tokio::task::yield_now().await;
+        let dialled = Arc::new(AtomicBool::new(false));
+        let second = tokio::spawn({
+            let (pool, dialled) = (pool.clone(), dialled.clone());
+            async move {
+                let dial = || async {
+                    dialled.store(true, Ordering::Relaxed);
+                    Err(UpstreamError::connect("again"))
+                };
+                pool.get(&1, dial).await.map(drop)
+            }
+        });
+        tokio::task::yield_now().await;
+        tx.send(()).unwrap();
+        assert_eq!(first.await.unwrap(), Err(UpstreamError::connect("refused")));
+        assert_eq!(second.await.unwrap(), Err(UpstreamError::connect("refused")));
+        assert!(!dialled.load(Ordering::Relaxed));
+    }
+}

@@ -1,0 +1,327 @@
+//! Connects to a sidecar in the local cluster, and through a local gateway to a sidecar in another cluster.
+
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::Arc;
+use std::task::Poll;
+use std::time::Duration;
+
+use api::tunnel::{Accepted, GroupSelector, Header, Mode, Reply, reply};
+use dial::Dialer;
+use http::{HeaderMap, HeaderName};
+use identity::{Credentials, PeerIdentity, PeerPolicy};
+use mesh::model::{ClusterName, Denial, GroupKey, LocalGateway, MTLS_PORT, ServiceName, SpiffeId, TcpKeepAlive, View};
+use mesh::request::Failure;
+use tokio::net::TcpStream;
+use tokio_rustls::client::TlsStream;
+use tokio_util::sync::CancellationToken;
+
+use super::gateways::{Gateways, TunnelLease};
+use super::origin::set_keep_alive;
+use crate::error::UpstreamError;
+use crate::http::body::chain;
+use crate::io::batch::ReadAhead;
+use crate::records::access::GatewayPath;
+use crate::transport::hbone::{H2Io, ResponseError};
+use crate::transport::tunnel::{reply_of, to_header_value};
+use crate::udp::datagram_protection::TlsRole;
+use crate::udp::side_channel::{self, DatagramChannel, MaybeSideChannel};
+
+/// How long one gateway may take before the request is hedged with another.
+const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
+
+/// A sidecar in the local cluster: its address and its identity.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+pub struct LocalKey {
+    /// Its mTLS port.
+    pub address: SocketAddr,
+    /// The identity that it must authenticate as.
+    pub expected: SpiffeId,
+}
+
+impl LocalKey {
+    /// For an endpoint whose application listens on `address`.
+    pub fn of(address: SocketAddr, expected: &SpiffeId) -> Self {
+        Self { address: SocketAddr::new(address.ip(), MTLS_PORT), expected: expected.clone() }
+    }
+}
+
+/// A group of servers in another cluster.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct RemoteKey {
+    /// The cluster.
+    pub cluster: ClusterName,
+    /// The service.
+    pub service: ServiceName,
+    /// The service port.
+    pub port: u16,
+    /// Whether it is a UDP port.
+    pub udp: bool,
+    /// The group.
+    pub group: GroupKey,
+    /// Only this pod of it.
+    pub pod: Option<String>,
+    /// Its servers have no sidecars: a gateway there serves on their behalf.
+    pub unmeshed: bool,
+}
+
+/// Opens mTLS to a sidecar in the local cluster; `keep_alive` sets how the system probes the connection.
+pub async fn local(
+    dialer: Dialer,
+    credentials: &Credentials,
+    key: &LocalKey,
+    timeout: Duration,
+    keep_alive: Option<&TcpKeepAlive>,
+) -> Result<(TlsStream<ReadAhead<TcpStream>>, PeerIdentity), UpstreamError> {
+    wait_for_identity(credentials).await?;
+    let peer = key.address;
+    let dial = async {
+        let connected = dialer.connect(key.address).await;
+        let stream = connected.map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
+        let _ = stream.set_nodelay(true);
+        if let Some(keep_alive) = keep_alive {
+            set_keep_alive(&stream, keep_alive).map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
+        }
+        let config = credentials
+            .client_config(PeerPolicy::only(key.expected.clone()), &[b"h2"])
+            .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))?;
+        identity::connect_tls(config, ReadAhead::new(stream), timeout)
+            .await
+            .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))
+    };
+    tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&peer.to_string()))?
+}
+
+/// How long a request waits for the sidecar's first certificate.
+const IDENTITY_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The stream to a sidecar in another cluster: inner mTLS on a tunnelled flow.
+pub type RemoteIo = TlsStream<MaybeSideChannel<H2Io>>;
+
+/// An open stream to a sidecar in another cluster.
+pub struct Remote {
+    /// The stream.
+    pub io: RemoteIo,
+    /// The datagrams on the side channel, for a UDP port.
+    pub datagrams: Option<DatagramChannel>,
+    /// The server's authenticated identity.
+    pub peer: PeerIdentity,
+    /// The gateways and the path.
+    pub via: GatewayPath,
+    /// The pod.
+    pub endpoint: String,
+    /// Must be kept as long as the stream.
+    pub hold: TunnelLease,
+    /// Cancelled when the path between the gateways goes down.
+    pub lost: Arc<CancellationToken>,
+}
+
+/// A request to the gateways.
+pub struct RemoteRequest<'a> {
+    /// The destination.
+    pub key: &'a RemoteKey,
+    /// The server must authenticate as one of them.
+    pub expected: &'a BTreeSet<SpiffeId>,
+    /// The timeout for all of it.
+    pub timeout: Duration,
+    /// Returns the token of a path, by the names of the local gateway and of the path.
+    pub path_down_token: &'a (dyn Fn(&str, &str) -> Arc<CancellationToken> + Sync),
+}
+
+/// Opens inner mTLS to a server in another cluster. The next gateway is tried when one cannot be reached or has no path. When
+/// one is slow, because of the path's latency or its own, another is tried in addition, and the first response is taken. That
+/// is always safe, because no byte of a request is sent before.
+pub async fn remote(
+    credentials: &Credentials,
+    gateways: &Gateways,
+    view: &View,
+    request: &RemoteRequest<'_>,
+) -> Result<Remote, UpstreamError> {
+    wait_for_identity(credentials).await?;
+    let order = gateways.order(view);
+    let mut pending: Vec<PendingGateway<'_, Result<Remote, UpstreamError>>> = Vec::new();
+    let mut last: Option<UpstreamError> = None;
+    let mut left = order.iter();
+    let over = tokio::time::sleep(request.timeout);
+    tokio::pin!(over);
+    loop {
+        // Reached whenever the next gateway is due: at first, after a failure, and after the hedge delay.
+        match left.next() {
+            Some(gateway) => {
+                let attempt = open_through(credentials, gateways, gateway, request, request.timeout);
+                pending.push(PendingGateway { gateway, answer: Box::pin(attempt) });
+            }
+            None if pending.is_empty() => {
+                let none =
+                    || UpstreamError::denied(Denial::ClusterUnreachable, "no gateway of the local cluster is known");
+                return Err(last.unwrap_or_else(none));
+            }
+            None => {}
+        }
+        let (gateway, outcome) = tokio::select! {
+            answered = first_answer(&mut pending) => answered,
+            () = tokio::time::sleep(GATEWAY_HEDGE_DELAY), if left.len() > 0 => continue,
+            () = over.as_mut() => {
+                pending.iter().for_each(|it| gateways.back_off(it.gateway));
+                let names: Vec<_> = pending.iter().map(|it| it.gateway.name.as_str()).collect();
+                return Err(UpstreamError::connect_timeout(&format!("{} through {}", request.key.cluster, names.join(", "))));
+            }
+        };
+        let error = match outcome {
+            Ok((remote, earlier)) => {
+                pending.iter().take(earlier).for_each(|it| gateways.back_off(it.gateway));
+                return Ok(remote);
+            }
+            Err(error) => error,
+        };
+        tracing::debug!(gateway = gateway.name, %error, "a gateway did not forward the flow");
+        if !error.denial.is_none_or(Denial::is_retriable) {
+            return Err(error);
+        }
+        // A gateway's denial says more than the failure to reach another one.
+        if error.denial.is_some() || last.as_ref().is_none_or(|last| last.denial.is_none()) {
+            last = Some(error);
+        }
+    }
+}
+
+/// A gateway with a pending request for a flow.
+struct PendingGateway<'a, T> {
+    gateway: &'a Arc<LocalGateway>,
+    answer: Pin<Box<dyn Future<Output = T> + Send + 'a>>,
+}
+
+/// Removes the gateway that responds first. A success contains how many of the others were tried before it.
+async fn first_answer<'a, T>(
+    pending: &mut Vec<PendingGateway<'a, Result<T, UpstreamError>>>,
+) -> (&'a Arc<LocalGateway>, Result<(T, usize), UpstreamError>) {
+    std::future::poll_fn(|context| {
+        for index in 0..pending.len() {
+            if let Poll::Ready(outcome) = pending[index].answer.as_mut().poll(context) {
+                let gateway = pending.remove(index).gateway;
+                return Poll::Ready((gateway, outcome.map(|it| (it, index))));
+            }
+        }
+        Poll::Pending
+    })
+    .await
+}
+
+/// Waits briefly for the proxy's own certificate: without one every peer would refuse, and count as failed.
+async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamError> {
+    if credentials.svid().is_some() {
+        return Ok(());
+    }
+    tokio::time::timeout(IDENTITY_TIMEOUT, credentials.ready()).await.map_err(|_| UpstreamError {
+        // No other target would do better.
+        failure: Failure::Timeout,
+        ..UpstreamError::connect("this sidecar has no certificate yet: its agent has not responded")
+    })
+}
+
+async fn open_through(
+    credentials: &Credentials,
+    gateways: &Gateways,
+    gateway: &Arc<LocalGateway>,
+    request: &RemoteRequest<'_>,
+    timeout: Duration,
+) -> Result<Remote, UpstreamError> {
+    let key = request.key;
+    let upstream = format!("{} in {} through {}", key.service, key.cluster, gateway.name);
+    let header = to_header_value(&tunnel_header(key, credentials))
+        .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    let headers = vec![(HeaderName::from_static(api::TUNNEL_HEADER), header)];
+    let authority = format!("{}:{}", key.service.clusterset_host(), key.port);
+    let tunnel = gateways.open(gateway, &authority, headers, timeout).await?;
+    let config = credentials
+        .client_config(PeerPolicy::Exactly(request.expected.clone()), &[b"h2"])
+        .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    let (io, raw) = match key.udp {
+        true => {
+            let (io, raw) = side_channel::split_side_channel(tunnel.connecting.io);
+            (MaybeSideChannel::WithDatagrams(io), Some(raw))
+        }
+        false => (MaybeSideChannel::TlsOnly(tunnel.connecting.io), None),
+    };
+    // The ClientHello is sent at once; the gateway's response and the ServerHello race.
+    let handshake = identity::connect_tls(config, io, timeout);
+    let answer = tunnel.connecting.answer;
+    tokio::pin!(handshake, answer);
+    let mut lost = None;
+    let (tls, parts) = tokio::select! {
+        parts = answer.as_mut() => {
+            let parts = parts.map_err(|error| refusal(&error, &upstream))?;
+            let lost = lost.insert((request.path_down_token)(&gateway.name, &accepted(&parts.headers).path));
+            let tls = tokio::select! {
+                tls = handshake => tls,
+                // The ServerHello will not come, or so late that another path is better.
+                () = lost.cancelled() => return Err(path_lost(&upstream)),
+            };
+            (tls, parts)
+        }
+        tls = handshake.as_mut() => match tls {
+            Ok(tls) => (Ok(tls), answer.await.map_err(|error| refusal(&error, &upstream))?),
+            // The handshake breaks when the gateway refuses; the response contains the reason.
+            Err(error) => match tokio::time::timeout(Duration::from_millis(200), answer).await {
+                Ok(Err(answer)) => return Err(refusal(&answer, &upstream)),
+                _ => (Err(error), http::Response::new(()).into_parts().0),
+            },
+        },
+    };
+    let (io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    let export = |output, label: &[u8]| io.get_ref().1.export_keying_material(output, label, None);
+    let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
+    let datagrams = datagrams.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
+    let accepted = accepted(&parts.headers);
+    let lost = lost.unwrap_or_else(|| (request.path_down_token)(&gateway.name, &accepted.path));
+    let via = GatewayPath { source_gateway: gateway.name.clone(), gateway: accepted.gateway, path: accepted.path };
+    let mut hold = tunnel.hold;
+    hold.usable_for_ms(accepted.usable_for_ms);
+    Ok(Remote { io, datagrams, peer, via, endpoint: accepted.endpoint, hold, lost })
+}
+
+/// The path between the gateways went down before anything of a request or flow was sent: another path is needed.
+pub(crate) fn path_lost(upstream: &str) -> UpstreamError {
+    UpstreamError::denied(Denial::ClusterUnreachable, format!("{upstream}: the path went down"))
+}
+
+/// What a gateway reports about a flow that it forwards.
+fn accepted(headers: &HeaderMap) -> Accepted {
+    match reply_of(headers).and_then(|reply| reply.reply) {
+        Some(reply::Reply::Accepted(accepted)) => accepted,
+        _ => Accepted::default(),
+    }
+}
+
+fn tunnel_header(key: &RemoteKey, credentials: &Credentials) -> Header {
+    Header {
+        version: 1,
+        namespace: key.service.namespace().to_string(),
+        service: key.service.name().to_owned(),
+        port: u32::from(key.port),
+        cluster: key.cluster.to_string(),
+        group: Some(GroupSelector {
+            service_account: key.group.service_account.clone(),
+            labels: key.group.labels.clone().into_iter().collect(),
+            locality: key.group.locality.clone(),
+        }),
+        pod: key.pod.clone().unwrap_or_default(),
+        mode: if key.unmeshed { Mode::Plain } else { Mode::Mesh }.into(),
+        source: credentials.svid().map(|svid| svid.id().to_string()).unwrap_or_default(),
+        traceparent: String::new(),
+        udp: key.udp,
+    }
+}
+
+/// Why a gateway did not forward a flow; the reason is in a header of its response.
+fn refusal(error: &ResponseError, upstream: &str) -> UpstreamError {
+    if let ResponseError::Refused(parts) = error
+        && let Some(Reply { reply: Some(reply::Reply::Denied(denied)) }) = reply_of(&parts.headers)
+        && let Some(denial) = Denial::from_wire(&denied.reason)
+    {
+        let message = format!("{upstream}: {} denied it ({}): {}", denied.by, denial, denied.message);
+        return UpstreamError::denied(denial, message);
+    }
+    UpstreamError::from_connect(error, upstream)
+}

@@ -1,0 +1,235 @@
+//! HTTP to servers without a sidecar, in plain text or in TLS that the proxy originates.
+//!
+//! With TLS the first handshake negotiates the protocol, which is cached for a while.
+
+use std::collections::HashMap;
+use std::hash::{Hash, Hasher};
+use std::net::SocketAddr;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use http::uri::Authority;
+use http::{Request, Response};
+use identity::Credentials;
+use mesh::model::{ClientTls, TrafficPolicy, View};
+
+use super::http::{ConnectionParts, HttpConnection, Pings};
+use super::http1::Http1Pool;
+use super::origin::{self, DialTarget, OriginConnector, OriginIo};
+use super::plain::{ConnectionLease, UpstreamProtocol};
+use super::{Policy, Pool};
+use crate::error::UpstreamError;
+use crate::http::body::{self, Body};
+use crate::http::headers;
+use crate::http::unpooled;
+
+/// The negotiated protocol of a server is cached for this time: the server may have been replaced.
+const NEGOTIATED_FRESH: Duration = Duration::from_secs(300);
+
+const HTTP1: &[&[u8]] = &[b"http/1.1"];
+const HTTP2: &[&[u8]] = &[b"h2"];
+const EITHER: &[&[u8]] = &[b"h2", b"http/1.1"];
+
+/// The key of connections that are interchangeable.
+#[derive(Debug, Clone, PartialEq, Eq, Hash)]
+struct DirectKey {
+    address: SocketAddr,
+    tls: Option<TlsKey>,
+    /// With the PROXY protocol a connection serves only one source: the version, the source and what that dialled.
+    proxy_protocol: Option<(u8, [Option<SocketAddr>; 2])>,
+}
+
+/// The settings of TLS that the proxy originates.
+#[derive(Debug, Clone)]
+struct TlsKey {
+    /// What certificates are checked against.
+    host: String,
+    /// Only its TLS settings count.
+    policy: Arc<TrafficPolicy>,
+}
+
+impl PartialEq for TlsKey {
+    fn eq(&self, other: &Self) -> bool {
+        self.host == other.host && (Arc::ptr_eq(&self.policy, &other.policy) || self.policy.tls == other.policy.tls)
+    }
+}
+
+impl Eq for TlsKey {}
+
+impl Hash for TlsKey {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        self.host.hash(state);
+    }
+}
+
+/// The connections.
+pub struct DirectPool {
+    http1: Http1Pool<DirectKey>,
+    http2: Pool<DirectKey, HttpConnection>,
+    /// Whether servers negotiated HTTP/2 over TLS, and when.
+    negotiated: Mutex<HashMap<DirectKey, (UpstreamProtocol, Instant)>>,
+    connector: OriginConnector,
+    credentials: Credentials,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl DirectPool {
+    /// An empty pool.
+    pub fn new(credentials: Credentials, connector: OriginConnector) -> Self {
+        let (http2, negotiated) = (Pool::new(Policy::SHARED), Mutex::default());
+        Self { http1: Http1Pool::default(), http2, negotiated, connector, credentials }
+    }
+
+    /// Opens connections.
+    pub fn connector(&self) -> &OriginConnector {
+        &self.connector
+    }
+
+    /// Sends a request; the server sees `authority` as the host.
+    pub async fn send(
+        &self,
+        request: Request<Body>,
+        authority: &Authority,
+        protocol: UpstreamProtocol,
+        target: &DialTarget<'_>,
+        view: &View,
+    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+        match protocol {
+            UpstreamProtocol::Http1 => {
+                self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, None).await
+            }
+            UpstreamProtocol::Http2 => {
+                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, None).await
+            }
+            UpstreamProtocol::Negotiated => self.send_negotiated(request, authority, target, view).await,
+        }
+    }
+
+    /// Uses the protocol of the server's last handshake, or negotiates one now.
+    async fn send_negotiated(
+        &self,
+        request: Request<Body>,
+        authority: &Authority,
+        target: &DialTarget<'_>,
+        view: &View,
+    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+        let key = key_of(target);
+        let known = lock(&self.negotiated).get(&key).copied();
+        let known = known.filter(|(_, since)| since.elapsed() < NEGOTIATED_FRESH);
+        let (protocol, ready) = match known {
+            Some((speaks, _)) => (speaks, None),
+            None => {
+                let io = origin::connect(&self.connector, view, &DialTarget { alpn: EITHER, ..*target }).await?;
+                let protocol =
+                    if io.negotiated() == Some(b"h2") { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
+                lock(&self.negotiated).insert(key.clone(), (protocol, Instant::now()));
+                (protocol, Some(io))
+            }
+        };
+        let sent = match protocol {
+            UpstreamProtocol::Http2 => {
+                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, ready).await
+            }
+            _ => self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, ready).await,
+        };
+        sent.inspect_err(|_| {
+            lock(&self.negotiated).remove(&key);
+        })
+    }
+
+    /// Uses a shared connection, or a new one over `ready` when it was opened already.
+    async fn send_http2(
+        &self,
+        mut request: Request<Body>,
+        authority: &Authority,
+        target: &DialTarget<'_>,
+        view: &View,
+        ready: Option<OriginIo>,
+    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+        headers::to_http2(&mut request, authority);
+        let dial = || async move {
+            let io = match ready {
+                Some(io) => io,
+                None => origin::connect(&self.connector, view, target).await?,
+            };
+            let pings = target.policy.pool.http2_keep_alive.map(Pings::from);
+            let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
+            HttpConnection::handshake(parts, &self.credentials).await
+        };
+        let lease =
+            self.http2.get_with_policy(&key_of(target), Policy::SHARED.within(&target.policy.pool), dial).await?;
+        let response = lease.send(request, &target.address).await?;
+        Ok((response, ConnectionLease::Http2(lease)))
+    }
+
+    /// Uses an idle connection or a new one, over `ready` when it was opened already.
+    async fn send_http1(
+        &self,
+        mut request: Request<Body>,
+        authority: &Authority,
+        target: &DialTarget<'_>,
+        view: &View,
+        ready: Option<OriginIo>,
+    ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+        headers::to_http1(&mut request, authority);
+        let dial = || async move {
+            match ready {
+                Some(io) => Ok(io),
+                None => origin::connect(&self.connector, view, target).await,
+            }
+        };
+        if crate::http::target::is_escaped(&request) {
+            let send = async { unpooled::send(Box::new(dial().await?), request, &target.address.to_string()).await };
+            return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
+        }
+        let (response, lease) =
+            self.http1.send(request, (key_of(target), &target.address), &target.policy.pool, dial).await?;
+        Ok((response, ConnectionLease::Http1(lease)))
+    }
+
+    /// Every HTTP/2 connection with its server and what is in flight on it.
+    pub fn for_each(&self, mut visit: impl FnMut(SocketAddr, usize)) {
+        self.http2.for_each(|key, _, active| visit(key.address, active));
+    }
+
+    /// Closes unused connections; called every few seconds.
+    pub fn sweep(&self) {
+        self.http2.sweep();
+        lock(&self.negotiated).retain(|_, (_, since)| since.elapsed() < NEGOTIATED_FRESH);
+        self.http1.sweep();
+    }
+}
+
+fn key_of(target: &DialTarget<'_>) -> DirectKey {
+    let is_originated = matches!(target.policy.tls, ClientTls::Originate(_));
+    DirectKey {
+        address: target.address,
+        tls: is_originated.then(|| TlsKey { host: target.host.to_owned(), policy: Arc::clone(target.policy) }),
+        proxy_protocol: target.policy.proxy_protocol.map(|version| (version, [target.source, target.dialled])),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn connections_are_shared_by_policies_with_equal_tls_for_one_host() {
+        let key = |host, sni: &str, proxy_protocol| {
+            let mut tls = ClientTls::Originate(Box::default());
+            if let ClientTls::Originate(settings) = &mut tls {
+                settings.sni = Some(sni.to_owned());
+            }
+            let policy = &Arc::new(TrafficPolicy { tls, proxy_protocol, ..TrafficPolicy::default() });
+            let (address, timeout) = (([192, 0, 2, 1], 443).into(), Duration::ZERO);
+            key_of(&DialTarget { address, host, policy, source: None, dialled: None, timeout, alpn: &[] })
+        };
+        assert_eq!(key("a", "a", None), key("a", "a", None));
+        for other in [key("b", "a", None), key("a", "b", None), key("a", "a", Some(1))] {
+            assert_ne!(key("a", "a", None), other);
+        }
+    }
+}

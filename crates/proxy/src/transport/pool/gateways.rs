@@ -1,0 +1,200 @@
+//! HTTP/2 connections to the local gateways, balanced by what is in flight on them.
+//!
+//! A gateway that cannot be reached is in backoff for a time that doubles with each failure; when all are, all are tried
+//! again. Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api::tunnel::PathEvent;
+use dial::Dialer;
+use http::{HeaderName, HeaderValue};
+use identity::{Credentials, PeerPolicy};
+use mesh::model::{LocalGateway, View};
+
+use super::expiry::end_with_identity;
+use super::{Lease, Policy, Pool, Pooled};
+use crate::error::UpstreamError;
+use crate::http::body::chain;
+use crate::io::batch::ReadAhead;
+use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
+use crate::transport::hbone::{Connecting, HboneConnection, Settings};
+use crate::transport::tunnel::EventDecoder;
+
+/// The URL path on an HBONE connection that streams the health of the gateway's paths.
+pub const PATHS: &str = "/isthmus/paths";
+
+impl Pooled for HboneConnection {
+    fn is_usable(&self) -> bool {
+        HboneConnection::is_usable(self)
+    }
+}
+
+/// A path between gateways stopped accepting streams, or accepts them again; with the name of the local gateway.
+pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
+
+/// Connections to the local gateways.
+pub struct Gateways {
+    pool: Pool<SocketAddr, HboneConnection>,
+    load: LoadTable<SocketAddr>,
+    backoff: Backoff<SocketAddr>,
+    credentials: Credentials,
+    dialer: Dialer,
+    on_path_event: OnPathEvent,
+}
+
+/// A flow through one of the local gateways; it counts against the gateway until it is dropped.
+pub struct Tunnel {
+    /// The flow and its pending response.
+    pub connecting: Connecting,
+    /// Keeps the HBONE connection for as long as the flow lasts.
+    pub hold: TunnelLease,
+}
+
+/// The lease of a tunnelled flow on its HBONE connection.
+pub struct TunnelLease {
+    lease: Lease<HboneConnection>,
+    _load: LoadGuard<SocketAddr>,
+    /// Until when the connection between the gateways accepts new flows, if the gateway reported it.
+    until: Option<Instant>,
+}
+
+impl TunnelLease {
+    /// Whether the gateway, and the connection behind it, still accept flows; if not, requests should move to another flow
+    /// before this one is reset.
+    pub fn is_usable(&self) -> bool {
+        self.lease.is_usable() && self.until.is_none_or(|until| Instant::now() < until)
+    }
+
+    /// The connection between the gateways accepts new flows for this many milliseconds; 0: unknown.
+    pub(super) fn usable_for_ms(&mut self, millis: u64) {
+        self.until = Some(millis)
+            .filter(|millis| *millis > 0)
+            .and_then(|millis| Instant::now().checked_add(Duration::from_millis(millis)));
+    }
+}
+
+impl Gateways {
+    /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
+    pub fn new(credentials: Credentials, dialer: Dialer, on_path_event: OnPathEvent) -> Self {
+        let (load, backoff) = (LoadTable::default(), Backoff::default());
+        Self {
+            pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
+            load,
+            backoff,
+            credentials,
+            dialer,
+            on_path_event,
+        }
+    }
+
+    /// The gateways in the order in which they should be tried: those in backoff last, the least busy first.
+    pub fn order(&self, view: &View) -> Vec<Arc<LocalGateway>> {
+        let mut gateways: Vec<(bool, u32, u32, &Arc<LocalGateway>)> = view
+            .gateways
+            .values()
+            .map(|gateway| {
+                let address = &gateway.hbone_address;
+                (self.backoff.is_backing_off(address), self.load.active(address), rand::random(), gateway)
+            })
+            .collect();
+        gateways.sort_by_key(|(backing_off, active, entropy, _)| (*backing_off, *active, *entropy));
+        gateways.into_iter().map(|(_, _, _, gateway)| gateway.clone()).collect()
+    }
+
+    /// Opens a flow by CONNECT through one gateway.
+    pub async fn open(
+        &self,
+        gateway: &Arc<LocalGateway>,
+        authority: &str,
+        headers: Vec<(HeaderName, HeaderValue)>,
+        timeout: Duration,
+    ) -> Result<Tunnel, UpstreamError> {
+        let address = gateway.hbone_address;
+        let lease = self.pool.get(&address, || self.dial(gateway, timeout)).await.inspect_err(|_| {
+            self.backoff.record_failure(address);
+        })?;
+        let load = self.load.start(address);
+        let connecting = lease.connect(authority, headers).await.map_err(|error| {
+            self.backoff.record_failure(address);
+            UpstreamError::from_request(&error, &gateway.name)
+        })?;
+        self.backoff.record_success(&address);
+        Ok(Tunnel { connecting, hold: TunnelLease { lease, _load: load, until: None } })
+    }
+
+    /// Puts a gateway in backoff: it accepted the flow but the flow failed.
+    pub fn back_off(&self, gateway: &LocalGateway) {
+        self.backoff.record_failure(gateway.hbone_address);
+    }
+
+    async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<HboneConnection, UpstreamError> {
+        let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
+        let dial = async {
+            let connected = self.dialer.connect(gateway.hbone_address).await;
+            let stream = connected.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
+            let _ = stream.set_nodelay(true);
+            let config = self
+                .credentials
+                .client_config(PeerPolicy::only(gateway.identity.clone()), &[b"h2"])
+                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+            let (tls, peer) = identity::connect_tls(config, ReadAhead::new(stream), timeout)
+                .await
+                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+            let settings = Settings { stream_window: 256 * 1024, connection_window: 4 << 20, ..Settings::default() };
+            let hbone = HboneConnection::handshake(tls, &settings)
+                .await
+                .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+            Ok((hbone, peer))
+        };
+        let (hbone, peer) =
+            tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&upstream))??;
+        end_with_identity(&hbone, &self.credentials, peer);
+        let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
+        tokio::spawn(async move { watch_paths(&watched, &name, &on_path_event).await });
+        Ok(hbone)
+    }
+
+    /// Closes unused connections; called every few seconds.
+    pub fn sweep(&self) {
+        self.pool.sweep();
+    }
+
+    /// Every HBONE connection: the gateway's address and the flows on it.
+    pub fn for_each(&self, mut visit: impl FnMut(SocketAddr, usize)) {
+        self.pool.for_each(|address, _, active| visit(*address, active));
+    }
+}
+
+/// Follows the path events of one HBONE connection until it ends.
+async fn watch_paths(hbone: &HboneConnection, gateway: &str, on_path_event: &OnPathEvent) {
+    let response = match hbone.get(PATHS).await {
+        Ok(response) if response.status().is_success() => response,
+        Ok(response) => {
+            tracing::debug!(gateway, status = response.status().as_u16(), "the gateway has no path events");
+            return;
+        }
+        Err(error) => {
+            tracing::debug!(gateway, error = chain(&error), "cannot follow the paths of a gateway");
+            return;
+        }
+    };
+    let mut body = response.into_body();
+    let mut decoder = EventDecoder::default();
+    while let Some(Ok(data)) = body.data().await {
+        // Fails only on a stream that is gone, which the next read reports.
+        let _ = body.flow_control().release_capacity(data.len());
+        decoder.push(&data);
+        loop {
+            match decoder.next_event() {
+                Ok(Some(event)) => on_path_event(gateway, &event),
+                Ok(None) => break,
+                Err(error) => {
+                    tracing::warn!(gateway, %error, "a gateway sent a path event that cannot be read");
+                    return;
+                }
+            }
+        }
+    }
+}

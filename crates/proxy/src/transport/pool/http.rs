@@ -1,0 +1,364 @@
+//! One HTTP/2 connection for requests to a peer.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll, Waker};
+use std::time::Duration;
+
+use bytes::Bytes;
+use h2::client::SendRequest;
+use h2::{Ping, PingPong};
+use http::{Request, Response};
+use identity::{Credentials, PeerIdentity};
+use mesh::model::Http2KeepAlive;
+use tokio::io::{AsyncRead, AsyncWrite};
+use tokio_util::io::InspectReader;
+use tokio_util::sync::CancellationToken;
+
+pub use super::expiry::END_GRACE;
+use super::gateways::TunnelLease;
+use super::meter::Meter;
+use super::{Policy, Pooled};
+use crate::error::UpstreamError;
+use crate::http::body::{Body, chain};
+use crate::http::h2body;
+use crate::http::serve::STREAM_WINDOW;
+use crate::io::batch::Corked;
+use crate::io::stream::BoxedIo;
+use crate::io::when_woken::when_woken;
+use crate::per_view::PerView;
+use crate::records::access::{GatewayPath, Server};
+use crate::transport::hbone::{LOCAL_FRAME, WAN_FRAME, WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
+
+/// An HTTP/2 client connection.
+pub struct HttpConnection {
+    requests: SendRequest<Bytes>,
+    /// Held while a stream waits for the peer's limit. h2 would send the heads of all that wait, also of cancelled requests.
+    opening: Arc<tokio::sync::Mutex<()>>,
+    /// The peer's authenticated identity; `None` in plain text.
+    pub peer: Option<PeerIdentity>,
+    /// The path to another cluster.
+    pub via: Option<GatewayPath>,
+    /// The pod at the other end, when it is known.
+    pub endpoint: String,
+    /// What records say about the server, as a member of this service.
+    pub(crate) server: PerView<Option<mesh::model::ServiceName>, Arc<Server>>,
+    /// The underlying flow, through a local gateway.
+    hold: Option<Arc<TunnelLease>>,
+    /// Counts its bytes on high-latency paths.
+    meter: Option<Meter>,
+    shared: Arc<HttpConnectionState>,
+}
+
+struct HttpConnectionState {
+    /// Accepts nothing new.
+    retired: AtomicBool,
+    lost: Arc<CancellationToken>,
+    /// Why this side ended it.
+    aborted: OnceLock<String>,
+}
+
+impl Pooled for HttpConnection {
+    fn is_usable(&self) -> bool {
+        // A gateway that drains finishes its flows, but they have to end soon.
+        self.hold.as_ref().is_none_or(|hold| hold.is_usable())
+            && !self.shared.retired.load(Ordering::Acquire)
+            && !self.shared.lost.is_cancelled()
+            // A clone has no stream of its own that is pending, so this never waits.
+            && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
+    }
+
+    fn is_light(&self) -> bool {
+        self.meter.as_ref().is_none_or(Meter::is_light)
+    }
+}
+
+/// The parts of a new connection.
+pub struct ConnectionParts<T> {
+    /// The stream, with TLS if it is to have any.
+    pub io: T,
+    /// The peer's identity.
+    pub peer: Option<PeerIdentity>,
+    /// The path to another cluster.
+    pub via: Option<GatewayPath>,
+    /// The pod, when it is known.
+    pub endpoint: String,
+    /// Cancelled when the path below goes down: the connection then accepts nothing new, and requests without a response are
+    /// better sent elsewhere.
+    pub lost: Arc<CancellationToken>,
+    /// Kept as long as the connection.
+    pub hold: Option<TunnelLease>,
+    /// Ping the peer; not across clusters unless a policy says so: flows outlive short outages there, and the gateways watch
+    /// the path.
+    pub pings: Option<Pings>,
+    /// Counts the bytes of `io`, if set.
+    pub(crate) meter: Option<Meter>,
+}
+
+impl<T> From<T> for ConnectionParts<T> {
+    /// A stream without metadata, and without pings.
+    fn from(io: T) -> Self {
+        Self {
+            io,
+            peer: None,
+            via: None,
+            endpoint: String::new(),
+            lost: Arc::default(),
+            hold: None,
+            pings: None,
+            meter: None,
+        }
+    }
+}
+
+/// How a peer is pinged.
+#[derive(Debug, Clone, Copy)]
+pub struct Pings {
+    /// Time between pings.
+    pub interval: Duration,
+    /// The connection is dead when a response takes longer.
+    pub timeout: Duration,
+}
+
+impl Pings {
+    /// To sidecars in the local cluster.
+    pub const SIDECAR: Self = Self { interval: Duration::from_secs(15), timeout: Duration::from_secs(10) };
+}
+
+impl From<Http2KeepAlive> for Pings {
+    fn from(policy: Http2KeepAlive) -> Self {
+        Self { interval: policy.interval, timeout: policy.timeout }
+    }
+}
+
+/// What may wait on one connection for clients that read slowly: the windows of all streams that share it, or a few slow
+/// readers would stall the responses of all the others.
+const WINDOW: u32 = STREAM_WINDOW * Policy::SHARED.soft_max_streams as u32;
+
+/// Streams that are opened before the peer's settings arrive; RFC 9113 §6.5.2 recommends that it allows as many.
+const INITIAL_STREAMS: usize = 100;
+
+impl HttpConnection {
+    /// Starts HTTP/2 and a task that drives it. The connection ends when the peer's identity expires.
+    pub async fn handshake<T>(parts: ConnectionParts<T>, credentials: &Credentials) -> Result<Self, UpstreamError>
+    where
+        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        let (stream_window, connection_window, max_frame) = match parts.via {
+            Some(_) => (WAN_STREAM_WINDOW, WAN_RESPONSES_WINDOW, WAN_FRAME),
+            None => (STREAM_WINDOW, WINDOW, LOCAL_FRAME),
+        };
+        let mut builder = h2::client::Builder::new();
+        builder
+            .initial_window_size(stream_window)
+            .initial_connection_window_size(connection_window)
+            .max_frame_size(max_frame)
+            .initial_max_send_streams(INITIAL_STREAMS)
+            .max_header_list_size(64 * 1024)
+            .enable_push(false);
+        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, meter } = parts;
+        let has_received = Arc::new(AtomicBool::new(false));
+        let noted = Arc::clone(&has_received);
+        let io: BoxedIo = Box::new(InspectReader::new(io, move |_: &[u8]| noted.store(true, Ordering::Relaxed)));
+        let handshake = builder.handshake(Corked::new(io)).await;
+        let (requests, mut connection) = handshake
+            .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
+        let shared = Arc::new(HttpConnectionState { retired: AtomicBool::new(false), lost, aborted: OnceLock::new() });
+        let hold = hold.map(Arc::new);
+        let (state, watched, credentials, held) = (shared.clone(), peer.clone(), credentials.clone(), hold.clone());
+        tokio::spawn(async move {
+            let pinged = until_unresponsive(connection.ping_pong().zip(pings), &has_received);
+            tokio::select! {
+                result = &mut connection => {
+                    if let Err(error) = result {
+                        tracing::debug!(error = chain(&error), "connection to a peer failed");
+                    }
+                }
+                () = when_woken(pinged) => drop(state.aborted.set("it does not answer pings".to_owned())),
+                reason = when_woken(until_untrusted(watched, &credentials, &state)) => drop(state.aborted.set(reason)),
+            }
+            state.retired.store(true, Ordering::Release);
+            drop((connection, held));
+        });
+        Ok(Self {
+            requests,
+            opening: Arc::default(),
+            peer,
+            via,
+            endpoint,
+            server: PerView::default(),
+            hold,
+            meter,
+            shared,
+        })
+    }
+
+    /// Sends one request and waits for the head of its response. Errors name the server as `peer`.
+    pub async fn send(
+        &self,
+        request: Request<Body>,
+        peer: &(dyn std::fmt::Display + Sync),
+    ) -> Result<Response<Body>, UpstreamError> {
+        let failed = |error, unsent| {
+            let mut error = UpstreamError::from_h2(&error, unsent, peer);
+            if let Some(reason) = self.shared.aborted.get() {
+                error.message = format!("{peer} failed: {reason}");
+            }
+            error
+        };
+        let turn = Arc::clone(&self.opening).lock_owned().await;
+        let mut requests = self.requests.clone();
+        let response = h2body::open(&mut requests, request).map_err(|error| failed(error, true))?;
+        if requests.poll_ready(&mut Context::from_waker(Waker::noop())).is_pending() {
+            // The task keeps the turn if this request is cancelled. The response reports a failure.
+            let _opened = tokio::spawn(async move { drop((requests.ready().await, turn)) }).await;
+        } else {
+            drop((requests, turn));
+        }
+        response.await.map_err(|error| failed(error, false))
+    }
+
+    /// Resolves when the path below goes down.
+    pub async fn lost(&self) {
+        self.shared.lost.cancelled().await;
+    }
+}
+
+/// Resolves when nothing arrives after a ping. Idle connections are pinged too, so that a dead one is found before the next
+/// request. Any byte counts as an answer: that to a ping may wait behind a download.
+async fn until_unresponsive(pings: Option<(PingPong, Pings)>, has_received: &AtomicBool) {
+    let Some((mut peer, Pings { interval, timeout })) = pings else { return std::future::pending().await };
+    let is_quiet = || !has_received.swap(false, Ordering::Relaxed);
+    loop {
+        tokio::time::sleep(interval).await;
+        if !is_quiet() {
+            continue;
+        }
+        let mut pong = std::pin::pin!(peer.ping(Ping::opaque()));
+        while tokio::time::timeout(timeout, pong.as_mut()).await.is_err() {
+            if is_quiet() {
+                return;
+            }
+        }
+        has_received.store(false, Ordering::Relaxed);
+    }
+}
+
+/// Retires the connection when it is old or its peer's identity ends. In the second case it resolves with the reason, when
+/// requests in flight have had their moment.
+async fn until_untrusted(
+    peer: Option<PeerIdentity>,
+    credentials: &Credentials,
+    shared: &HttpConnectionState,
+) -> String {
+    let Some(peer) = peer else { return std::future::pending().await };
+    let retire = async {
+        credentials.wait_for_max_age(&peer).await;
+        shared.retired.store(true, Ordering::Release);
+        std::future::pending().await
+    };
+    let reason = tokio::select! {
+        reason = credentials.wait_for_expiry(&peer) => reason,
+        never = retire => never,
+    };
+    shared.retired.store(true, Ordering::Release);
+    tracing::info!(?reason, peer = %peer.id, "connection to a peer must end");
+    tokio::time::sleep(reason.grace_period(END_GRACE)).await;
+    reason.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::BodyExt;
+    use tokio::io::{AsyncWriteExt, DuplexStream};
+
+    use super::*;
+    use crate::http::body;
+
+    async fn connect(pings: Option<Pings>) -> (HttpConnection, DuplexStream) {
+        let (io, server) = tokio::io::duplex(4096);
+        let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
+        (
+            HttpConnection::handshake(parts, &Credentials::anonymous(identity::TrustBundles::new())).await.unwrap(),
+            server,
+        )
+    }
+
+    fn post(path: &str) -> Request<Body> {
+        Request::post(format!("http://a{path}")).body(body::full("x")).unwrap()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_connection_to_a_peer_that_vanished_is_not_used_again() {
+        let (connection, _silent) = connect(Some(Pings::SIDECAR)).await;
+        tokio::time::sleep(Pings::SIDECAR.interval).await;
+        assert!(connection.is_usable());
+        tokio::time::sleep(Pings::SIDECAR.timeout * 2).await;
+        assert!(!connection.is_usable());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_peer_whose_bytes_arrive_is_alive_without_an_answer_to_a_ping() {
+        const EMPTY_SETTINGS: [u8; 9] = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        let (connection, mut server) = connect(Some(Pings::SIDECAR)).await;
+        tokio::time::sleep(Pings::SIDECAR.interval).await;
+        for _ in 0..20 {
+            tokio::time::sleep(Pings::SIDECAR.timeout / 3).await;
+            server.write_all(&EMPTY_SETTINGS).await.unwrap();
+        }
+        assert!(connection.is_usable());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_reset_without_an_error_breaks_a_response_unless_it_was_complete() {
+        for is_complete in [false, true] {
+            let (connection, server) = connect(None).await;
+            tokio::spawn(async move {
+                let mut server = h2::server::handshake(server).await.unwrap();
+                let (_request, mut respond) = server.accept().await.unwrap().unwrap();
+                let mut stream = respond.send_response(Response::new(()), false).unwrap();
+                stream.send_data("part".into(), is_complete).unwrap();
+                let _written = tokio::time::timeout(Duration::from_secs(1), server.accept()).await;
+                stream.send_reset(h2::Reason::NO_ERROR);
+                server.accept().await;
+            });
+            let endless = body::full("x").with_trailers(std::future::pending()).boxed_unsync();
+            let response = connection.send(post("/").map(|_| endless), &"a").await.unwrap();
+            tokio::time::sleep(Duration::from_secs(2)).await;
+            assert_eq!(response.into_body().collect().await.is_ok(), is_complete);
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_that_are_cancelled_while_they_wait_for_a_stream_are_not_sent_later() {
+        let (connection, server) = connect(None).await;
+        let server = tokio::spawn(async move {
+            let mut server =
+                h2::server::Builder::new().max_concurrent_streams(1).handshake::<_, Bytes>(server).await.unwrap();
+            let mut paths = Vec::new();
+            while let Some(Ok((request, mut respond))) = server.accept().await {
+                paths.push(request.uri().path().to_owned());
+                tokio::spawn(async move {
+                    let _read = request.into_body().data().await;
+                    tokio::time::sleep(Duration::from_secs(100)).await;
+                    respond.send_response(Response::new(()), true)
+                });
+            }
+            paths
+        });
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        let others = async {
+            for _ in 0..10 {
+                tokio::time::timeout(Duration::from_secs(1), connection.send(post("/cancelled"), &"a"))
+                    .await
+                    .unwrap_err();
+            }
+            connection.send(post("/last"), &"a").await
+        };
+        let (first, last) = tokio::join!(biased; connection.send(post("/first"), &"a"), others);
+        drop((first.unwrap(), last.unwrap()));
+        drop(connection);
+        let paths = server.await.unwrap();
+        assert!(paths.len() <= 3 && paths.ends_with(&["/last".to_owned()]), "{paths:?}");
+    }
+}

@@ -1,0 +1,158 @@
+//! HTTP/1.1 connections: each serves one request at a time, and waits here in between.
+
+use std::collections::HashMap;
+use std::hash::Hash;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::{Duration, Instant};
+
+use foldhash::fast::RandomState;
+use http::{Request, Response};
+use hyper::client::conn::http1::{self, SendRequest};
+use hyper_util::rt::TokioIo;
+use mesh::model::ConnectionPool;
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use super::policy::idle_of;
+use crate::error::UpstreamError;
+use crate::http::body::{self, Body, chain};
+use crate::http::framing;
+use crate::io::stream::BoxedIo;
+use crate::io::workers;
+
+/// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
+/// server's close. A policy may set another time.
+const IDLE: Duration = Duration::from_secs(4);
+/// Unused connections of one worker to one server.
+const IDLE_MAX: usize = 128;
+/// How long a connection may take to be ready for the next request after a body has ended.
+const SETTLE: Duration = Duration::from_millis(5);
+
+/// The unused connections of one worker to one server, the last used one last, each with the time at which it is closed.
+type Unused = Mutex<Vec<(Connection, Instant)>>;
+
+/// Connections by worker and by a key of those that are interchangeable.
+pub(super) struct Http1Pool<K>(Mutex<HashMap<(usize, K), Arc<Unused>, RandomState>>);
+
+struct Connection {
+    requests: SendRequest<Body>,
+    opened_at: Instant,
+    request_count: u32,
+}
+
+/// A connection that returns to the pool on drop; hold it until the response's body has ended.
+pub struct Http1Lease {
+    unused: Arc<Unused>,
+    connection: Option<Connection>,
+    /// How long it may be unused.
+    idle: Duration,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl Drop for Http1Lease {
+    fn drop(&mut self) {
+        let Some(connection) = self.connection.take().filter(|connection| !connection.requests.is_closed()) else {
+            return;
+        };
+        let mut unused = lock(&self.unused);
+        if unused.len() < IDLE_MAX {
+            unused.push((connection, Instant::now() + self.idle));
+        }
+    }
+}
+
+impl<K> Default for Http1Pool<K> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<K: Eq + Hash> Http1Pool<K> {
+    /// Sends a request that is in the form of HTTP/1.1 on an unused connection, or on one that `dial` opens. Errors name
+    /// the server as `upstream`.
+    pub(super) async fn send<T, F>(
+        &self,
+        mut request: Request<Body>,
+        (key, upstream): (K, &(dyn std::fmt::Display + Sync)),
+        limits: &ConnectionPool,
+        dial: impl FnOnce() -> F,
+    ) -> Result<(Response<Body>, Http1Lease), UpstreamError>
+    where
+        F: Future<Output = Result<T, UpstreamError>>,
+        T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+    {
+        framing::frame_http1_request(&mut request);
+        let unused = Arc::clone(lock(&self.0).entry((workers::current(), key)).or_default());
+        let mut dial = Some(dial);
+        loop {
+            let mut connection = match take(&unused, limits).await {
+                Some(connection) => connection,
+                None => {
+                    let dial = dial.take().ok_or_else(|| UpstreamError::connect(format!("{upstream} has closed")))?;
+                    Box::pin(handshake(dial(), upstream)).await?
+                }
+            };
+            connection.request_count += 1;
+            match connection.requests.try_send_request(request).await {
+                Ok(response) => {
+                    let response = framing::reframe_http1_response(response, upstream)?.map(body::incoming);
+                    let last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
+                    let connection = (!last).then_some(connection);
+                    return Ok((response, Http1Lease { unused, connection, idle: idle_of(limits, IDLE) }));
+                }
+                Err(mut error) => match error.take_message() {
+                    // The server had closed the connection meanwhile; nothing of the request was sent.
+                    Some(unsent) if connection.request_count > 1 => request = unsent,
+                    unsent => return Err(UpstreamError::from_hyper(error.error(), unsent.is_some(), upstream)),
+                },
+            }
+        }
+    }
+
+    /// Closes unused connections; called every few seconds.
+    pub(super) fn sweep(&self) {
+        let now = Instant::now();
+        lock(&self.0).retain(|_, unused| {
+            let mut connections = lock(unused);
+            connections.retain(|(connection, until)| now < *until && !connection.requests.is_closed());
+            !connections.is_empty() || Arc::strong_count(unused) > 1
+        });
+    }
+}
+
+/// An unused connection that can take a request, if there is one.
+async fn take(unused: &Unused, limits: &ConnectionPool) -> Option<Connection> {
+    loop {
+        let (mut connection, until) = lock(unused).pop()?;
+        let old = limits.max_connection_duration.is_some_and(|most| connection.opened_at.elapsed() >= most);
+        if until <= Instant::now() || old {
+            continue;
+        }
+        if connection.requests.is_ready()
+            || matches!(Box::pin(tokio::time::timeout(SETTLE, connection.requests.ready())).await, Ok(Ok(())))
+        {
+            return Some(connection);
+        }
+    }
+}
+
+async fn handshake<T>(
+    io: impl Future<Output = Result<T, UpstreamError>>,
+    upstream: &(dyn std::fmt::Display + Sync),
+) -> Result<Connection, UpstreamError>
+where
+    T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
+{
+    let io: BoxedIo = Box::new(io.await?);
+    let (requests, connection) = http1::handshake(TokioIo::new(io))
+        .await
+        .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    tokio::spawn(async move {
+        if let Err(error) = connection.await {
+            tracing::debug!(error = chain(&error), "a connection to a server failed");
+        }
+    });
+    Ok(Connection { requests, opened_at: Instant::now(), request_count: 0 })
+}

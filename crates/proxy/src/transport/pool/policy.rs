@@ -1,0 +1,130 @@
+//! How pools grow and shrink: by default, and as a destination says.
+
+use std::time::Duration;
+
+use mesh::model::ConnectionPool;
+
+use crate::transport::hbone::{WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
+
+/// How a pool grows and shrinks.
+#[derive(Debug, Clone, Copy)]
+pub struct Policy {
+    /// Each [worker](crate::io::workers) has connections of its own, and the limits are for each.
+    pub per_worker: bool,
+    /// Connections per destination.
+    pub max_connections: usize,
+    /// Requests in flight on a connection before another one is dialled.
+    pub soft_max_streams: usize,
+    /// Concurrent dials per destination.
+    pub max_dials: usize,
+    /// A connection accepts nothing new after this age, shortened by up to a third at random.
+    pub lifetime: Option<Duration>,
+    /// An unused connection is closed after this time.
+    pub idle: Duration,
+    /// A connection accepts nothing new after this many requests; `None` = no limit.
+    pub max_requests: Option<u32>,
+    /// Maximum of requests in flight on a connection; `None` = a full one is shared when no other may be dialled.
+    pub max_streams: Option<usize>,
+    /// For high-latency paths: connections are dialled before they are needed; `None` = when they are.
+    pub preconnect: Option<Preconnect>,
+}
+
+/// How connections are dialled before they are needed.
+#[derive(Debug, Clone, Copy)]
+pub struct Preconnect {
+    /// How many short requests may share a connection while others are dialled, the first one included.
+    pub short_requests_per_connection: usize,
+    /// How many dials short requests begin while there is no connection; all wait for the first that succeeds.
+    pub initial_dials: usize,
+}
+
+/// Maximum idle timeout, whatever a policy says.
+const IDLE_LONGEST: Duration = Duration::from_secs(3600);
+
+impl Policy {
+    /// To a sidecar in the local cluster or a gateway: few connections, everything multiplexed.
+    pub const SHARED: Self = Self {
+        per_worker: true,
+        max_connections: 4,
+        soft_max_streams: 100,
+        max_dials: 1,
+        lifetime: None,
+        idle: Duration::from_secs(300),
+        max_requests: None,
+        max_streams: None,
+        preconnect: None,
+    };
+    /// To another cluster: a connection serves one request at a time, so that each has its own QUIC stream, and is
+    /// short-lived, so that load follows endpoints (design: remote balancing). A new one costs two round trips, so an unused
+    /// one is kept ready, and short requests share one rather than wait for another.
+    pub const REMOTE: Self = Self {
+        per_worker: false,
+        max_connections: 64,
+        soft_max_streams: 1,
+        max_dials: 64,
+        lifetime: Some(Duration::from_secs(30)),
+        idle: Duration::from_secs(30),
+        max_requests: None,
+        max_streams: None,
+        preconnect: Some(Preconnect { short_requests_per_connection: SHORT_REQUESTS_PER_CONNECTION, initial_dials: 2 }),
+    };
+}
+
+/// One less than the streams whose whole windows fit into a connection's: slow readers never stall the others.
+const SHORT_REQUESTS_PER_CONNECTION: usize = (WAN_RESPONSES_WINDOW / WAN_STREAM_WINDOW) as usize - 1;
+
+impl Policy {
+    /// The same within a destination's `connectionPool`: the idle timeout and maximum age of connections, and their requests,
+    /// at once (`maxConcurrentStreams`) and in total (`maxRequestsPerConnection`).
+    pub fn within(self, pool: &ConnectionPool) -> Self {
+        let mut policy = self;
+        policy.idle = idle_of(pool, policy.idle);
+        if let Some(most) = pool.max_connection_duration {
+            policy.lifetime = Some(policy.lifetime.map_or(most, |lifetime| lifetime.min(most)));
+        }
+        if pool.max_requests_per_connection.is_some() {
+            // Connections end often then, so several may be dialled at once.
+            policy.max_requests = pool.max_requests_per_connection;
+            policy.preconnect = None;
+            policy.max_dials = policy.max_dials.max(16);
+            policy.max_connections = policy.max_connections.max(64);
+        }
+        // When the limit of streams is reached, further connections are dialled, as in Envoy.
+        if let Some(most) = pool.max_concurrent_streams.and_then(|most| usize::try_from(most).ok()) {
+            policy.max_streams = Some(most.max(1));
+            policy.soft_max_streams = policy.soft_max_streams.min(most.max(1));
+            policy.max_dials = policy.max_dials.max(16);
+            policy.preconnect = policy.preconnect.map(|ahead| Preconnect {
+                short_requests_per_connection: ahead.short_requests_per_connection.min(most.max(1)),
+                ..ahead
+            });
+        }
+        policy
+    }
+}
+
+/// The idle timeout of a connection; zero means no limit, as in Envoy.
+pub(super) fn idle_of(pool: &ConnectionPool, default: Duration) -> Duration {
+    match pool.http_idle_timeout {
+        None => default,
+        Some(Duration::ZERO) => IDLE_LONGEST,
+        Some(idle) => idle.min(IDLE_LONGEST),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn lifetimes_are_the_shorter_of_both() {
+        let limits = |millis| ConnectionPool {
+            max_connection_duration: Some(Duration::from_millis(millis)),
+            ..ConnectionPool::default()
+        };
+        let lifetime = |policy: Policy, millis| policy.within(&limits(millis)).lifetime.map(|it| it.as_millis());
+        assert_eq!(lifetime(Policy::SHARED, 5), Some(5));
+        assert_eq!(lifetime(Policy::REMOTE, 5), Some(5));
+        assert_eq!(lifetime(Policy::REMOTE, 60_000), Some(30_000));
+    }
+}

@@ -1,0 +1,473 @@
+//! One flow of UDP datagrams: a local end on one side, capsules on a stream on the other.
+//!
+//! Between sidecars the stream is a CONNECT-UDP stream (RFC 9298) inside their mutual TLS. Datagrams that do not fit into
+//! a bounded queue are dropped and counted, as a network would: nothing waits for a slow reader, and nothing grows.
+
+use std::cell::RefCell;
+use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::time::Duration;
+
+use bytes::{Bytes, BytesMut};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+use tokio::net::UdpSocket;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep_until};
+
+use crate::udp::capsule::{CapsuleDecoder, put_datagram};
+use crate::udp::datagram_protection::{Decryptor, Encryptor};
+use crate::udp::drop_oldest::DropOldestQueue;
+use crate::udp::side_channel::DatagramChannel;
+
+/// A flow without datagrams for this long ends; later ones begin another flow. NATs forget UDP flows after 30 s to 2 min.
+pub const IDLE: Duration = Duration::from_secs(60);
+/// Datagrams of a workload that wait for the stream; more are dropped.
+pub const QUEUE_CAPACITY: usize = 64;
+/// Bytes of capsules that are written at once.
+const BATCH: usize = 16 * 1024;
+/// How often a flow reports its progress.
+const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Where datagrams for the workload go; `false` when one was dropped. Never waits.
+pub type Deliver = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
+
+/// The local end of a flow.
+pub enum LocalEndpoint {
+    /// A connected socket.
+    Socket(UdpSocket),
+    /// A queue of at most [`QUEUE_CAPACITY`] datagrams, whose closing ends the flow, and where the other direction goes.
+    Queue(mpsc::Receiver<Bytes>, Deliver),
+}
+
+/// What a flow has relayed.
+#[derive(Debug, Default)]
+pub struct DatagramCounters {
+    /// Datagrams and bytes from the local end.
+    sent: [AtomicU64; 2],
+    /// Datagrams and bytes to the local end.
+    received: [AtomicU64; 2],
+    dropped: AtomicU64,
+}
+
+impl DatagramCounters {
+    /// Datagrams from the local end.
+    pub fn sent(&self) -> u64 {
+        self.sent[0].load(Ordering::Relaxed)
+    }
+
+    /// Their bytes.
+    pub fn sent_bytes(&self) -> u64 {
+        self.sent[1].load(Ordering::Relaxed)
+    }
+
+    /// Datagrams to the local end.
+    pub fn received(&self) -> u64 {
+        self.received[0].load(Ordering::Relaxed)
+    }
+
+    /// Their bytes.
+    pub fn received_bytes(&self) -> u64 {
+        self.received[1].load(Ordering::Relaxed)
+    }
+
+    /// Datagrams from the stream that the local end did not take.
+    pub fn dropped(&self) -> u64 {
+        self.dropped.load(Ordering::Relaxed)
+    }
+
+    fn add(counter: &[AtomicU64; 2], bytes: usize) {
+        counter[0].fetch_add(1, Ordering::Relaxed);
+        counter[1].fetch_add(bytes as u64, Ordering::Relaxed);
+    }
+
+    fn moved(&self) -> u64 {
+        self.sent() + self.received()
+    }
+}
+
+/// Who ended a flow.
+#[derive(Debug)]
+pub enum FlowEnd {
+    /// The local end.
+    Local(Option<io::Error>),
+    /// The stream.
+    Stream(Option<io::Error>),
+    /// Nobody: no datagram moved for the idle time.
+    Idle,
+}
+
+/// Relays datagrams both ways until one end ends or nothing moves for `idle`; reports its progress now and then. The end of
+/// the flow is the end of the stream.
+pub async fn relay<S>(
+    local: &mut LocalEndpoint,
+    stream: S,
+    idle: Duration,
+    counts: &DatagramCounters,
+    mut report: impl FnMut(&DatagramCounters),
+) -> FlowEnd
+where
+    S: AsyncRead + AsyncWrite,
+{
+    let (reader, mut writer) = tokio::io::split(stream);
+    let (source, sink) = local.split();
+    let both = async {
+        tokio::select! {
+            end = outgoing(source, &mut writer, counts) => end,
+            end = incoming(reader, sink, counts) => end,
+        }
+    };
+    let end = until_idle(both, idle, counts, &mut report).await;
+    let _ = writer.shutdown().await;
+    end
+}
+
+/// The same with protected datagrams on the side channel. The stream is then empty: its end is the flow's.
+pub async fn relay_protected<S>(
+    local: &mut LocalEndpoint,
+    (stream, datagrams): (S, &mut DatagramChannel),
+    idle: Duration,
+    counts: &DatagramCounters,
+    mut report: impl FnMut(&DatagramCounters),
+) -> FlowEnd
+where
+    S: AsyncRead + AsyncWrite,
+{
+    let (reader, mut writer) = tokio::io::split(stream);
+    let (source, sink) = local.split();
+    let DatagramChannel { sealer, opener, outgoing, incoming } = datagrams;
+    let mut opened = DecryptingSink { opener, sink, counts };
+    let all = async {
+        tokio::select! {
+            end = opened.run(incoming) => end,
+            end = send_protected(source, sealer, outgoing, counts) => end,
+            end = wait_for_end(reader) => end,
+        }
+    };
+    let end = until_idle(all, idle, counts, &mut report).await;
+    // Datagrams that came before the end of the stream are delivered, whichever of the two was polled first.
+    if matches!(end, FlowEnd::Stream(_)) {
+        while let Some(sealed) = incoming.try_take() {
+            opened.deliver(&sealed);
+        }
+    }
+    let _ = writer.shutdown().await;
+    end
+}
+
+async fn until_idle(
+    relaying: impl Future<Output = FlowEnd>,
+    idle: Duration,
+    counts: &DatagramCounters,
+    report: &mut impl FnMut(&DatagramCounters),
+) -> FlowEnd {
+    tokio::pin!(relaying);
+    let (mut moved, mut quiet_since) = (counts.moved(), Instant::now());
+    loop {
+        let wake = (Instant::now() + REPORT_INTERVAL).min(quiet_since + idle);
+        tokio::select! {
+            end = relaying.as_mut() => return end,
+            () = sleep_until(wake) => {
+                if counts.moved() != moved {
+                    (moved, quiet_since) = (counts.moved(), Instant::now());
+                    report(counts);
+                } else if quiet_since + idle <= Instant::now() {
+                    return FlowEnd::Idle;
+                }
+            }
+        }
+    }
+}
+
+async fn send_protected(
+    mut source: Source<'_>,
+    sealer: &mut Encryptor,
+    outgoing: &DropOldestQueue,
+    counts: &DatagramCounters,
+) -> FlowEnd {
+    loop {
+        let payload = match source.next().await {
+            Ok(Some(payload)) => payload,
+            Ok(None) => return FlowEnd::Local(None),
+            Err(error) => return FlowEnd::Local(Some(error)),
+        };
+        let Some(sealed) = sealer.seal(&payload) else {
+            return FlowEnd::Stream(Some(io::Error::other("the key has protected as much as it may")));
+        };
+        outgoing.put(sealed);
+        DatagramCounters::add(&counts.sent, payload.len());
+    }
+}
+
+/// Decrypts datagrams and delivers them.
+struct DecryptingSink<'a> {
+    opener: &'a mut Decryptor,
+    sink: Sink<'a>,
+    counts: &'a DatagramCounters,
+}
+
+impl DecryptingSink<'_> {
+    async fn run(&mut self, incoming: &DropOldestQueue) -> FlowEnd {
+        while let Some(sealed) = incoming.take().await {
+            self.deliver(&sealed);
+        }
+        FlowEnd::Stream(None)
+    }
+
+    fn deliver(&mut self, sealed: &[u8]) {
+        match self.opener.open(sealed) {
+            Some(payload) if self.sink.take(&payload) => DatagramCounters::add(&self.counts.received, payload.len()),
+            _ => _ = self.counts.dropped.fetch_add(1, Ordering::Relaxed),
+        }
+    }
+}
+
+/// Waits for the end of a stream without data.
+async fn wait_for_end(mut reader: impl AsyncRead + Unpin) -> FlowEnd {
+    let mut ignored = [0; 64];
+    loop {
+        match reader.read(&mut ignored).await {
+            Ok(0) => return FlowEnd::Stream(None),
+            Ok(_) => {}
+            Err(error) => return FlowEnd::Stream(Some(error)),
+        }
+    }
+}
+
+async fn outgoing(
+    mut source: Source<'_>,
+    writer: &mut (impl AsyncWrite + Unpin),
+    counts: &DatagramCounters,
+) -> FlowEnd {
+    let mut capsules = BytesMut::new();
+    loop {
+        match source.next().await {
+            Ok(Some(payload)) => append_datagram(&payload, &mut capsules, counts),
+            Ok(None) => return FlowEnd::Local(None),
+            Err(error) => return FlowEnd::Local(Some(error)),
+        }
+        while capsules.len() < BATCH
+            && let Some(payload) = source.ready()
+        {
+            append_datagram(&payload, &mut capsules, counts);
+        }
+        if let Err(error) = writer.write_all(&capsules).await {
+            return FlowEnd::Stream(Some(error));
+        }
+        capsules.clear();
+    }
+}
+
+fn append_datagram(payload: &[u8], capsules: &mut BytesMut, counts: &DatagramCounters) {
+    if put_datagram(payload, capsules) {
+        DatagramCounters::add(&counts.sent, payload.len());
+    }
+}
+
+async fn incoming(mut reader: impl AsyncRead + Unpin, sink: Sink<'_>, counts: &DatagramCounters) -> FlowEnd {
+    let (mut capsules, mut chunk) = (CapsuleDecoder::default(), BytesMut::with_capacity(BATCH));
+    loop {
+        chunk.clear();
+        match reader.read_buf(&mut chunk).await {
+            Ok(0) => return FlowEnd::Stream(None),
+            Ok(_) => capsules.push(&chunk),
+            Err(error) => return FlowEnd::Stream(Some(error)),
+        }
+        loop {
+            match capsules.next_datagram() {
+                Ok(Some(payload)) if sink.take(&payload) => DatagramCounters::add(&counts.received, payload.len()),
+                Ok(Some(_)) => _ = counts.dropped.fetch_add(1, Ordering::Relaxed),
+                Ok(None) => break,
+                Err(error) => return FlowEnd::Stream(Some(io::Error::new(io::ErrorKind::InvalidData, error))),
+            }
+        }
+    }
+}
+
+impl LocalEndpoint {
+    fn split(&mut self) -> (Source<'_>, Sink<'_>) {
+        match self {
+            Self::Socket(socket) => (Source::Socket(socket), Sink::Socket(socket)),
+            Self::Queue(from, to) => (Source::Queue(from), Sink::Queue(to)),
+        }
+    }
+}
+
+enum Source<'a> {
+    Socket(&'a UdpSocket),
+    Queue(&'a mut mpsc::Receiver<Bytes>),
+}
+
+impl Source<'_> {
+    /// The next datagram; `None` at the end.
+    async fn next(&mut self) -> io::Result<Option<Bytes>> {
+        match self {
+            Self::Queue(queue) => Ok(queue.recv().await),
+            Self::Socket(socket) => loop {
+                socket.readable().await?;
+                match receive(socket) {
+                    // Nothing listens there, or not yet: lost datagrams are normal.
+                    Err(error) if is_transient(&error) => {}
+                    other => return other.map(Some),
+                }
+            },
+        }
+    }
+
+    /// A datagram that is there already.
+    fn ready(&mut self) -> Option<Bytes> {
+        match self {
+            Self::Queue(queue) => queue.try_recv().ok(),
+            Self::Socket(socket) => receive(socket).ok(),
+        }
+    }
+}
+
+enum Sink<'a> {
+    Socket(&'a UdpSocket),
+    Queue(&'a Deliver),
+}
+
+impl Sink<'_> {
+    /// Whether the datagram was taken.
+    fn take(&self, payload: &[u8]) -> bool {
+        match self {
+            // The error may be about an earlier datagram that nobody received; then this one has not been sent yet.
+            Self::Socket(socket) => socket.try_send(payload).or_else(|_| socket.try_send(payload)).is_ok(),
+            Self::Queue(deliver) => deliver(payload),
+        }
+    }
+}
+
+thread_local! {
+    /// Where datagrams are received before their length is known.
+    static SCRATCH: RefCell<Vec<u8>> = RefCell::new(vec![0; 65_536]);
+}
+
+fn receive(socket: &UdpSocket) -> io::Result<Bytes> {
+    SCRATCH.with_borrow_mut(|scratch| {
+        let length = socket.try_recv(scratch)?;
+        Ok(Bytes::copy_from_slice(&scratch[..length]))
+    })
+}
+
+fn is_transient(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::WouldBlock | io::ErrorKind::ConnectionRefused)
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::{Arc, Mutex};
+
+    use super::*;
+
+    type Deliveries = Arc<Mutex<Vec<Vec<u8>>>>;
+
+    /// A queue whose deliveries are kept, while there are fewer than `capacity`.
+    fn queue(capacity: usize) -> (mpsc::Sender<Bytes>, LocalEndpoint, Deliveries) {
+        let (to, from) = mpsc::channel(QUEUE_CAPACITY);
+        let delivered = Deliveries::default();
+        let kept = Arc::clone(&delivered);
+        let deliver = move |payload: &[u8]| {
+            let mut kept = kept.lock().unwrap();
+            let fits = kept.len() < capacity;
+            if fits {
+                kept.push(payload.to_vec());
+            }
+            fits
+        };
+        (to, LocalEndpoint::Queue(from, Box::new(deliver)), delivered)
+    }
+
+    #[tokio::test]
+    async fn datagrams_go_both_ways_and_the_end_is_the_end() {
+        let (local, remote) = tokio::io::duplex(4096);
+        let ((a, mut left, _), (b, mut right, delivered)) = (queue(9), queue(9));
+        let (sent, counted) = (DatagramCounters::default(), DatagramCounters::default());
+        for size in [0, 1, 1200, 9000] {
+            a.send(Bytes::from(vec![7; size])).await.unwrap();
+        }
+        drop(a);
+        let one = relay(&mut left, local, IDLE, &sent, |_| {});
+        let two = relay(&mut right, remote, IDLE, &counted, |_| {});
+        let (one, two) = tokio::join!(one, two);
+        assert!(matches!((&one, &two), (FlowEnd::Local(None), FlowEnd::Stream(None))), "{one:?} {two:?}");
+        let sizes: Vec<usize> = delivered.lock().unwrap().iter().map(Vec::len).collect();
+        assert_eq!(sizes, [0, 1, 1200, 9000]);
+        assert_eq!((sent.sent(), sent.sent_bytes(), counted.received()), (4, 10_201, 4));
+        assert!(!b.is_closed());
+    }
+
+    #[tokio::test]
+    async fn protected_datagrams_that_came_before_the_end_are_delivered() {
+        use crate::udp::datagram_protection::{KEYING_MATERIAL_LEN, TlsRole as Side, derive_keys};
+        let export = |mut material: [u8; KEYING_MATERIAL_LEN], label: &[u8]| {
+            material[..label.len().min(KEYING_MATERIAL_LEN)]
+                .copy_from_slice(&label[..label.len().min(KEYING_MATERIAL_LEN)]);
+            Ok(material)
+        };
+        // The order in which the two ends are polled is random.
+        for _ in 0..64 {
+            let (mut client, _) = derive_keys(Side::Client, export).unwrap();
+            let (sealer, opener) = derive_keys(Side::Server, export).unwrap();
+            let (outgoing, incoming) =
+                (Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)), Arc::new(DropOldestQueue::new(QUEUE_CAPACITY)));
+            for number in 0..9 {
+                incoming.put(client.seal(&[number]).unwrap());
+            }
+            let mut datagrams = DatagramChannel { sealer, opener, outgoing, incoming };
+            let (_a, mut local, delivered) = queue(9);
+            let counts = DatagramCounters::default();
+            let end = relay_protected(&mut local, (tokio::io::empty(), &mut datagrams), IDLE, &counts, |_| {}).await;
+            assert!(matches!(end, FlowEnd::Stream(None)));
+            assert_eq!(delivered.lock().unwrap().len(), 9);
+        }
+    }
+
+    #[tokio::test]
+    async fn a_slow_reader_loses_datagrams_and_stalls_nobody() {
+        let (local, remote) = tokio::io::duplex(4096);
+        let ((a, mut left, _), (_b, mut right, delivered)) = (queue(9), queue(5));
+        let counted = DatagramCounters::default();
+        let flood = async {
+            for _ in 0..10_000 {
+                a.send(Bytes::from_static(&[7; 1200])).await.unwrap();
+            }
+            drop(a);
+        };
+        let sent = DatagramCounters::default();
+        let one = relay(&mut left, local, IDLE, &sent, |_| {});
+        let two = relay(&mut right, remote, IDLE, &counted, |_| {});
+        tokio::join!(flood, one, two);
+        assert_eq!((delivered.lock().unwrap().len(), counted.dropped()), (5, 9_995));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_idle_flow_ends_and_an_active_one_goes_on() {
+        let (local, remote) = tokio::io::duplex(4096);
+        let ((a, mut left, _), (_b, mut right, _)) = (queue(99), queue(99));
+        let begun = Instant::now();
+        let talk = async {
+            for _ in 0..10 {
+                tokio::time::sleep(IDLE / 2).await;
+                a.send(Bytes::from_static(b"x")).await.unwrap();
+            }
+        };
+        let (sent, counted) = (DatagramCounters::default(), DatagramCounters::default());
+        let one = relay(&mut left, local, IDLE, &sent, |_| {});
+        let two = relay(&mut right, remote, IDLE, &counted, |_| {});
+        let ((), one, _) = tokio::join!(talk, one, two);
+        assert!(matches!(one, FlowEnd::Idle | FlowEnd::Stream(None)), "{one:?}");
+        let took = begun.elapsed();
+        assert!(took >= IDLE * 6 && took <= IDLE * 7, "{took:?}");
+    }
+
+    #[tokio::test]
+    async fn garbage_ends_the_flow() {
+        let (local, mut remote) = tokio::io::duplex(64);
+        let (_a, mut left, _) = queue(9);
+        remote.write_all(&[0, 0]).await.unwrap();
+        let counts = DatagramCounters::default();
+        let end = relay(&mut left, local, IDLE, &counts, |_| {}).await;
+        assert!(matches!(&end, FlowEnd::Stream(Some(error)) if error.kind() == io::ErrorKind::InvalidData), "{end:?}");
+    }
+}
