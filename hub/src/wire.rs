@@ -149,6 +149,19 @@ pub(crate) fn invalid(error: impl std::fmt::Display) -> Status {
     Status::invalid_argument(error.to_string())
 }
 
+pub(crate) fn to_quota(state: &hub_state::State, cluster: &ClusterName) -> pb::ClusterQuota {
+    let (used, limit) = (state.usage(cluster), state.quota(cluster));
+    let amounts = |exports: usize, bytes: usize, addresses: usize| {
+        Some(pb::QuotaAmounts { exports: exports as u64, bytes: bytes as u64, addresses: addresses as u64 })
+    };
+    pb::ClusterQuota {
+        cluster: cluster.to_string(),
+        used: amounts(used.exports, used.bytes, used.addresses),
+        limit: amounts(limit.exports, limit.total_bytes, limit.addresses),
+        custom: limit != hub_state::ClusterQuota::CURRENT,
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -192,18 +205,5 @@ mod tests {
         check(request(4, ["a", "a:2", "", ""]), "api_address: \"a\"");
         check(request(4, ["a:1", "a:2,b:2", "", ""]), "join_address: \"a:2,b:2\"");
         check(request(4, ["a:1", "a:2", "lb:1", ""]), "advertised_join_address: \"\"");
-    }
-}
-
-pub(crate) fn to_quota(state: &hub_state::State, cluster: &ClusterName) -> pb::ClusterQuota {
-    let (used, limit) = (state.usage(cluster), state.quota(cluster));
-    let amounts = |exports: usize, bytes: usize, addresses: usize| {
-        Some(pb::QuotaAmounts { exports: exports as u64, bytes: bytes as u64, addresses: addresses as u64 })
-    };
-    pb::ClusterQuota {
-        cluster: cluster.to_string(),
-        used: amounts(used.exports, used.bytes, used.addresses),
-        limit: amounts(limit.exports, limit.total_bytes, limit.addresses),
-        custom: limit != hub_state::ClusterQuota::CURRENT,
     }
 }
