@@ -4,4 +4,4 @@ pub mod capsule;
 pub mod datagram_protection;
 pub mod drop_oldest;
 pub mod flow;
-pub(crate) mod side_channel;
+pub mod side_channel;

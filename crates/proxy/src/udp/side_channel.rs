@@ -29,7 +29,7 @@ const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A stream as it is, or the part of it that is TLS.
 #[derive(Debug)]
-pub(crate) enum MaybeSideChannel<S> {
+pub enum MaybeSideChannel<S> {
     /// Nothing else is on the stream.
     TlsOnly(S),
     /// The stream has datagrams, too.
@@ -38,14 +38,14 @@ pub(crate) enum MaybeSideChannel<S> {
 
 /// The datagrams of a stream, as they are on the wire.
 #[derive(Debug)]
-pub(crate) struct RawDatagramChannel {
+pub struct RawDatagramChannel {
     outgoing: Arc<DropOldestQueue>,
     incoming: Arc<DropOldestQueue>,
 }
 
 /// The datagrams of a flow between two sidecars.
 #[derive(Debug)]
-pub(crate) struct DatagramChannel {
+pub struct DatagramChannel {
     pub(crate) sealer: Encryptor,
     pub(crate) opener: Decryptor,
     pub(crate) outgoing: Arc<DropOldestQueue>,
