@@ -126,7 +126,7 @@ fn view(workload: Workload) -> View {
     };
     let pods = addresses(["10.77.0.2", "fd77::2"]).into_iter().map(|address| {
         let services = services.iter().map(|service| service.name.clone()).collect();
-        let pod = Pod { name: "reviews-1".to_owned(), identity: Some(id("reviews")) };
+        let pod = Pod { name: "reviews-1".to_owned(), identity: Some(id("reviews")), plain_ports: Default::default() };
         (address, Arc::new(AddressEntry { address, services, pod: Some(pod) }))
     });
     View {
