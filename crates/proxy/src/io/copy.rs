@@ -1,7 +1,7 @@
 //! Copies bytes both ways between two streams until both directions have ended.
 //!
 //! The end of one direction is passed on (`FIN` ↔ `END_STREAM`) while the other flows on. A failure in either direction
-//! ends both: the caller then resets the two streams ([`CopyOutcome::error`] is set), so that a reset is never turned
+//! ends both, after what the failed side had sent is passed on. The caller then resets the two streams ([`CopyOutcome::error`] is set), so that a reset is never turned
 //! into a clean end. Dropping an [`crate::transport::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
 
 mod chunks;
@@ -14,7 +14,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use tokio::net::TcpStream;
-use tokio::time::{Instant, sleep_until};
+use tokio::time::{Instant, Sleep, sleep, sleep_until};
 
 use crate::io::when_woken::when_woken;
 
@@ -22,6 +22,8 @@ pub use chunks::{ChunkBuffer, ChunkStream};
 
 /// How often a copy reports its progress; Istio's interval for TCP metrics is 5 to 15 s.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+/// How long the last bytes of a side that has failed may wait for the other side to take them.
+const LAST_BYTES_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Who ended a copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -137,6 +139,14 @@ struct BidirectionalCopy {
     backward: Direction,
     /// The side that ended or failed first.
     closed_by: Option<Side>,
+    failure: Option<Failure>,
+}
+
+/// A side has failed, and its last bytes are being passed on.
+struct Failure {
+    is_of_a: bool,
+    error: io::Error,
+    deadline: Pin<Box<Sleep>>,
 }
 
 impl BidirectionalCopy {
@@ -166,27 +176,51 @@ impl BidirectionalCopy {
         a: &mut dyn ChunkStream,
         b: &mut dyn ChunkStream,
     ) -> Poll<Option<io::Error>> {
+        if self.failure.is_none() {
+            let Some((side, error)) = ready!(self.poll_both(cx, a, b)) else { return Poll::Ready(None) };
+            self.closed_by.get_or_insert(side);
+            let is_of_a = side == Side::A;
+            if is_of_a { &mut self.forward } else { &mut self.backward }.note_failure(&error);
+            let (CopyError::Read(error) | CopyError::Write(error)) = error;
+            self.failure = Some(Failure { is_of_a, error, deadline: Box::pin(sleep(LAST_BYTES_TIMEOUT)) });
+        }
+        let before = self.progress();
+        let last_bytes = match self.failure.as_ref().is_some_and(|failure| failure.is_of_a) {
+            true => self.forward.poll_last_bytes(cx, a, b),
+            false => self.backward.poll_last_bytes(cx, b, a),
+        };
+        let has_moved = self.progress() != before;
+        if let Some(Failure { deadline, .. }) = self.failure.as_mut().filter(|_| last_bytes.is_pending()) {
+            if has_moved {
+                deadline.as_mut().reset(Instant::now() + LAST_BYTES_TIMEOUT);
+            }
+            ready!(deadline.as_mut().poll(cx));
+        }
+        Poll::Ready(self.failure.take().map(|failure| failure.error))
+    }
+
+    /// Ready when both directions ended (`None`) or a side failed.
+    fn poll_both(
+        &mut self,
+        cx: &mut Context<'_>,
+        a: &mut dyn ChunkStream,
+        b: &mut dyn ChunkStream,
+    ) -> Poll<Option<(Side, CopyError)>> {
         let forward = self.forward.poll(cx, a, b);
         if self.forward.ended {
             self.closed_by.get_or_insert(Side::A);
+        }
+        if let Poll::Ready(Err(error)) = forward {
+            return Poll::Ready(Some((error.side(Side::A, Side::B), error)));
         }
         let backward = self.backward.poll(cx, b, a);
         if self.backward.ended {
             self.closed_by.get_or_insert(Side::B);
         }
-        let failure = match (forward, backward) {
-            (Poll::Ready(Err(failure)), _) => (failure, Side::A, Side::B),
-            (_, Poll::Ready(Err(failure))) => (failure, Side::B, Side::A),
-            (Poll::Ready(Ok(())), Poll::Ready(Ok(()))) => return Poll::Ready(None),
-            _ => return Poll::Pending,
-        };
-        let (failure, source, target) = failure;
-        let (side, error) = match failure {
-            CopyError::Read(error) => (source, error),
-            CopyError::Write(error) => (target, error),
-        };
-        self.closed_by.get_or_insert(side);
-        Poll::Ready(Some(error))
+        match ready!(backward) {
+            Err(error) => Poll::Ready(Some((error.side(Side::B, Side::A), error))),
+            Ok(()) => forward.map(|_| None),
+        }
     }
 }
 
@@ -194,6 +228,12 @@ impl BidirectionalCopy {
 enum CopyError {
     Read(io::Error),
     Write(io::Error),
+}
+
+impl CopyError {
+    fn side(&self, reader: Side, writer: Side) -> Side {
+        if matches!(self, Self::Read(_)) { reader } else { writer }
+    }
 }
 
 /// One direction: a buffer between a reader and a writer.
@@ -210,9 +250,33 @@ struct Direction {
     unflushed: bool,
     /// The end was passed on.
     shut: bool,
+    /// The reader has failed, so its end is no clean one.
+    is_broken: bool,
 }
 
 impl Direction {
+    /// Prepares for the last bytes of a side that has failed.
+    fn note_failure(&mut self, failure: &CopyError) {
+        match failure {
+            CopyError::Read(_) => (self.ended, self.is_broken) = (true, true),
+            // A socket reports its error once, and then reads as ended. Only after `BrokenPipe` was that end sent.
+            CopyError::Write(error) => self.is_broken = error.kind() != io::ErrorKind::BrokenPipe,
+        }
+    }
+
+    /// Ready when the reader, which has failed, has nothing more to pass on.
+    fn poll_last_bytes(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut dyn ChunkStream,
+        writer: &mut dyn ChunkStream,
+    ) -> Poll<()> {
+        while let Err(error @ CopyError::Read(_)) = ready!(self.poll(cx, reader, writer)) {
+            self.note_failure(&error);
+        }
+        Poll::Ready(())
+    }
+
     fn poll(
         &mut self,
         cx: &mut Context<'_>,
@@ -229,7 +293,9 @@ impl Direction {
                 self.written += (before - self.chunk.len()) as u64;
                 self.unflushed = true;
             } else if self.ended {
-                ready!(Pin::new(&mut *writer).poll_shutdown(cx)).map_err(CopyError::Write)?;
+                let writer = Pin::new(&mut *writer);
+                ready!(if self.is_broken { writer.poll_flush(cx) } else { writer.poll_shutdown(cx) })
+                    .map_err(CopyError::Write)?;
                 self.shut = true;
             } else {
                 // An empty chunk may still hold the buffer.
