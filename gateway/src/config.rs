@@ -17,6 +17,9 @@ const CONNECTIONS_MAX: u8 = 8;
 /// The least and the most packets that a peer may leave unacknowledged.
 const ACK_EVERY_MIN: u8 = 2;
 const ACK_EVERY_MAX: u8 = 64;
+/// The shortest and the longest idle timeout of tunnels, in seconds. After a longer silence sidecars end their flows themselves.
+const IDLE_TIMEOUT_MIN_SECONDS: u64 = 5;
+const IDLE_TIMEOUT_MAX_SECONDS: u64 = 120;
 
 /// The configuration of a gateway.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -109,13 +112,18 @@ struct RawTunnel {
     datagrams: bool,
     /// Whether bulk of 8 to 320 Mbit/s is received in batches, which takes less CPU.
     batches: bool,
+    /// Seconds without a packet after which a connection ends and its flows are reset. Over QUIC the lower value of the two
+    /// gateways applies.
+    #[schemars(range(min = IDLE_TIMEOUT_MIN_SECONDS, max = IDLE_TIMEOUT_MAX_SECONDS))]
+    idle_timeout_seconds: u64,
 }
 
 impl Default for RawTunnel {
     fn default() -> Self {
-        let TunnelSettings { connections, congestion, ack_every, fallback, datagrams, batches, .. } =
+        let TunnelSettings { connections, congestion, ack_every, fallback, datagrams, batches, idle_timeout, .. } =
             TunnelSettings::default();
-        Self { connections, congestion, ack_every, fallback, datagrams, batches }
+        let idle_timeout_seconds = idle_timeout.as_secs();
+        Self { connections, congestion, ack_every, fallback, datagrams, batches, idle_timeout_seconds }
     }
 }
 
@@ -242,7 +250,8 @@ fn unused(raw: &Raw) -> impl Iterator<Item = (&'static str, &'static str)> {
 }
 
 fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
-    let RawTunnel { connections, congestion, ack_every, fallback, datagrams, batches } = raw.tunnel.unwrap_or_default();
+    let RawTunnel { connections, congestion, ack_every, fallback, datagrams, batches, idle_timeout_seconds } =
+        raw.tunnel.unwrap_or_default();
     if !(1..=CONNECTIONS_MAX).contains(&connections) {
         let why = format!("{connections} connections to each gateway");
         return Err(InvalidField::new("tunnel.connections", why, "1 to 8; 3 is the default"));
@@ -251,8 +260,22 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
         let why = format!("an acknowledgement every {ack_every} packets");
         return Err(InvalidField::new("tunnel.ack_every", why, "2 to 64; 2 is the default"));
     }
+    if !(IDLE_TIMEOUT_MIN_SECONDS..=IDLE_TIMEOUT_MAX_SECONDS).contains(&idle_timeout_seconds) {
+        let why = format!("an idle timeout of {idle_timeout_seconds} s");
+        return Err(InvalidField::new("tunnel.idle_timeout_seconds", why, "5 to 120; 90 is the default"));
+    }
+    let idle_timeout = Duration::from_secs(idle_timeout_seconds);
     let segmentation_offload = raw.segmentation_offload.unwrap_or(TunnelSettings::default().segmentation_offload);
-    Ok(TunnelSettings { connections, congestion, ack_every, fallback, datagrams, batches, segmentation_offload })
+    Ok(TunnelSettings {
+        connections,
+        congestion,
+        ack_every,
+        fallback,
+        datagrams,
+        batches,
+        segmentation_offload,
+        idle_timeout,
+    })
 }
 
 #[cfg(test)]

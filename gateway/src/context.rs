@@ -18,6 +18,7 @@ use crate::metrics::Metrics;
 use crate::paths::Paths;
 use crate::quota::Quota;
 use crate::unmeshed_servers::UnmeshedServers;
+use crate::unready_pods::PodsInUse;
 
 /// A connection attempt to an endpoint.
 pub(crate) type DialFuture = Pin<Box<dyn Future<Output = io::Result<TcpStream>> + Send>>;
@@ -56,6 +57,10 @@ pub(crate) struct Context {
     pub(crate) peer_connections: Quota<SpiffeId>,
     /// Streams that other clusters have open.
     pub(crate) cluster_streams: Quota<TrustDomain>,
+    /// The pods of this cluster that have flows from others.
+    pub(crate) pods_in_use: PodsInUse,
+    /// Streams on which the gateways of other clusters watch them.
+    pub(crate) pod_watches: Quota<SpiffeId>,
     /// The bytes of past flows to a service. Never held across an await.
     pub(crate) hints: Mutex<ClassHints<FlowKey>>,
 }

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 
 use api::tunnel::{Accepted, Reply};
 use identity::PeerIdentity;
-use mesh::model::{Denial, SpiffeId, View};
+use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::transport::{EndpointCandidate, Transport, TunnelMode, TunnelRequest};
 use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_bidirectional};
 use proxy::io::when_woken::when_woken;
@@ -30,6 +30,7 @@ use crate::metrics::TransportKindLabels;
 use crate::quota::{HEADER_TIMEOUT, QuotaPermit};
 use crate::record::FlowRecord;
 use crate::stream::{ConnectionFlows, TunnelIo};
+use crate::unready_pods::{self, PodInUse};
 use crate::withdrawal::until_withdrawn;
 
 /// How long one endpoint may take to accept a connection.
@@ -124,9 +125,15 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
             // A probe is no flow: it is neither logged nor counted.
             return send_reply_and_close(&mut io, &flow::accepted_reply(accepted)).await;
         }
-        Ok(Admitted::Flow(flow, withdrawn)) => forward_flow(&context, io, (*flow, withdrawn), &mut record).await,
+        // In a task of its own, for it is no flow: it neither counts in the quota nor delays a drain.
+        Ok(Admitted::WatchPods(cluster)) => return drop(tokio::spawn(serve_pod_watch(context, peer, cluster, io))),
+        Ok(Admitted::Flow(flow, withdrawn, pod)) => {
+            let _in_use = context.pods_in_use.try_acquire(&pod);
+            forward_flow(&context, io, (*flow, withdrawn), &mut record).await;
+        }
         // Boxed: it serves requests itself, and its future is large.
-        Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn)) => {
+        Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn, pod)) => {
+            let _in_use = context.pods_in_use.try_acquire(&pod);
             Box::pin(unmeshed::forward_flow(&context, io, (*unmeshed_flow, withdrawn), &mut record)).await
         }
         Err((denial, message)) => {
@@ -138,12 +145,23 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
     record.finish(&context);
 }
 
+async fn serve_pod_watch(context: Arc<Context>, peer: Arc<PeerIdentity>, cluster: ClusterName, mut io: TunnelIo) {
+    let Some(_permit) = context.pod_watches.try_acquire(&peer.id) else { return };
+    let accepted = Accepted { gateway: context.name.clone(), ..Accepted::default() };
+    if write_reply(&mut io, &flow::accepted_reply(accepted)).await.is_ok() {
+        let reporting = unready_pods::report(&mut io, &cluster, &context.pods_in_use, || context.current_view());
+        context.shutdown.draining().run_until_cancelled(reporting).await;
+    }
+}
+
 /// An admitted request.
 enum Admitted {
     Probe,
-    Flow(Box<ConnectedEndpoint>, UntilDenied),
+    /// By a gateway of this cluster.
+    WatchPods(ClusterName),
+    Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse),
     /// For an unmeshed pod.
-    Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied),
+    Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse),
 }
 
 /// An endpoint that accepted the connection.
@@ -179,19 +197,28 @@ async fn admit(
     record.reasons = decision.reasons;
     let candidates = decision.outcome.map_err(|denial| (denial, denial_message(&parsed.request)))?;
     if parsed.request.mode == TunnelMode::Probe {
-        return Ok(Admitted::Probe);
+        return Ok(if parsed.header.watch_pods { Admitted::WatchPods(cluster.name.clone()) } else { Admitted::Probe });
     }
+    let candidates = context.endpoints.order(candidates, &parsed.header.avoided_pods, Instant::now());
+    let in_use = |candidate: &EndpointCandidate| PodInUse {
+        cluster: cluster.name.clone(),
+        service: parsed.request.service.clone(),
+        name: candidate.endpoint.clone(),
+    };
     let (of_peer, request) = (cluster.name.clone(), parsed.request.clone());
     let denial = move |view: &View| mesh::transport::withdrawn_export(view, &of_peer, &request);
     let withdrawn = until_withdrawn(context.view.clone(), context.export_changes.clone(), denial);
     if parsed.request.mode == TunnelMode::Unmeshed {
         let unmeshed_flow = unmeshed::select_pod(context, &view, &parsed.request, candidates).await?;
-        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn));
+        let pod = in_use(&unmeshed_flow.candidate);
+        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn, pod));
     }
     let connected = dial(context, candidates).await?;
+    let pod = in_use(&connected.candidate);
     Ok(Admitted::Flow(
         Box::new(ConnectedEndpoint { has_datagrams: parsed.request.has_datagrams(), ..connected }),
         withdrawn,
+        pod,
     ))
 }
 
@@ -199,10 +226,10 @@ fn denial_message(request: &TunnelRequest) -> String {
     format!("{} port {}", request.service, request.port)
 }
 
-/// Connects to the best endpoint, or the next best if that one fails.
+/// Connects to the first endpoint, or the next if that one fails.
 async fn dial(context: &Context, candidates: Vec<EndpointCandidate>) -> Result<ConnectedEndpoint, (Denial, String)> {
     let mut last = (Denial::NoEndpoint, String::new());
-    for candidate in context.endpoints.order(candidates, Instant::now()).into_iter().take(DIAL_ATTEMPTS) {
+    for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
         let active_stream = context.endpoints.begin_stream(candidate.address);
         let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
             Ok(Ok(stream)) => return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream }),

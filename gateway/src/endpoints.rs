@@ -1,6 +1,6 @@
 //! Load and recent failures of endpoints.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
@@ -23,13 +23,24 @@ struct EndpointStats {
 pub(crate) struct Endpoints(Arc<Mutex<BTreeMap<SocketAddr, EndpointStats>>>);
 
 impl Endpoints {
-    /// Candidates in the order in which to try them: not failed recently, fewest streams, then random.
-    pub(crate) fn order(&self, mut candidates: Vec<EndpointCandidate>, now: Instant) -> Vec<EndpointCandidate> {
+    /// Candidates in the order in which to try them: not failed recently, not `avoided`, fewest streams, then random.
+    pub(crate) fn order(
+        &self,
+        mut candidates: Vec<EndpointCandidate>,
+        avoided: &[String],
+        now: Instant,
+    ) -> Vec<EndpointCandidate> {
+        let avoided: BTreeSet<&String> = avoided.iter().collect();
         let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         candidates.sort_by_cached_key(|candidate| {
             let known = known.get(&candidate.address);
             let failed = known.and_then(|known| known.failed_at).is_some_and(|at| now.duration_since(at) < FAILED_FOR);
-            (failed, known.map_or(0, |known| known.active), rand::random::<u32>())
+            (
+                failed,
+                avoided.contains(&candidate.endpoint),
+                known.map_or(0, |known| known.active),
+                rand::random::<u32>(),
+            )
         });
         candidates
     }
@@ -86,7 +97,7 @@ mod tests {
         let _busy = endpoints.begin_stream(candidate(1).address);
         endpoints.record_failure(candidate(2).address, start);
         let names = |now| {
-            let ordered = endpoints.order((1..=3).map(candidate).collect(), now);
+            let ordered = endpoints.order((1..=3).map(candidate).collect(), &[], now);
             ordered.into_iter().map(|candidate| candidate.endpoint).collect::<Vec<_>>()
         };
         assert_eq!(names(start), ["pod-3", "pod-1", "pod-2"]);

@@ -36,6 +36,7 @@ mod destination;
 mod endpoints;
 mod unmeshed_clients;
 mod unmeshed_servers;
+mod unready_pods;
 mod withdrawal;
 
 mod edge;

@@ -23,11 +23,12 @@ use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, TrustDomain, View};
 use mesh::transport::{FlowClass, Transport, pick_connection};
 use quinn::Endpoint;
 use serde::Serialize;
-use tokio::sync::watch;
+use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::metrics::Metrics;
 use crate::transport::{SharedMinRtt, TunnelSettings};
+use crate::unready_pods::PodInUse;
 pub(crate) use connection::{Connection, FlowGuard};
 pub(crate) use connection_slot::ConnectionRow;
 use peer::Peer;
@@ -58,6 +59,9 @@ pub(crate) struct Target {
     pub(crate) trust_domain: TrustDomain,
     pub(crate) gateway: RemoteGateway,
 }
+
+/// Reports of unready pods that wait for a sidecar. Older ones are dropped, and repeated later.
+const REPORTS_MAX: usize = 4096;
 
 /// What peers share.
 #[derive(Debug)]
@@ -97,6 +101,7 @@ pub(crate) struct Paths {
     /// By target; dropping an entry's guard stops its peer. Never held across an await.
     peers: Mutex<BTreeMap<Target, (Arc<Peer>, DropGuard)>>,
     states: watch::Sender<Arc<PathStates>>,
+    unready_pods: broadcast::Sender<Arc<PodInUse>>,
 }
 
 /// One row of `/debug/paths`.
@@ -119,7 +124,12 @@ pub(crate) struct PathRow {
 impl Paths {
     pub(crate) fn new(context: PathsContext) -> Arc<Self> {
         let (states, _) = watch::channel(Arc::new(PathStates::new()));
-        Arc::new(Self { context, peers: Mutex::default(), states })
+        Arc::new(Self { context, peers: Mutex::default(), states, unready_pods: broadcast::Sender::new(REPORTS_MAX) })
+    }
+
+    /// The pods that the gateways of other clusters report as no longer ready.
+    pub(crate) fn unready_pods(&self) -> broadcast::Receiver<Arc<PodInUse>> {
+        self.unready_pods.subscribe()
     }
 
     /// What peers share.

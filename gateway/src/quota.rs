@@ -60,6 +60,16 @@ impl<K: Ord + Clone> Quota<K> {
         Some(QuotaPermit { quota: self.clone(), peer: peer.clone() })
     }
 
+    /// Whether a peer has a permit.
+    pub(crate) fn is_held_by(&self, peer: &K) -> bool {
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner).contains_key(peer)
+    }
+
+    /// The peers that have a permit, in order.
+    pub(crate) fn holders(&self, is_wanted: impl Fn(&K) -> bool) -> Vec<K> {
+        self.counts.lock().unwrap_or_else(PoisonError::into_inner).keys().filter(|it| is_wanted(it)).cloned().collect()
+    }
+
     /// Permits in use, by all peers.
     #[cfg(test)]
     pub(crate) fn in_use(&self) -> usize {

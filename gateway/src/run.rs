@@ -135,6 +135,8 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         dial,
         peer_connections: Quota::new(quotas.connections_per_gateway),
         cluster_streams: Quota::new(quotas.streams_per_cluster),
+        pods_in_use: Quota::new(usize::MAX),
+        pod_watches: Quota::new(quotas.connections_per_gateway),
         hints: Mutex::default(),
     });
     tokio::spawn(paths.follow(ended.clone()));

@@ -6,7 +6,7 @@ mod events;
 use std::sync::Arc;
 use std::time::Instant;
 
-use api::tunnel::{Accepted, Reply};
+use api::tunnel::{Accepted, Header, Reply};
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
@@ -26,6 +26,7 @@ use crate::flow::{self, ParsedHeader};
 use crate::paths::{Connection, FlowRequirements};
 use crate::quota::{CONNECTIONS_PER_WORKLOAD, Quota};
 use crate::record::FlowRecord;
+use crate::unready_pods::{PodInUse, PodsInUse};
 use attempt::{AcceptedFlow, Attempt, AttemptError};
 
 /// The most attempts for one flow: over every connection of a gateway that becomes unresponsive, and over one more.
@@ -54,10 +55,8 @@ async fn serve(
     let drain = context.shutdown.draining();
     let handler = {
         let (context, peer) = (Arc::clone(&context), Arc::clone(&peer));
-        move |incoming: Incoming| {
-            let (context, peer) = (Arc::clone(&context), Arc::clone(&peer));
-            async move { dispatch(context, peer, incoming).await }
-        }
+        let pods = PodsInUse::new(usize::MAX);
+        move |incoming: Incoming| dispatch(Arc::clone(&context), Arc::clone(&peer), pods.clone(), incoming)
     };
     let settings = hbone::Settings::default();
     tokio::select! {
@@ -71,25 +70,26 @@ async fn serve(
     }
 }
 
-async fn dispatch(context: Arc<Context>, peer: Arc<PeerIdentity>, incoming: Incoming) {
+/// `pods` are those to which the connection of the stream has flows.
+async fn dispatch(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUse, incoming: Incoming) {
     match *incoming.request.method() {
         Method::CONNECT => {
-            let flow = handle_flow(Arc::clone(&context), peer, incoming);
+            let flow = handle_flow(Arc::clone(&context), peer, pods, incoming);
             // Tracked, so that draining waits for it.
             let _ = context.shutdown.spawn(flow).await;
         }
-        Method::GET if incoming.request.uri().path() == PATHS => events::stream(&context, incoming).await,
+        Method::GET if incoming.request.uri().path() == PATHS => events::stream(&context, &pods, incoming).await,
         _ => incoming.refuse(StatusCode::NOT_FOUND, Vec::new()),
     }
 }
 
 /// One flow from its header to its end.
-async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, incoming: Incoming) {
+async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsInUse, incoming: Incoming) {
     let mut record = FlowRecord::begin(&context, "outbound", &peer.id);
     let parsed = admit(&context, &peer, &incoming, &mut record);
     let (_, reader, responder) = incoming.split();
     match parsed {
-        Ok(parsed) => tunnel_flow(&context, &parsed, reader, responder, &mut record).await,
+        Ok(parsed) => tunnel_flow(&context, &parsed, &pods, reader, responder, &mut record).await,
         Err((denial, message)) => deny(&context, responder, denial, message, &mut record),
     }
     record.finish(&context);
@@ -104,7 +104,8 @@ fn admit(
     let header = tunnel::header_of(incoming.request.headers())
         .ok_or_else(|| (Denial::BadHeader, format!("the request has no {}", api::TUNNEL_HEADER)))?
         .map_err(|error| (Denial::BadHeader, error.to_string()))?;
-    let parsed = flow::parse(header)?;
+    // A workload must not learn about the pods that others use.
+    let parsed = flow::parse(Header { watch_pods: false, ..header })?;
     let view = context.current_view();
     record.request(&view, &parsed.request);
     if view.clusters.contains_key(&parsed.request.cluster) {
@@ -121,6 +122,7 @@ fn admit(
 async fn tunnel_flow(
     context: &Context,
     parsed: &ParsedHeader,
+    pods: &PodsInUse,
     reader: H2Reader,
     responder: Responder,
     record: &mut FlowRecord,
@@ -143,6 +145,8 @@ async fn tunnel_flow(
         record.transport = connection.transport().as_str();
         match attempt.open(&connection).await {
             Ok(opened) => {
+                let (cluster, name) = (parsed.request.cluster.clone(), opened.accepted.endpoint.clone());
+                let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name });
                 forward(context, parsed, attempt, opened, &connection, record).await;
                 return context.learn(&key, record.total_bytes());
             }

@@ -18,6 +18,7 @@ use mesh::model::TrustDomain;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
 use proxy::transport::hbone;
+use proxy::transport::http2::Pings;
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
 use quinn::{
     AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, IdleTimeout,
@@ -40,8 +41,6 @@ const SEND_WINDOW_MAX: u64 = 16 << 20;
 const STREAMS_PER_CONNECTION: u32 = 4096;
 /// Below the shortest time that NATs and connection tracking keep a silent UDP flow for (30 s).
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
-/// A flow survives a blackhole shorter than this.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(90);
 /// Bytes of one handshake that are buffered until it is accepted.
 const INCOMING_BUFFER: u64 = 256 << 10;
 /// The requested kernel buffer for each direction of the UDP socket, in bytes.
@@ -110,6 +109,15 @@ pub struct TunnelSettings {
     pub batches: bool,
     /// Whether the kernel may segment datagrams (GSO). Off helps behind rate limiters that drop bursts.
     pub segmentation_offload: bool,
+    /// A flow survives a blackhole shorter than this.
+    pub idle_timeout: Duration,
+}
+
+impl TunnelSettings {
+    /// The time between packets on an idle connection.
+    fn keep_alive(&self) -> Duration {
+        KEEP_ALIVE.min(self.idle_timeout / 4)
+    }
 }
 
 impl Default for TunnelSettings {
@@ -122,6 +130,7 @@ impl Default for TunnelSettings {
             datagrams: true,
             batches: true,
             segmentation_offload: true,
+            idle_timeout: Duration::from_secs(90),
         }
     }
 }
@@ -236,18 +245,15 @@ pub(crate) fn congestion_window(connection: &quinn::Connection) -> u64 {
 }
 
 /// How the same tunnel is run over HTTP/2.
-pub(crate) fn http2_settings() -> hbone::Settings {
+pub(crate) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
     hbone::Settings {
         max_concurrent_streams: STREAMS_PER_CONNECTION,
         stream_window: u32::try_from(STREAM_WINDOW).unwrap_or(u32::MAX),
-        connection_window: u32::try_from(CONNECTION_WINDOW_MAX).unwrap_or(u32::MAX),
         max_frame: hbone::WAN_FRAME,
         // CONNECT and nothing else: the tunnel header is a frame on the stream.
         max_header_list: 4 * 1024,
         // Probes detect unresponsive connections, as on QUIC; pings only close dead ones.
-        ping_idle: KEEP_ALIVE,
-        ping_in_use: KEEP_ALIVE,
-        ping_timeout: IDLE_TIMEOUT - KEEP_ALIVE,
+        pings: Pings::every(tunnel.keep_alive(), tunnel.idle_timeout - tunnel.keep_alive()),
         listener: "tunnel",
         ..hbone::Settings::default()
     }
@@ -275,8 +281,8 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt) -> Arc<TransportCo
         .packet_threshold(wan_congestion::PACKET_THRESHOLD)
         .datagram_send_buffer_size(DATAGRAMS_UNSENT)
         .datagram_receive_buffer_size(tunnel.datagrams.then_some(DATAGRAMS_UNREAD))
-        .keep_alive_interval(Some(KEEP_ALIVE))
-        .max_idle_timeout(IdleTimeout::try_from(IDLE_TIMEOUT).ok())
+        .keep_alive_interval(Some(tunnel.keep_alive()))
+        .max_idle_timeout(IdleTimeout::try_from(tunnel.idle_timeout).ok())
         .initial_mtu(1200)
         .mtu_discovery_config(Some(MtuDiscoveryConfig::default()))
         .congestion_controller_factory(Arc::new(LossProbing { inner: congestion, min_rtt }))

@@ -41,7 +41,7 @@ pub use head::{
     admit_request, checked_authority, is_tunnel_response, needs_default_host,
 };
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
-pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PREMATURE_RESET_WINDOW, has_too_many_premature_resets};
+pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PrematureResets, RESET_BURST_MAX};
 pub use inspection::{needs_host_header, needs_sni};
 pub use multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,

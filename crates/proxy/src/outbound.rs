@@ -131,7 +131,7 @@ struct Engine {
     /// HTTP to sidecars in the local cluster.
     local: Pool<LocalKey, HttpConnection>,
     /// HTTP to sidecars in other clusters.
-    remote: Pool<RemoteKey, HttpConnection>,
+    remote: Arc<Pool<RemoteKey, HttpConnection>>,
     remote_dialer: RemoteDialer,
     /// Opaque flows to sidecars in the local cluster.
     opaque: Pool<LocalKey, HboneConnection>,
@@ -196,11 +196,13 @@ impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
     pub fn start(config: OutboundConfig) -> Self {
         let (paths, backoff) = (Paths::default(), Backoff::default());
-        let on_path_event = on_path_event(paths.clone(), backoff.clone());
+        let (remote, directory) = (Arc::new(Pool::new(Policy::REMOTE)), config.directory.clone());
+        let on_path_event = on_path_event(paths.clone(), backoff.clone(), Arc::downgrade(&remote));
+        let view = Arc::new(move || directory.view());
         let remotes = RemoteDialer {
             credentials: config.credentials.clone(),
             directory: config.directory.clone(),
-            gateways: Arc::new(Gateways::new(config.credentials.clone(), config.dialer, on_path_event)),
+            gateways: Arc::new(Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)),
             paths,
             opening_slots: KeyedSemaphore::new(remote_dialer::OPENING_FLOWS_MAX),
         };
@@ -209,7 +211,7 @@ impl Outbound {
             load: LoadTable::default(),
             backoff,
             local: Pool::new(Policy::SHARED),
-            remote: Pool::new(Policy::REMOTE),
+            remote,
             remote_dialer: remotes,
             opaque: Pool::new(Policy::SHARED),
             direct: DirectPool::new(config.credentials.clone(), OriginConnector::new(config.dialer)),

@@ -2,6 +2,7 @@
 
 pub(crate) mod balance;
 pub mod hbone;
+pub mod http2;
 pub mod peers;
 pub mod pool;
 pub mod resolve;

@@ -44,7 +44,7 @@ async fn serve(context: Arc<Context>, stream: TlsStream<ReadAhead<TcpStream>>, p
             std::future::ready(())
         }
     };
-    let settings = http2_settings();
+    let settings = http2_settings(&context.paths.context().tunnel);
     tokio::select! {
         served = hbone::serve(stream, &settings, context.shutdown.draining(), handler) => match served {
             Ok(()) => tracing::info!(peer = %peer.id, "tunnel connection over TCP ended"),

@@ -5,7 +5,6 @@ use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context as Waker, Poll};
-use std::time::Instant;
 
 use api::tunnel::Accepted;
 use mesh::model::{Denial, View};
@@ -25,12 +24,12 @@ use crate::stream::TunnelIo;
 
 /// A pod, and the engine that serves it.
 pub(super) struct UnmeshedFlow {
-    candidate: EndpointCandidate,
+    pub(super) candidate: EndpointCandidate,
     engine: Inbound,
     _active_stream: ActiveStream,
 }
 
-/// Selects a pod and its engine. For HTTP ports the pod must accept a connection first, so that another one can be
+/// Selects a pod of the ordered candidates, and its engine. For HTTP ports the pod must accept a connection first, so that another one can be
 /// tried; with other protocols an empty connection may count against its peer, so only the engine connects.
 pub(super) async fn select_pod(
     context: &Context,
@@ -43,8 +42,7 @@ pub(super) async fn select_pod(
         let connected = dial(context, candidates).await?;
         (connected.candidate, connected.active_stream)
     } else {
-        let best = context.endpoints.order(candidates, Instant::now()).into_iter().next();
-        let candidate = best.ok_or((Denial::NoEndpoint, String::new()))?;
+        let candidate = candidates.into_iter().next().ok_or((Denial::NoEndpoint, String::new()))?;
         let active_stream = context.endpoints.begin_stream(candidate.address);
         (candidate, active_stream)
     };

@@ -12,7 +12,7 @@ use super::connection::{ConnectionState, EstablishedConnection};
 use super::dial::dial;
 use super::drain::{PROBE_TIMEOUT, drain_connection};
 use super::peer::Peer;
-use super::probe::probe;
+use super::probe::{probe, watch_pods};
 use super::{Connection, PathState, Paths, TICK};
 use crate::metrics::TransportKindLabels;
 
@@ -317,6 +317,13 @@ impl Supervisor {
             state.last_error = None;
         }
         self.slot.publish_state(&self.paths, &self.peer);
+        let (paths, target, watched) = (Arc::clone(&self.paths), self.peer.target.clone(), Arc::clone(&connection));
+        tokio::spawn(async move {
+            tokio::select! {
+                result = watch_pods(&paths, &target, &watched) => tracing::debug!(?result, "the watch of pods ended"),
+                _ = watched.closed() => {}
+            }
+        });
         connection
     }
 

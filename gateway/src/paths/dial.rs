@@ -34,7 +34,7 @@ async fn dial_address(
     match slot.transport {
         Transport::Quic => quic(context, target, slot, address).await,
         Transport::Tcp => {
-            let connected = TcpTunnel::dial(address, &context.credentials, &target.trust_domain).await;
+            let connected = TcpTunnel::dial(address, &context.credentials, &target.trust_domain, &context.tunnel).await;
             connected.map(|(tunnel, peer)| EstablishedConnection { wire: TransportConnection::Tcp(tunnel), peer })
         }
     }

@@ -1,5 +1,6 @@
-//! Probes: streams that the remote gateway answers and does not forward.
+//! Streams that the remote gateway answers and does not forward: probes, and the watch of its pods.
 
+use std::sync::Arc;
 use std::time::Instant;
 
 use api::tunnel::{Header, Reply, reply};
@@ -8,7 +9,8 @@ use mesh::transport::{TunnelMode, TunnelRequest};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 
-use super::{Connection, PathsContext, Target};
+use super::{Connection, Paths, PathsContext, Target};
+use crate::unready_pods::PodInUse;
 
 /// Probes the remote gateway; an error is the denial's reason or what failed.
 pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &Connection) -> Result<(), String> {
@@ -28,6 +30,20 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
         Some(reply::Reply::Denied(denied)) => Err(denied.reason),
         None => Err("the answer is empty".to_owned()),
     }
+}
+
+/// Passes on the remote gateway's reports of unready pods, until the stream ends. An older gateway ends it at once.
+pub(super) async fn watch_pods(paths: &Paths, target: &Target, connection: &Connection) -> Result<(), String> {
+    let header = Header { watch_pods: true, ..probe_header(paths.context(), target)? };
+    let frame = tunnel::to_frame(&header).map_err(|error| error.to_string())?;
+    let mut io = connection.open().await?;
+    io.write_all(&frame).await.map_err(|error| error.to_string())?;
+    tunnel::read_frame::<Reply, _>(&mut io).await.map_err(|error| error.to_string())?;
+    while let Ok(pod) = tunnel::read_frame(&mut io).await {
+        // Fails while no sidecar is connected.
+        let _ = PodInUse::reported_by(&target.cluster, pod).map(|pod| paths.unready_pods.send(Arc::new(pod)));
+    }
+    Ok(())
 }
 
 fn probe_header(context: &PathsContext, target: &Target) -> Result<Header, String> {

@@ -15,7 +15,7 @@ use proxy::transport::hbone::{H2Io, HboneConnection};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
-use crate::transport::http2_settings;
+use crate::transport::{TunnelSettings, http2_settings};
 
 /// How long the TLS handshake may take.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -37,6 +37,7 @@ impl TcpTunnel {
         address: SocketAddr,
         credentials: &identity::Credentials,
         trust_domain: &TrustDomain,
+        tunnel: &TunnelSettings,
     ) -> Result<(Self, PeerIdentity), String> {
         let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
         let config = credentials.client_config(peers, &[api::TUNNEL_TCP_ALPN]).map_err(|error| error.to_string())?;
@@ -46,7 +47,8 @@ impl TcpTunnel {
         let counting = ReadAhead::new(Counting { stream, received: Arc::clone(&received) });
         let (stream, peer) =
             connect_tls(config, counting, HANDSHAKE_TIMEOUT).await.map_err(|error| format!("TLS over TCP: {error}"))?;
-        let hbone = HboneConnection::handshake(stream, &http2_settings()).await.map_err(|error| error.to_string())?;
+        let hbone =
+            HboneConnection::handshake(stream, &http2_settings(tunnel)).await.map_err(|error| error.to_string())?;
         Ok((Self { hbone, remote: address, received }, peer))
     }
 

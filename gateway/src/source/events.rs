@@ -1,4 +1,5 @@
 //! `GET /isthmus/paths`: the health of the connections to other gateways as a stream, all at the start, then changes.
+//! It also names the pods that are no longer ready, of those to which the client has flows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -7,14 +8,16 @@ use api::tunnel::PathEvent;
 use proxy::transport::hbone::Incoming;
 use proxy::transport::tunnel::encode_event;
 use tokio::io::AsyncWriteExt;
+use tokio::sync::broadcast::error::RecvError;
 
 use crate::context::Context;
 use crate::paths::PathStates;
+use crate::unready_pods::PodsInUse;
 
 /// Streams until the peer goes away or the gateway drains.
-pub(crate) async fn stream(context: &Context, incoming: Incoming) {
+pub(crate) async fn stream(context: &Context, pods: &PodsInUse, incoming: Incoming) {
     let Ok(mut body) = incoming.accept(Vec::new()) else { return };
-    let mut states = context.paths.states();
+    let (mut states, mut unready_pods) = (context.paths.states(), context.paths.unready_pods());
     let draining = context.shutdown.draining();
     let mut known: Arc<PathStates> = Arc::new(BTreeMap::new());
     loop {
@@ -25,8 +28,26 @@ pub(crate) async fn stream(context: &Context, incoming: Incoming) {
             }
         }
         known = now;
+        let unready_pod = async {
+            loop {
+                match unready_pods.recv().await {
+                    Ok(pod) if pods.is_held_by(&pod) => return pod,
+                    Ok(_) | Err(RecvError::Lagged(_)) => {}
+                    Err(RecvError::Closed) => std::future::pending().await,
+                }
+            }
+        };
         tokio::select! {
             changed = states.changed() => if changed.is_err() { break },
+            pod = unready_pod => {
+                // For an older sidecar this is a usable path that it does not know.
+                let withdrawn = Some(pod.to_message(pod.cluster.as_str()));
+                let event = PathEvent { withdrawn, usable: true, ..PathEvent::default() };
+                if body.write_all(&encode_event(&event)).await.is_err() {
+                    return;
+                }
+            }
+            () = body.reset_by_peer() => return,
             () = draining.cancelled() => break,
         }
     }
@@ -35,8 +56,12 @@ pub(crate) async fn stream(context: &Context, incoming: Incoming) {
 
 /// The events that lead from `before` to `now`. A path that is gone is reported as unusable.
 fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
-    let event =
-        |id: &String, cluster: &str, usable| PathEvent { path: id.clone(), cluster: cluster.to_owned(), usable };
+    let event = |id: &String, cluster: &str, usable| PathEvent {
+        path: id.clone(),
+        cluster: cluster.to_owned(),
+        usable,
+        withdrawn: None,
+    };
     let changed = now.iter().filter(|(id, state)| before.get(*id) != Some(state));
     let gone = before.iter().filter(|(id, state)| state.usable && !now.contains_key(*id));
     changed

@@ -56,7 +56,7 @@ impl From<&TunnelRequest> for tunnel::Header {
             udp: request.udp,
             mode: mode.into(),
             source: request.source.to_string(),
-            traceparent: String::new(),
+            ..Self::default()
         }
     }
 }

@@ -1,6 +1,6 @@
 //! What one peer may make an HTTP/2 connection hold: one set of limits for every listener of the mesh.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// Bounds of one HTTP/2 connection. Each listener sets its own number of streams and windows.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -8,12 +8,11 @@ pub struct Http2Bounds {
     /// Maximum size of a request's header list in bytes, with 32 more for each field (RFC 9113 §6.5.2); it also bounds
     /// the CONTINUATION frames.
     pub header_list: u32,
-    /// Streams that the peer may open and reset before they are accepted (CVE-2023-44487); one more ends the connection.
+    /// At the hub and agents: streams that the peer may open and reset before they are accepted (CVE-2023-44487); one more
+    /// ends the connection.
     pub pending_accept_resets: usize,
-    /// Streams that we may have to reset because of the peer's protocol errors; one more ends the connection.
+    /// The same for streams that we have to reset because of the peer's protocol errors.
     pub local_error_resets: usize,
-    /// Streams that we have reset and remember for frames that were in flight.
-    pub remembered_resets: usize,
     /// Bytes of responses that wait for one stream's window.
     pub send_buffer: usize,
     /// Time without a frame after which a ping is sent.
@@ -27,23 +26,47 @@ pub const HTTP2_BOUNDS: Http2Bounds = Http2Bounds {
     header_list: 64 * 1024,
     pending_accept_resets: 20,
     local_error_resets: 256,
-    remembered_resets: 50,
     send_buffer: 256 * 1024,
     keep_alive: Duration::from_secs(60),
     // A peer may be unreachable for a minute and a half, as between clusters.
     keep_alive_timeout: Duration::from_secs(90),
 };
 
-/// Minimum of requests on a connection before its premature resets are evaluated (Envoy's default).
-const PREMATURE_RESET_MIN_REQUESTS: u64 = 500;
+/// Requests that a client outside the mesh may cancel at once (CVE-2023-44487): four times all that it may have open.
+pub const RESET_BURST_MAX: usize = 4096;
+
+/// The time between resets at the rate that a client may keep up: 2,000 a second.
+const RESET_INTERVAL: Duration = Duration::from_micros(500);
 
 /// A request that is reset later than this does not count: its response took too long (Envoy's default).
-pub const PREMATURE_RESET_WINDOW: Duration = Duration::from_secs(1);
+const PREMATURE_RESET_WINDOW: Duration = Duration::from_secs(1);
 
-/// Whether a connection is a reset flood: its client resets more than half of its requests (Envoy's default) before
-/// their responses begin, each within [`PREMATURE_RESET_WINDOW`].
-pub fn has_too_many_premature_resets(begun: u64, premature_resets: u64) -> bool {
-    begun >= PREMATURE_RESET_MIN_REQUESTS && premature_resets > begun / 2
+/// The requests of one connection that its client resets soon, before their responses begin.
+#[derive(Debug, Default)]
+pub struct PrematureResets {
+    requests: u64,
+    resets: u64,
+    /// When the resets so far would have ended at the allowed rate.
+    paid_until: Option<Instant>,
+}
+
+impl PrematureResets {
+    /// Counts a request that begins.
+    pub fn count_request(&mut self) {
+        self.requests += 1;
+    }
+
+    /// Counts a request that ends without a response. Returns whether the connection is a flood: its client resets more than
+    /// half of its requests, and is more than [`RESET_BURST_MAX`] ahead of the allowed rate.
+    pub fn count_reset(&mut self, begun: Instant, now: Instant) -> bool {
+        if now.saturating_duration_since(begun) >= PREMATURE_RESET_WINDOW {
+            return false;
+        }
+        self.resets += 1;
+        let paid_until = self.paid_until.map_or(now, |until| until.max(now)) + RESET_INTERVAL;
+        self.paid_until = Some(paid_until);
+        self.resets > self.requests / 2 && paid_until - now > RESET_INTERVAL * RESET_BURST_MAX as u32
+    }
 }
 
 #[cfg(test)]
@@ -51,15 +74,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_client_may_reset_a_few_requests_or_half_of_many() {
-        for (begun, premature_resets, expected) in
-            [(1, 1, false), (499, 499, false), (500, 250, false), (500, 251, true), (10_000, 4_000, false)]
-        {
-            assert_eq!(
-                has_too_many_premature_resets(begun, premature_resets),
-                expected,
-                "{premature_resets} of {begun}"
-            );
+    fn a_flood_is_fast_long_and_most_of_the_requests() {
+        // Resets, microseconds between them, their age in milliseconds, other requests for each.
+        for (count, interval, age, others, expected) in [
+            (4096, 0, 0, 0, false),
+            (4097, 0, 0, 0, true),
+            (100_000, 500, 10, 0, false),
+            (100_000, 250, 10, 0, true),
+            (100_000, 0, 1000, 0, false),
+            (100_000, 0, 0, 1, false),
+        ] {
+            let (mut resets, start) = (PrematureResets::default(), Instant::now());
+            let is_flood = (0..count).any(|number| {
+                (0..=others).for_each(|_| resets.count_request());
+                let begun = start + Duration::from_micros(number * interval);
+                resets.count_reset(begun, begun + Duration::from_millis(age))
+            });
+            assert_eq!(is_flood, expected, "{count} resets, one in {interval} µs");
         }
     }
 }

@@ -15,6 +15,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::body::{Body, BodyError, CoalescingBody, chain};
 use crate::transport::hbone::Incoming;
+use crate::transport::http2::Receiver;
 
 /// The first piece of a body is handed to h2 without waiting for the peer's window if it has at most so many bytes, so
 /// that it leaves together with the head.
@@ -22,7 +23,7 @@ const SMALL: usize = 16 * 1024;
 
 /// A body as it comes from the peer; flow control is released as it is read.
 struct H2Body {
-    stream: RecvStream,
+    stream: Receiver,
     data_ended: bool,
     declared: Option<u64>,
 }
@@ -34,7 +35,7 @@ impl H2Body {
             return crate::http::body::empty();
         }
         let declared = headers.get(http::header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
-        CoalescingBody::wrap(Self { stream, data_ended: false, declared })
+        CoalescingBody::wrap(Self { stream: Receiver::of_body(stream), data_ended: false, declared })
     }
 }
 
@@ -50,8 +51,7 @@ impl HttpBody for H2Body {
                         self.data_ended = true;
                         break;
                     }
-                    // Fails only on a stream that is gone, which the next read reports.
-                    let _ = self.stream.flow_control().release_capacity(data.len());
+                    self.stream.release(data.len());
                     return Poll::Ready(Some(Ok(Frame::data(data))));
                 }
                 Some(Err(error)) => return Poll::Ready(Some(Err(error.into()))),

@@ -11,7 +11,7 @@ use hyper::service::service_fn;
 use hyper::{Request, Response};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use hyper_util::server::conn::auto;
-use mesh::request::HTTP2_BOUNDS;
+use mesh::request::{HTTP2_BOUNDS, RESET_BURST_MAX};
 use telemetry::record_shed_connection;
 
 use crate::http::body::{Body, chain};
@@ -19,14 +19,15 @@ use crate::io::detect::Rewind;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::io::when_woken::when_woken;
+use crate::transport::http2;
 use activity::Activity;
 use client_stream::{ClientStream, RawTargets, SlowHead};
 pub use parse_error::Http1ParseError;
 
 /// Bytes that a peer may send on one HTTP/2 stream before they are read.
 pub const STREAM_WINDOW: u32 = 256 * 1024;
-/// The same for a whole HTTP/2 connection; bounds its memory, and keeps a few slow readers from blocking the others.
-pub const CONNECTION_WINDOW: u32 = 4 * 1024 * 1024;
+/// The same for a whole connection of a client outside the mesh; bounds its memory. Only that client's streams share it.
+const CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;
 
 /// Answers the requests of one connection.
 pub type Handler = Box<dyn Fn(Request<Incoming>) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
@@ -60,18 +61,22 @@ async fn serve_connection(
     let mut builder = auto::Builder::new(TokioExecutor::new());
     // hyper's timeout for heads also runs between requests, so `ClientStream` has its own.
     builder.http1().header_read_timeout(None).max_buf_size(mesh::request::HEAD_MAX);
+    let (window, resets) = match limits.is_own_workload {
+        true => (http2::CONNECTION_WINDOW, usize::MAX),
+        false => (CONNECTION_WINDOW, RESET_BURST_MAX),
+    };
     builder
         .http2()
         .timer(TokioTimer::new())
         .max_header_list_size(HTTP2_BOUNDS.header_list)
         .max_concurrent_streams(limits.max_concurrent_streams)
-        .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)
-        .max_local_error_reset_streams(HTTP2_BOUNDS.local_error_resets)
+        .max_pending_accept_reset_streams(resets)
+        .max_local_error_reset_streams(resets)
         .max_send_buf_size(HTTP2_BOUNDS.send_buffer)
         .keep_alive_interval(HTTP2_BOUNDS.keep_alive)
         .keep_alive_timeout(HTTP2_BOUNDS.keep_alive_timeout)
         .initial_stream_window_size(STREAM_WINDOW)
-        .initial_connection_window_size(CONNECTION_WINDOW);
+        .initial_connection_window_size(window);
     let (activity, raw_targets) = (Activity::new(), RawTargets::default());
     let io = ClientStream::new(io, limits.header_timeout, activity.clone(), raw_targets.clone());
     let untimed = io.untimed.clone();
@@ -103,7 +108,7 @@ async fn serve_connection(
             connection.as_mut().graceful_shutdown();
             connection.await
         }
-        () = when_woken(activity.reset_flood()) => {
+        () = when_woken(activity.reset_flood()), if !limits.is_own_workload => {
             record_shed_connection(limits.listener, "resets");
             return None;
         }
@@ -179,26 +184,28 @@ mod tests {
         assert!(requests.send_request(request()).await.is_err());
     }
 
-    #[tokio::test(start_paused = true)]
-    async fn a_client_that_keeps_resetting_its_requests_is_disconnected() {
+    /// Whether a connection survives 10,000 requests, of which `at_once` are cancelled every 10 ms.
+    async fn survives_resets(limits: ListenerLimits, at_once: usize) -> bool {
         let (client_io, server_io) = tokio::io::duplex(64 * 1024);
         let server = tokio::spawn(async move {
             let handle = |_| std::future::pending();
-            serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await
+            serve(Box::new(server_io), &limits, &Lifecycle::default(), handler(handle)).await
         });
-        let (mut requests, connection) = http2::handshake(TokioExecutor::new(), TokioIo::new(client_io)).await.unwrap();
-        let client = tokio::spawn(connection);
-        let mut resets = 0;
-        while requests.ready().await.is_ok() {
-            let answer = requests.send_request(Request::get("http://a/").body(body::empty()).unwrap());
-            // Long enough for the request to arrive.
-            let _ = tokio::time::timeout(Duration::from_millis(10), answer).await;
-            resets += 1;
-            assert!(resets < 1000, "the connection is still open");
+        let (mut requests, connection) = h2::client::handshake(client_io).await.unwrap();
+        tokio::spawn(connection);
+        for _ in 0..10_000 / at_once {
+            let request = |_| requests.send_request(Request::get("http://a/").body(()).unwrap(), true);
+            let _cancelled: Vec<_> = (0..at_once).map(request).collect();
+            tokio::time::sleep(Duration::from_millis(10)).await;
         }
-        assert!(resets >= 500, "after {resets}");
-        assert_eq!(server.await.unwrap(), None);
-        let _ = client.await;
+        !server.is_finished()
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_a_flood_of_resets_from_outside_ends_a_connection() {
+        assert!(survives_resets(ListenerLimits::default(), 10).await);
+        assert!(!survives_resets(ListenerLimits::default(), 100).await);
+        assert!(survives_resets(ListenerLimits::for_own_workload(), 100).await);
     }
 
     /// For how many seconds a connection is served whose client sends these pieces, 4 s apart, and the responses.

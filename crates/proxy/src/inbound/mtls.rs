@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use super::{Caller, CallerIdentity, Engine};
 use crate::http::body::chain;
 use crate::http::h2body;
-use crate::http::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
+use crate::http::serve::STREAM_WINDOW;
 use crate::io::batch::ReadAhead;
 use crate::io::detect::Rewind;
 use crate::io::listen::AcceptedConnection;
@@ -74,7 +74,6 @@ impl Engine {
         let settings = Settings {
             max_concurrent_streams: limits.max_concurrent_streams,
             stream_window: STREAM_WINDOW,
-            connection_window: CONNECTION_WINDOW,
             max_header_list: mesh::request::HTTP2_BOUNDS.header_list,
             listener: limits.listener,
             extended_connect: true,

@@ -44,6 +44,8 @@ pub struct ListenerLimits {
     /// How long a connection may go without a request, or an opaque one in plain text without a byte
     /// (Envoy's and Istio's default: one hour).
     pub idle_timeout: Duration,
+    /// The client is the sidecar's own workload, against which nothing needs to be defended.
+    pub is_own_workload: bool,
 }
 
 impl Default for ListenerLimits {
@@ -58,6 +60,7 @@ impl Default for ListenerLimits {
             header_timeout: Duration::from_secs(10),
             max_concurrent_streams: 1024,
             idle_timeout: Duration::from_secs(3600),
+            is_own_workload: false,
         }
     }
 }
@@ -75,6 +78,7 @@ impl ListenerLimits {
         let limits = Self::default();
         Self {
             listener: "outbound",
+            is_own_workload: true,
             max_connections_per_source: limits.max_connections,
             header_timeout: Duration::from_secs(75),
             ..limits

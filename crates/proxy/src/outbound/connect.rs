@@ -3,7 +3,7 @@
 use std::any::Any;
 
 use bytes::Bytes;
-use mesh::model::{Protocol, View};
+use mesh::model::{Endpoint, Protocol, View};
 use mesh::request::{Outcome, RouteDecision, RouteOutcome, Target};
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
@@ -17,6 +17,7 @@ use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{Party, Server};
 use crate::records::metrics::MetricEvent;
 use crate::transport::hbone::{H2Io, HboneConnection, Settings};
+use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings};
 use crate::transport::pool::dial::{self, LocalKey};
 use crate::transport::pool::expiry::end_with_identity;
 use crate::transport::pool::origin::{self, DialTarget};
@@ -175,14 +176,8 @@ impl Engine {
             Target::Local { endpoint, address, expected: Some(expected), .. } => {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
-                let io = send_connect(
-                    &lease,
-                    &address.ip().to_string(),
-                    address.port(),
-                    decision,
-                    &mut EarlyData::default(),
-                )
-                .await?;
+                let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
+                let io = send_connect(&lease, (&host, address.port()), decision, None, early).await?;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -203,11 +198,14 @@ impl Engine {
                 let remote = self.remote_dialer.open_opaque(&key, expected, decision.connect_timeout).await?;
                 let host = key.service.clusterset_host();
                 let authority = format!("{host}:{}", key.port);
+                let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
+                let settings = Settings::default().across_clusters();
+                let settings = Settings { pings: pings.unwrap_or(settings.pings), ..settings };
                 let opening = async {
-                    let hbone = HboneConnection::handshake(remote.io, &Settings::default().across_clusters())
+                    let hbone = HboneConnection::handshake(remote.io, &settings)
                         .await
                         .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = send_connect(&hbone, &host, key.port, decision, early).await?;
+                    let io = send_connect(&hbone, (&host, key.port), decision, pings, early).await?;
                     Ok((hbone, io))
                 };
                 let (hbone, io) = tokio::select! {
@@ -236,20 +234,32 @@ impl Engine {
         let credentials = &self.config.credentials;
         let (io, peer) =
             dial::local(self.config.dialer, credentials, key, decision.connect_timeout, keep_alive).await?;
-        let hbone = HboneConnection::handshake(io, &flow_settings())
-            .await
-            .map_err(|error| UpstreamError::connect(chain(&error)))?;
+        let settings = Settings { is_removed: self.is_endpoint_removed(decision, key), ..Settings::default() };
+        let hbone =
+            HboneConnection::handshake(io, &settings).await.map_err(|error| UpstreamError::connect(chain(&error)))?;
         end_with_identity(&hbone, credentials, peer);
         Ok(hbone)
     }
+
+    /// Whether the service of a decision no longer lists the pod of a sidecar. A view may drop a whole service that is not in
+    /// use, so its absence says nothing.
+    pub(super) fn is_endpoint_removed(&self, decision: &RouteDecision, key: &LocalKey) -> IsRemoved {
+        let (directory, service, ip) = (self.config.directory.clone(), decision.service.clone(), key.address.ip());
+        IsRemoved::new(move || {
+            let view = directory.view();
+            let is_pod = |endpoint: &Endpoint| endpoint.address == ip || endpoint.other_addresses.contains(&ip);
+            let service = service.as_ref().and_then(|name| view.services.get(name));
+            service.is_some_and(|service| !service.endpoints.iter().any(is_pod))
+        })
+    }
 }
 
-/// Sends the CONNECT of a flow, and waits until the server side is connected.
+/// Sends the CONNECT of a flow, and waits until the server side is connected. That is asked to use `pings`.
 async fn send_connect(
     hbone: &HboneConnection,
-    host: &str,
-    port: u16,
+    (host, port): (&str, u16),
     decision: &RouteDecision,
+    pings: Option<Pings>,
     early: &mut EarlyData<'_>,
 ) -> Result<H2Io, UpstreamError> {
     // An IPv6 address needs brackets.
@@ -257,7 +267,9 @@ async fn send_connect(
     let authority = format!("{host}:{port}");
     let connecting = match decision.protocol {
         Protocol::Udp => hbone.connect_udp(&host, port).await,
-        _ => hbone.connect(&authority, Vec::new()).await,
+        _ => {
+            hbone.connect(&authority, Vec::from_iter(pings.and_then(Pings::to_header).map(|it| (KEEP_ALIVE, it)))).await
+        }
     };
     let mut connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &authority))?;
     early.send(&mut connecting.io);
@@ -286,9 +298,4 @@ fn abort_on_identity_expiry(
         tokio::time::sleep(reason.grace_period(crate::transport::pool::http::END_GRACE)).await;
         hbone.abort();
     }))
-}
-
-/// Opaque flows share a connection, so one slow reader must not stall the others.
-fn flow_settings() -> Settings {
-    Settings { stream_window: 1 << 20, connection_window: 16 << 20, ..Settings::default() }
 }

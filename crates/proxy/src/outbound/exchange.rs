@@ -18,8 +18,9 @@ use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay};
 use crate::http::headers;
 use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
+use crate::transport::http2::Pings;
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
-use crate::transport::pool::http::{ConnectionParts, HttpConnection, Pings};
+use crate::transport::pool::http::{ConnectionParts, HttpConnection};
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::plain::{ConnectionLease, UpstreamProtocol};
 use crate::transport::pool::preconnect::PoolRequest;
@@ -112,9 +113,10 @@ impl Engine {
                 };
                 return Box::pin(exchange).await;
             }
-            Target::Remote { expected, .. } => {
+            Target::Remote { expected, weight, .. } => {
                 let TargetKey::Remote(key) = key else { return Err(UpstreamError::connect("no service")) };
-                return Box::pin(self.exchange_with_remote(attempts, (target, key), expected, outgoing)).await;
+                return Box::pin(self.exchange_with_remote(attempts, (target, key), (expected, *weight), outgoing))
+                    .await;
             }
         };
         let key = LocalKey::of(*address, expected);
@@ -128,11 +130,11 @@ impl Engine {
         &self,
         attempts: &Attempts<'_>,
         (target, key): (&Target, &RemoteKey),
-        expected: &BTreeSet<SpiffeId>,
+        servers: (&BTreeSet<SpiffeId>, u32),
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let decision = attempts.decision;
-        let leasing = Box::pin(self.remote_lease(decision, key, expected, outgoing));
+        let leasing = Box::pin(self.remote_lease(decision, key, servers, outgoing));
         let lease = attempts.within_upstream_wait(leasing).await?;
         let server =
             server_over(outgoing.view, decision, target, &lease, || format!("{} in {}", key.service, key.cluster));
@@ -140,27 +142,29 @@ impl Engine {
         let exchange = self.exchange_with_sidecar(lease, key.port, outgoing, server).await;
         if exchange.as_ref().is_err_and(is_pod_ending) {
             // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
-            self.remote.evict(key, |connection| connection.endpoint == pod);
+            self.remote.evict(|known| known == key, |connection| connection.endpoint == pod);
         }
         exchange
     }
 
-    /// A connection to a server in another cluster.
+    /// A connection to one of the `healthy` servers of a group in another cluster.
     async fn remote_lease(
         &self,
         decision: &RouteDecision,
         key: &RemoteKey,
-        expected: &BTreeSet<SpiffeId>,
+        (expected, healthy): (&BTreeSet<SpiffeId>, u32),
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Lease<HttpConnection>, UpstreamError> {
         let pool = &decision.policy.pool;
-        let (timeout, pings) = (decision.connect_timeout, pool.http2_keep_alive.map(Pings::from));
-        let dial = || {
+        let of_tcp = || pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
+        let (timeout, pings) = (decision.connect_timeout, pool.http2_keep_alive.map(Pings::from).or_else(of_tcp));
+        let dial = |avoided_pods: Vec<String>| {
             let (remotes, key, expected) = (self.remote_dialer.clone(), key.clone(), expected.clone());
-            async move { remotes.open_http(&key, &expected, timeout, pings).await }
+            async move { remotes.open_http(&key, &expected, &avoided_pods, timeout, pings).await }
         };
         let (policy, short_request) = (Policy::REMOTE.within(pool), is_short_request(outgoing.head));
-        let pool_request = PoolRequest { policy, short_request, ended: &self.config.life.ended };
+        let pods = if key.pod.is_some() { 1 } else { healthy as usize };
+        let pool_request = PoolRequest { policy, short_request, pods, ended: &self.config.life.ended };
         self.remote.get_preconnected(key, &pool_request, dial).await
     }
 
@@ -240,9 +244,15 @@ impl Engine {
         let (io, peer) =
             dial::local(self.config.dialer, credentials, key, decision.connect_timeout, pool.keep_alive.as_ref())
                 .await?;
-        let pings = Some(pool.http2_keep_alive.map_or(Pings::SIDECAR, Pings::from));
-        let parts =
-            ConnectionParts { peer: Some(peer), endpoint: endpoint.to_owned(), pings, ..ConnectionParts::from(io) };
+        let pings = Some(pool.http2_keep_alive.map_or(Pings::REQUESTS, Pings::from));
+        let is_removed = self.is_endpoint_removed(decision, key);
+        let parts = ConnectionParts {
+            peer: Some(peer),
+            endpoint: endpoint.to_owned(),
+            pings,
+            is_removed,
+            ..ConnectionParts::from(io)
+        };
         HttpConnection::handshake(parts, &self.config.credentials).await
     }
 }
@@ -294,12 +304,12 @@ pub(super) fn server_party(
         .into()
 }
 
-/// Resolves when the path below a connection goes down while its request can be repeated elsewhere.
+/// Resolves when the path below a connection goes down, or its local peer is silent, while its request can be repeated elsewhere.
 async fn path_down(connection: &HttpConnection, outgoing: &OutgoingRequest<'_>) -> UpstreamError {
-    if let Some(via) = connection.via.as_ref().filter(|_| outgoing.idempotent) {
+    if outgoing.idempotent {
         connection.lost().await;
         if outgoing.body.is_replayable() {
-            return UpstreamError::path_down(&via.path);
+            return UpstreamError::path_down(connection.via.as_ref().map_or(&connection.endpoint, |via| &via.path));
         }
     }
     std::future::pending().await

@@ -8,12 +8,26 @@ use tokio_util::sync::CancellationToken;
 
 use super::TargetKey;
 use crate::transport::balance::Backoff;
+use crate::transport::pool::Pool;
+use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::gateways::OnPathEvent;
+use crate::transport::pool::http::HttpConnection;
 
 /// Notifies the connections on a path that went down; when a path is usable again, the backoff of its cluster ends.
-pub(super) fn on_path_event(paths: Paths, backoff: Backoff<TargetKey>) -> OnPathEvent {
+/// Connections to a pod that is no longer ready leave the `pool`.
+pub(super) fn on_path_event(
+    paths: Paths,
+    backoff: Backoff<TargetKey>,
+    pool: Weak<Pool<RemoteKey, HttpConnection>>,
+) -> OnPathEvent {
     Arc::new(move |gateway, event| {
-        if event.usable {
+        if let Some(pod) = &event.withdrawn {
+            let is_its_service = |RemoteKey { cluster, service, .. }: &RemoteKey| {
+                (cluster.as_str(), service.namespace().as_str(), service.name())
+                    == (pod.cluster.as_str(), pod.namespace.as_str(), pod.service.as_str())
+            };
+            pool.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.endpoint == pod.name));
+        } else if event.usable {
             paths.mark_up(gateway, &event.path);
             let is_in_cluster =
                 |key: &TargetKey| matches!(key, TargetKey::Remote(key) if key.cluster.as_str() == event.cluster);
@@ -112,8 +126,8 @@ mod tests {
     #[tokio::test]
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
         let (paths, backoff) = (Paths::default(), Backoff::default());
-        let on_event = on_path_event(paths.clone(), backoff.clone());
-        let event = |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable };
+        let on_event = on_path_event(paths.clone(), backoff.clone(), Weak::new());
+        let event = |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, withdrawn: None };
         let requested_at = Instant::now();
         let token_through = |gateway| paths.down_token(gateway, "to-west", requested_at);
         let (affected, unaffected) = (token_through("gateway-1"), token_through("gateway-2"));

@@ -9,9 +9,10 @@ use mesh::model::SpiffeId;
 
 use super::{Directory, Paths};
 use crate::error::UpstreamError;
+use crate::transport::http2::{IsRemoved, Pings};
 use crate::transport::pool::dial::{self, RemoteKey, RemoteRequest};
 use crate::transport::pool::gateways::Gateways;
-use crate::transport::pool::http::{ConnectionParts, HttpConnection, Pings};
+use crate::transport::pool::http::{ConnectionParts, HttpConnection};
 use crate::transport::pool::meter::{Meter, Metered};
 
 /// Opens connections to servers in other clusters; clones share it.
@@ -35,11 +36,12 @@ impl RemoteDialer {
         &self,
         key: &RemoteKey,
         expected: &BTreeSet<SpiffeId>,
+        avoided_pods: &[String],
         timeout: Duration,
     ) -> Result<dial::Remote, UpstreamError> {
         let requested_at = Instant::now();
         let path_down_token = |gateway: &str, path: &str| self.paths.down_token(gateway, path, requested_at);
-        let request = RemoteRequest { key, expected, timeout, path_down_token: &path_down_token };
+        let request = RemoteRequest { key, expected, avoided_pods, timeout, path_down_token: &path_down_token };
         dial::remote(&self.credentials, &self.gateways, &self.directory.view(), &request).await
     }
 
@@ -55,7 +57,7 @@ impl RemoteDialer {
         let Ok(Ok(_turn)) = slot else {
             return Err(UpstreamError::overflow("too many flows to the same servers are being opened"));
         };
-        self.open(key, expected, timeout).await
+        self.open(key, expected, &[], timeout).await
     }
 
     /// The same, with HTTP/2 inside.
@@ -63,10 +65,11 @@ impl RemoteDialer {
         &self,
         key: &RemoteKey,
         expected: &BTreeSet<SpiffeId>,
+        avoided_pods: &[String],
         timeout: Duration,
         pings: Option<Pings>,
     ) -> Result<HttpConnection, UpstreamError> {
-        let remote = self.open(key, expected, timeout).await?;
+        let remote = self.open(key, expected, avoided_pods, timeout).await?;
         let meter = Meter::default();
         let parts = ConnectionParts {
             lost: remote.lost,
@@ -76,6 +79,7 @@ impl RemoteDialer {
             endpoint: remote.endpoint,
             hold: Some(remote.hold),
             pings,
+            is_removed: IsRemoved::default(),
             meter: Some(meter),
         };
         HttpConnection::handshake(parts, &self.credentials).await

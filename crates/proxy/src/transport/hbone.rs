@@ -9,10 +9,12 @@
 
 mod client;
 mod io;
-mod keep_alive;
 mod server;
+mod stream_counter;
 
 use std::time::Duration;
+
+use super::http2::{IsRemoved, Pings};
 
 pub use client::{ConnectResponse, Connecting, HandshakeError, HboneConnection, RequestError, ResponseError};
 pub use io::{H2Io, H2Reader, H2Writer};
@@ -32,20 +34,20 @@ pub struct Settings {
     pub max_concurrent_streams: u32,
     /// Bytes that the peer may send on one stream beyond what was read.
     pub stream_window: u32,
-    /// Bytes that the peer may send on the connection beyond what was read; bounds its memory.
-    pub connection_window: u32,
     /// Bytes of one frame that the peer may send, 16 KiB or more. Other streams wait behind it.
     pub max_frame: u32,
     /// Bytes of the headers of one request or response.
     pub max_header_list: u32,
     /// How long the HTTP/2 preface may take.
     pub handshake_timeout: Duration,
-    /// Time between pings while no stream is open.
-    pub ping_idle: Duration,
-    /// Time between pings while a stream is open.
-    pub ping_in_use: Duration,
-    /// How long a pong may take before the connection is closed.
-    pub ping_timeout: Duration,
+    /// How the peer is pinged.
+    pub pings: Pings,
+    /// Whether discovery has removed the peer.
+    pub is_removed: IsRemoved,
+    /// Whether a server pings as a CONNECT asks it to. That suits connections with a single flow.
+    pub follows_keep_alive: bool,
+    /// How long the connection waits at its end for the peer to close too.
+    pub linger: Duration,
     /// Whether a server accepts extended CONNECT, for UDP.
     pub extended_connect: bool,
 }
@@ -56,32 +58,29 @@ impl Default for Settings {
             listener: "hbone",
             max_concurrent_streams: 4096,
             stream_window: 1 << 20,
-            // Many times the stream window, so that a few slow readers do not stall the others.
-            connection_window: 32 << 20,
             max_frame: LOCAL_FRAME,
             // Room for the base64 of a tunnel header and everything else.
             max_header_list: 32 * 1024,
             handshake_timeout: Duration::from_secs(5),
-            ping_idle: Duration::from_secs(10),
-            ping_in_use: Duration::from_secs(2),
-            ping_timeout: Duration::from_secs(5),
+            pings: Pings::FLOWS,
+            is_removed: IsRemoved::default(),
+            follows_keep_alive: false,
+            linger: LOCAL_LINGER,
             extended_connect: false,
         }
     }
 }
 
 impl Settings {
-    /// For connections between sidecars in two clusters. Their flows outlive a WAN outage as long as the tunnel below does,
-    /// whose gateways watch the path: pings only end connections that are dead. The windows are sized for high latency.
+    /// For connections between sidecars in two clusters, with windows for high latency.
     #[must_use]
     pub fn across_clusters(self) -> Self {
         Self {
             stream_window: WAN_STREAM_WINDOW,
-            connection_window: WAN_CONNECTION_WINDOW,
             max_frame: WAN_FRAME,
-            ping_idle: WAN_PING_INTERVAL,
-            ping_in_use: WAN_PING_INTERVAL,
-            ping_timeout: WAN_PING_TIMEOUT,
+            pings: Pings::ACROSS_CLUSTERS,
+            follows_keep_alive: true,
+            linger: WAN_LINGER,
             ..self
         }
     }
@@ -95,13 +94,10 @@ pub const WAN_FRAME: u32 = 16 * 1024;
 /// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, four times. A window is released when half of it has
 /// been read, and behind a lost packet nothing is read for another round trip.
 pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
-/// Bytes in flight on one connection between clusters.
-pub const WAN_CONNECTION_WINDOW: u32 = 4 * WAN_STREAM_WINDOW;
-/// The same for the responses on a connection that short requests share (`pool::Policy::REMOTE`): more streams fit into it.
-pub const WAN_RESPONSES_WINDOW: u32 = 12 * WAN_STREAM_WINDOW;
-const WAN_PING_INTERVAL: Duration = Duration::from_secs(30);
-/// Longer than the 90 s for which gateways keep an unresponsive tunnel.
-const WAN_PING_TIMEOUT: Duration = Duration::from_secs(100);
+/// How long a connection within a cluster waits for the peer to close too.
+pub(crate) const LOCAL_LINGER: Duration = Duration::from_secs(10);
+/// The same between clusters, where its last bytes may wait for the end of an outage.
+pub(crate) const WAN_LINGER: Duration = Pings::ACROSS_CLUSTERS.dead_after;
 
 #[cfg(test)]
 mod tests;

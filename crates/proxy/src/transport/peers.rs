@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
-use crate::http::serve::{CONNECTION_WINDOW, STREAM_WINDOW};
+use crate::http::serve::STREAM_WINDOW;
 use crate::io::batch::ReadAhead;
 use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
@@ -77,7 +77,6 @@ async fn serve_streams<T, P>(
     let settings = Settings {
         max_concurrent_streams: limits.max_concurrent_streams,
         stream_window: STREAM_WINDOW,
-        connection_window: CONNECTION_WINDOW,
         max_header_list: mesh::request::HTTP2_BOUNDS.header_list,
         listener: limits.listener,
         ..Settings::default()

@@ -15,6 +15,7 @@ pub mod origin;
 pub mod plain;
 mod policy;
 pub(crate) mod preconnect;
+mod spread;
 
 use std::collections::HashMap;
 use std::future::Future;
@@ -31,11 +32,22 @@ use crate::error::UpstreamError;
 use crate::io::workers;
 
 pub use policy::{Policy, Preconnect};
+use spread::PodUsage;
 
 /// A connection for several requests or flows at once.
 pub trait Pooled: Send + Sync + 'static {
     /// Whether it accepts new requests.
     fn is_usable(&self) -> bool;
+
+    /// Whether its peer allows one more request at once, beside `leased` ones.
+    fn has_room(&self, _leased: usize) -> bool {
+        true
+    }
+
+    /// The pod at its other end, where the connections of one destination lead to several.
+    fn pod(&self) -> &str {
+        ""
+    }
 
     /// Whether it is lightly loaded, so that a short request does not wait behind a long one.
     fn is_light(&self) -> bool {
@@ -63,6 +75,8 @@ struct SlotState<C> {
     dialling: usize,
     /// The last failed dial, for the callers that waited for it.
     failed: Option<(Instant, UpstreamError)>,
+    /// When a dial for a further pod last got a known one.
+    found_no_new_pod: Option<Instant>,
 }
 
 struct PooledConnection<C> {
@@ -77,6 +91,8 @@ struct PooledConnection<C> {
     last_used: Mutex<Instant>,
     /// Closed when it is unused for this long.
     idle: Duration,
+    /// Shared by the connections to one pod, in pools that preconnect.
+    pod: Option<Arc<PodUsage>>,
 }
 
 impl<C: Pooled> PooledConnection<C> {
@@ -114,6 +130,7 @@ impl<C: Pooled> Drop for Lease<C> {
     fn drop(&mut self) {
         *lock(&self.member.last_used) = Instant::now();
         self.member.active.fetch_sub(1, Ordering::Relaxed);
+        self.member.pod.iter().for_each(|pod| pod.end_request());
         self.slot.changed.notify_waiters();
     }
 }
@@ -196,9 +213,9 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         }
     }
 
-    /// Gives no more requests to some connections to `key`. Those in flight go on.
-    pub fn evict(&self, key: &K, selected: impl Fn(&C) -> bool) {
-        for (_, slot) in lock(&self.slots).iter().filter(|((_, known), _)| known == key) {
+    /// Gives no more requests to some connections of some destinations. Those in flight go on.
+    pub fn evict(&self, destinations: impl Fn(&K) -> bool, selected: impl Fn(&C) -> bool) {
+        for (_, slot) in lock(&self.slots).iter().filter(|((_, key), _)| destinations(key)) {
             lock(&slot.state).connections.retain(|member| !selected(&member.connection));
             slot.changed.notify_waiters();
         }
@@ -234,7 +251,9 @@ fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, began: Instant) 
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
-    let best = state.connections.iter().min_by_key(|member| member.active());
+    let with_room = state.connections.iter().filter(|member| member.connection.has_room(member.active()));
+    let best = with_room.min_by_key(|member| member.active()).cloned();
+    let best = best.as_ref();
     if let Some(best) = best.filter(|best| best.active() < policy.soft_max_streams) {
         return AcquireStep::Use(slot.lease(best));
     }
@@ -244,9 +263,8 @@ fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, began: Instant) 
     {
         return AcquireStep::Fail(error.clone());
     }
-    let best = state.connections.iter().min_by_key(|member| member.active());
     let shared = best.filter(|best| policy.max_streams.is_none_or(|most| best.active() < most));
-    // When all have reached the destination's own limit of streams, the number of connections is not limited.
+    // When all have reached the limit of streams of their peer or of the policy, the number of connections is not limited.
     let room = state.connections.len() + state.dialling < policy.max_connections || shared.is_none();
     if room && state.dialling < policy.max_dials {
         state.dialling += 1;
@@ -260,13 +278,14 @@ fn try_acquire<C: Pooled>(policy: &Policy, slot: &Arc<Slot<C>>, began: Instant) 
 
 impl<C: Pooled> Slot<C> {
     fn empty() -> Arc<Self> {
-        let state = SlotState { connections: Vec::new(), dialling: 0, failed: None };
+        let state = SlotState { connections: Vec::new(), dialling: 0, failed: None, found_no_new_pod: None };
         Arc::new(Self { state: Mutex::new(state), changed: Notify::new() })
     }
 
     fn lease(self: &Arc<Self>, member: &Arc<PooledConnection<C>>) -> Lease<C> {
         member.active.fetch_add(1, Ordering::Relaxed);
         member.total_requests.fetch_add(1, Ordering::Relaxed);
+        member.pod.iter().for_each(|pod| pod.begin_request());
         Lease { member: member.clone(), slot: self.clone() }
     }
 
@@ -274,7 +293,10 @@ impl<C: Pooled> Slot<C> {
     fn admit(&self, policy: &Policy, connection: C) -> Arc<PooledConnection<C>> {
         let now = Instant::now();
         let lifetime = policy.lifetime.map(|lifetime| lifetime.mul_f64(1.0 - rand::random::<f64>() / 3.0));
+        let mut state = lock(&self.state);
+        let known = state.connections.iter().find(|member| member.connection.pod() == connection.pod());
         let member = Arc::new(PooledConnection {
+            pod: policy.preconnect.map(|_| known.and_then(|member| member.pod.clone()).unwrap_or_default()),
             connection,
             active: AtomicUsize::new(0),
             total_requests: AtomicUsize::new(0),
@@ -283,7 +305,6 @@ impl<C: Pooled> Slot<C> {
             last_used: Mutex::new(now),
             idle: policy.idle,
         });
-        let mut state = lock(&self.state);
         state.failed = None;
         state.connections.push(member.clone());
         member

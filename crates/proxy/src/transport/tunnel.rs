@@ -8,7 +8,7 @@
 
 use std::io;
 
-use api::tunnel::{Header, PathEvent, Reply};
+use api::tunnel::{Header, PathEvent, Pod, Reply};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD_NO_PAD;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
@@ -48,12 +48,14 @@ mod sealed {
     pub trait Sealed {}
     impl Sealed for api::tunnel::Header {}
     impl Sealed for api::tunnel::Reply {}
+    impl Sealed for api::tunnel::Pod {}
 }
 
-/// The two messages that open a flow.
+/// The two messages that open a flow, and what follows them in a watch of pods.
 pub trait TunnelMessage: Message + Default + sealed::Sealed {}
 impl TunnelMessage for Header {}
 impl TunnelMessage for Reply {}
+impl TunnelMessage for Pod {}
 
 /// The message as the value of an HTTP header.
 pub fn to_header_value<M: TunnelMessage>(message: &M) -> Result<HeaderValue, TooLong> {
@@ -231,7 +233,7 @@ mod tests {
 
         #[test]
         fn events_survive_any_chunking(names in proptest::collection::vec("[a-z]{0,200}", 0..8), size in 1usize..9) {
-            let event = |path: &String| PathEvent { path: path.clone(), cluster: "west".into(), usable: true };
+            let event = |path: &String| PathEvent { path: path.clone(), cluster: "west".into(), usable: true, withdrawn: None };
             let events: Vec<_> = names.iter().map(event).collect();
             let bytes: Vec<u8> = events.iter().flat_map(|event| encode_event(event).to_vec()).collect();
             let mut decoder = EventDecoder::default();

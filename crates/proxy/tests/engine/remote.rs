@@ -310,7 +310,8 @@ async fn a_request_on_a_path_that_goes_down_is_retried_elsewhere() {
         tokio::task::yield_now().await;
     }
     let goes_down = || {
-        let event = PathEvent { path: "gateway-1-to-west".into(), cluster: "west".into(), usable: false };
+        let event =
+            PathEvent { path: "gateway-1-to-west".into(), cluster: "west".into(), usable: false, withdrawn: None };
         first.events.send(event).unwrap();
     };
     let response = response_after_failures(waiting, goes_down).await;
@@ -334,7 +335,8 @@ async fn a_request_survives_paths_that_go_down_one_after_the_other() {
         tokio::task::yield_now().await;
     }
     let goes_down = || {
-        let event = PathEvent { path: "gateway-1-to-west".into(), cluster: "west".into(), usable: false };
+        let event =
+            PathEvent { path: "gateway-1-to-west".into(), cluster: "west".into(), usable: false, withdrawn: None };
         first.events.send(event).unwrap();
     };
     for round in 1..=5 {

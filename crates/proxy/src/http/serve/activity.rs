@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::Response;
 use http_body::{Body as HttpBody, Frame, SizeHint};
+use mesh::request::PrematureResets;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -26,9 +27,7 @@ struct State {
     active: u32,
     /// When the last request ended, or the connection began.
     idle_since: Instant,
-    begun: u64,
-    /// Of these, reset by the client soon, and before the response started.
-    premature_resets: u64,
+    resets: PrematureResets,
 }
 
 /// A request in flight.
@@ -40,7 +39,7 @@ pub(super) struct ActiveRequest {
 
 impl Activity {
     pub(super) fn new() -> Self {
-        let state = State { active: 0, idle_since: Instant::now(), begun: 0, premature_resets: 0 };
+        let state = State { active: 0, idle_since: Instant::now(), resets: PrematureResets::default() };
         Self { state: Arc::new(Mutex::new(state)), reset_flood: CancellationToken::new() }
     }
 
@@ -52,7 +51,7 @@ impl Activity {
     pub(super) fn begin(&self) -> ActiveRequest {
         let mut state = self.lock();
         state.active += 1;
-        state.begun += 1;
+        state.resets.count_request();
         drop(state);
         ActiveRequest { activity: self.clone(), begun: Instant::now(), answered: false }
     }
@@ -87,11 +86,9 @@ impl Drop for ActiveRequest {
         let mut state = self.activity.lock();
         state.active -= 1;
         state.idle_since = Instant::now();
-        if !self.answered && self.begun.elapsed() < mesh::request::PREMATURE_RESET_WINDOW {
-            state.premature_resets += 1;
-            if mesh::request::has_too_many_premature_resets(state.begun, state.premature_resets) {
-                self.activity.reset_flood.cancel();
-            }
+        let now = state.idle_since.into_std();
+        if !self.answered && state.resets.count_reset(self.begun.into_std(), now) {
+            self.activity.reset_flood.cancel();
         }
     }
 }

@@ -15,11 +15,11 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-use super::keep_alive::{StreamCounter, wait_until_unresponsive};
+use super::stream_counter::StreamCounter;
 use super::{H2Io, H2Reader, H2Writer, Settings};
 use crate::io::batch::Corked;
-use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
+use crate::transport::http2::{self, Liveness, PeerIo, Receiver, StreamWindow, Unanswered};
 
 /// Why a connection could not be established.
 #[derive(Debug, thiserror::Error)]
@@ -93,6 +93,8 @@ struct HboneState {
     abort: CancellationToken,
     /// Whether flows that are open may go on, but none may begin.
     retired: AtomicBool,
+    liveness: Arc<Liveness>,
+    unanswered: Unanswered,
 }
 
 impl fmt::Debug for HboneConnection {
@@ -110,48 +112,59 @@ impl HboneConnection {
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let mut builder = h2::client::Builder::new();
-        builder
-            .initial_window_size(settings.stream_window)
-            .initial_connection_window_size(settings.connection_window)
-            .max_frame_size(settings.max_frame)
-            .max_header_list_size(settings.max_header_list)
-            .enable_push(false);
-        let handshake =
-            tokio::time::timeout(settings.handshake_timeout, builder.handshake(Corked::<BoxedIo>::new(Box::new(io))))
-                .await;
+        let window = StreamWindow::new(settings.stream_window);
+        let mut builder = http2::client_builder(&window, settings.max_frame);
+        builder.max_header_list_size(settings.max_header_list);
+        let liveness = Liveness::new(Some(settings.pings), settings.is_removed.clone());
+        let io = Corked::new(PeerIo::boxed(Box::new(io), Arc::clone(&liveness), settings.linger));
+        let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(io)).await;
         let (requests, mut connection) =
             handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
         let shared = Arc::new(HboneState {
             ended: CancellationToken::new(),
             abort: CancellationToken::new(),
             retired: AtomicBool::new(false),
+            liveness,
+            unanswered: Unanswered::default(),
         });
         let streams = StreamCounter::default();
-        let (settings, state, counted) = (settings.clone(), Arc::clone(&shared), streams.clone());
+        let (state, counted) = (Arc::clone(&shared), streams.clone());
         let ping = connection.ping_pong();
         tokio::spawn(async move {
             tokio::select! {
-                result = connection => {
+                result = window.drive(&mut connection) => {
                     if let Err(error) = result {
                         tracing::debug!(%error, "HTTP/2 connection failed");
                     }
                 }
-                () = when_woken(wait_until_unresponsive(ping, &settings, &counted)) => tracing::debug!("HTTP/2 peer no longer answers pings"),
+                () = when_woken(state.liveness.until_dead(ping, || counted.count() > 0)) => tracing::debug!("HTTP/2 peer no longer answers pings"),
                 () = when_woken(state.abort.cancelled()) => {}
             }
+            drop(connection);
             state.ended.cancel();
         });
         Ok(Self { requests, streams, shared })
     }
 
-    /// Whether new streams can be opened: the connection lives, is not retired, and no GOAWAY was received.
+    /// Whether new streams can be opened: the connection lives, is not retired, its peer has not been silent, and no GOAWAY
+    /// was received.
     pub fn is_usable(&self) -> bool {
         // A clone has no stream of its own that is pending, so this never waits.
         let mut requests = self.requests.clone();
         let ready = requests.poll_ready(&mut Context::from_waker(Waker::noop()));
         let over = self.shared.ended.is_cancelled() || self.shared.retired.load(Ordering::Acquire);
-        !over && !matches!(ready, Poll::Ready(Err(_)))
+        let is_worn = self.shared.liveness.was_silent() || self.shared.unanswered.is_at_limit();
+        !over && !is_worn && !matches!(ready, Poll::Ready(Err(_)))
+    }
+
+    /// Whether one more stream can be opened at once, beside `leased` ones.
+    pub(crate) fn has_room(&self, leased: usize) -> bool {
+        http2::has_room(&self.requests, leased)
+    }
+
+    /// Resolves when the peer has not answered for a short time.
+    pub(crate) async fn silent(&self) {
+        self.shared.liveness.silent().await;
     }
 
     /// Open flows, without [`HboneConnection::get`] requests.
@@ -230,7 +243,8 @@ impl HboneConnection {
         let (response, stream) = self.send(request, false).await?;
         let (answer_tx, answer) = oneshot::channel();
         let (body_tx, body) = oneshot::channel();
-        tokio::spawn(await_answer(response, answer_tx, body_tx));
+        self.shared.unanswered.count_request();
+        tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.shared)));
         let reader = H2Reader::awaiting(body, Arc::new(self.streams.enter()));
         let io = H2Io::join(reader, H2Writer::new(stream));
         Ok(Connecting { io, answer: ConnectResponse(answer) })
@@ -257,7 +271,8 @@ impl HboneConnection {
 async fn await_answer(
     response: ResponseFuture,
     result_sender: oneshot::Sender<Result<response::Parts, ResponseError>>,
-    mut body: oneshot::Sender<RecvStream>,
+    mut body: oneshot::Sender<Receiver>,
+    connection: Arc<HboneState>,
 ) {
     let result = tokio::select! {
         response = response => response,
@@ -268,9 +283,10 @@ async fn await_answer(
     let _ = result_sender.send(match result {
         Err(error) => Err(ResponseError::Failed(error)),
         Ok(response) => {
+            connection.unanswered.count_response();
             let (parts, received) = response.into_parts();
             if parts.status.is_success() {
-                let _ = body.send(received);
+                let _ = body.send(Receiver::of_flow(received));
                 Ok(parts)
             } else {
                 Err(ResponseError::Refused(Box::new(parts)))

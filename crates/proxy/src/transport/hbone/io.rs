@@ -5,18 +5,24 @@ use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use h2::{Reason, RecvStream, SendStream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
+use tokio_util::task::TaskTracker;
+use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use super::keep_alive::StreamGuard;
+use super::stream_counter::StreamGuard;
 use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::stream::AbortableStream;
+use crate::transport::http2::Receiver;
 
 /// A frame of so many bytes is worth a write of its own. Smaller ones are copied together.
 const LARGE_FRAME: usize = 32 * 1024;
+/// How long the reset of a stream waits for the bytes that were written before it.
+const RESET_DELAY_MAX: Duration = Duration::from_secs(1);
 
 /// A flow on an HTTP/2 connection, both directions.
 ///
@@ -37,7 +43,12 @@ impl H2Io {
     pub(crate) fn send_early(&mut self, bytes: Bytes) {
         self.writer.sent_early = bytes.len();
         // The response reports a stream that has failed.
-        let _ = self.writer.stream.send_data(bytes, false);
+        let _ = self.writer.send(bytes, false);
+    }
+
+    /// Resolves when the peer has reset the stream, or its connection has ended.
+    pub async fn reset_by_peer(&mut self) {
+        std::future::poll_fn(|cx| self.writer.poll_failure(cx)).await;
     }
 
     /// Splits the two directions.
@@ -98,8 +109,8 @@ impl AsyncWrite for H2Io {
 #[derive(Debug)]
 enum Source {
     /// The response has not come yet.
-    Awaiting(oneshot::Receiver<RecvStream>),
-    Open(RecvStream),
+    Awaiting(oneshot::Receiver<Receiver>),
+    Open(Receiver),
     /// All bytes were received.
     Ended,
     /// The peer refused the stream, or it failed.
@@ -118,19 +129,18 @@ pub struct H2Reader {
 impl H2Reader {
     /// Reads a body that is there already.
     pub(super) fn open(body: RecvStream, in_use: Arc<StreamGuard>) -> Self {
-        Self { source: Source::Open(body), chunk: Bytes::new(), _in_use: in_use }
+        Self { source: Source::Open(Receiver::of_flow(body)), chunk: Bytes::new(), _in_use: in_use }
     }
 
     /// Reads the body of a response that is yet to come.
-    pub(super) fn awaiting(body: oneshot::Receiver<RecvStream>, in_use: Arc<StreamGuard>) -> Self {
+    pub(super) fn awaiting(body: oneshot::Receiver<Receiver>, in_use: Arc<StreamGuard>) -> Self {
         Self { source: Source::Awaiting(body), chunk: Bytes::new(), _in_use: in_use }
     }
 
     /// Lets the peer send so many more bytes.
     fn release(&mut self, count: usize) {
         if let Source::Open(body) = &mut self.source {
-            // Only fails on a stream that is over.
-            let _ = body.flow_control().release_capacity(count);
+            body.release(count);
         }
     }
 
@@ -193,7 +203,10 @@ impl AsyncRead for H2Reader {
 /// The sending direction of a stream.
 #[derive(Debug)]
 pub struct H2Writer {
-    stream: SendStream<Bytes>,
+    /// Taken on drop.
+    stream: Option<SendStream<Bytes>>,
+    /// Has a token for each frame that waits in `h2`, where a reset would discard it.
+    queued: TaskTracker,
     /// `END_STREAM` or `RST_STREAM` was sent.
     ended: bool,
     /// So many of the next bytes were sent already.
@@ -202,13 +215,23 @@ pub struct H2Writer {
 
 impl H2Writer {
     pub(super) fn new(stream: SendStream<Bytes>) -> Self {
-        Self { stream, ended: false, sent_early: 0 }
+        Self { stream: Some(stream), queued: TaskTracker::new(), ended: false, sent_early: 0 }
+    }
+
+    fn stream(&mut self) -> io::Result<&mut SendStream<Bytes>> {
+        self.stream.as_mut().ok_or_else(|| io::ErrorKind::BrokenPipe.into())
+    }
+
+    /// Queues a frame; false if the stream takes none.
+    fn send(&mut self, bytes: Bytes, is_last: bool) -> bool {
+        let frame = Bytes::from_owner(QueuedFrame { bytes, _token: self.queued.token() });
+        self.stream().is_ok_and(|stream| stream.send_data(frame, is_last).is_ok())
     }
 
     /// Ends the stream at once, both directions.
     pub fn reset(&mut self, reason: Reason) {
         self.ended = true;
-        self.stream.send_reset(reason);
+        self.stream.iter_mut().for_each(|stream| stream.send_reset(reason));
     }
 
     /// Sends as many of `length` bytes as the peer's window allows, which `first` returns by their number.
@@ -230,25 +253,25 @@ impl H2Writer {
             return Poll::Ready(Ok(count));
         }
         loop {
-            let count = self.stream.capacity().min(length);
+            let count = self.stream()?.capacity().min(length);
             if count > 0 {
-                let sent = self.stream.send_data(first(count), false);
-                return match sent {
-                    Ok(()) => Poll::Ready(Ok(count)),
-                    Err(_) => self.poll_failure(cx).map(Err),
+                return match self.send(first(count), false) {
+                    true => Poll::Ready(Ok(count)),
+                    false => self.poll_failure(cx).map(Err),
                 };
             }
-            self.stream.reserve_capacity(length);
-            match ready!(self.stream.poll_capacity(cx)) {
+            self.stream()?.reserve_capacity(length);
+            match ready!(self.stream()?.poll_capacity(cx)) {
                 Some(Ok(_)) => {}
                 Some(Err(_)) | None => return self.poll_failure(cx).map(Err),
             }
         }
     }
 
-    /// Why the stream no longer takes bytes. Call it only when it does not.
+    /// Why the stream no longer takes bytes; pending while it does.
     fn poll_failure(&mut self, cx: &mut Context<'_>) -> Poll<io::Error> {
-        match ready!(self.stream.poll_reset(cx)) {
+        let Some(stream) = &mut self.stream else { return Poll::Ready(io::ErrorKind::BrokenPipe.into()) };
+        match ready!(stream.poll_reset(cx)) {
             Ok(Reason::NO_ERROR | Reason::STREAM_CLOSED) => Poll::Ready(io::ErrorKind::BrokenPipe.into()),
             Ok(reason) => Poll::Ready(stream_error(reason.into())),
             Err(error) => Poll::Ready(stream_error(error)),
@@ -270,13 +293,8 @@ impl AsyncWrite for H2Writer {
         if self.ended {
             return Poll::Ready(Ok(()));
         }
-        match self.stream.send_data(Bytes::new(), true) {
-            Ok(()) => {
-                self.ended = true;
-                Poll::Ready(Ok(()))
-            }
-            Err(_) => self.poll_failure(cx).map(Err),
-        }
+        self.ended = self.send(Bytes::new(), true);
+        if self.ended { Poll::Ready(Ok(())) } else { self.poll_failure(cx).map(Err) }
     }
 }
 
@@ -284,9 +302,33 @@ impl Drop for H2Writer {
     fn drop(&mut self) {
         // A flow without `END_STREAM` is reset: the peer must not take a truncated flow for a complete one. When the sending
         // direction did end, h2 itself cancels the rest of the receiving one.
-        if !self.ended {
-            self.stream.send_reset(Reason::CANCEL);
-        }
+        let (Some(mut stream), has_ended) = (self.stream.take(), self.ended) else { return };
+        let mut end = move || {
+            if !has_ended {
+                stream.send_reset(Reason::CANCEL);
+            }
+        };
+        let Some(runtime) = tokio::runtime::Handle::try_current().ok().filter(|_| !self.queued.is_empty()) else {
+            return end();
+        };
+        // What an application sent just before its reset is often the reason for it.
+        let queued = self.queued.clone();
+        queued.close();
+        runtime.spawn(async move {
+            let _ = tokio::time::timeout(RESET_DELAY_MAX, queued.wait()).await;
+            end();
+        });
+    }
+}
+
+struct QueuedFrame {
+    bytes: Bytes,
+    _token: TaskTrackerToken,
+}
+
+impl AsRef<[u8]> for QueuedFrame {
+    fn as_ref(&self) -> &[u8] {
+        &self.bytes
     }
 }
 

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use bytes::Bytes;
 use h2::server::SendResponse;
 use h2::{Reason, RecvStream};
-use http::{HeaderName, HeaderValue, Request, Response, StatusCode};
+use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode};
 use mesh::request::HTTP2_BOUNDS;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
-use super::keep_alive::{StreamCounter, StreamGuard, wait_until_unresponsive};
+use super::stream_counter::{StreamCounter, StreamGuard};
 use super::{H2Io, H2Reader, H2Writer, HandshakeError, LOCAL_FRAME, Settings};
 use crate::io::batch::Corked;
-use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
+use crate::transport::http2::{self, Liveness, PENDING_RESETS_MAX, PeerIo, Pings, StreamWindow};
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
@@ -33,30 +33,29 @@ where
     H: Fn(Incoming) -> F + Send + Sync + 'static,
     F: Future<Output = ()> + Send + 'static,
 {
-    let mut builder = h2::server::Builder::new();
+    let mut window = StreamWindow::new(settings.stream_window);
+    let mut builder = http2::server_builder(&window, settings.max_frame);
     builder
-        .initial_window_size(settings.stream_window)
-        .initial_connection_window_size(settings.connection_window)
-        .max_frame_size(settings.max_frame)
         .max_header_list_size(settings.max_header_list)
         .max_concurrent_streams(settings.max_concurrent_streams)
-        .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)
-        .max_local_error_reset_streams(Some(HTTP2_BOUNDS.local_error_resets))
-        .max_concurrent_reset_streams(HTTP2_BOUNDS.remembered_resets)
         // Whole frames, or bulk is cut into a small one behind every few.
         .max_send_buffer_size(HTTP2_BOUNDS.send_buffer - HTTP2_BOUNDS.send_buffer % LOCAL_FRAME as usize);
     if settings.extended_connect {
         builder.enable_connect_protocol();
     }
     // Streams that were reset end a moment later; more than this many at once are a reset flood.
-    let most = usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_mul(2);
-    let handshake = builder.handshake::<_, Bytes>(Corked::<BoxedIo>::new(Box::new(io)));
+    let most =
+        usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_add(PENDING_RESETS_MAX);
+    let liveness = Liveness::new(Some(settings.pings), settings.is_removed.clone());
+    let io = PeerIo::boxed(Box::new(io), Arc::clone(&liveness), settings.linger);
+    let handshake = builder.handshake::<_, Bytes>(Corked::new(io));
     let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;
     let mut connection = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
     let streams = StreamCounter::default();
-    let silent = when_woken(wait_until_unresponsive(connection.ping_pong(), settings, &streams));
+    let silent = when_woken(liveness.until_dead(connection.ping_pong(), || streams.count() > 0));
+    let window_changed = when_woken(window.changed());
     let drained = when_woken(drain.cancelled());
-    tokio::pin!(silent, drained);
+    tokio::pin!(silent, drained, window_changed);
     let mut draining = false;
     loop {
         tokio::select! {
@@ -77,6 +76,9 @@ where
                 }
                 Some(Ok((request, respond))) => {
                     let (parts, body) = request.into_parts();
+                    if settings.follows_keep_alive && parts.method == Method::CONNECT {
+                        Pings::of_headers(&parts.headers).into_iter().for_each(|pings| liveness.set_pings(pings));
+                    }
                     let request = Request::from_parts(parts, ());
                     tokio::spawn(handler(Incoming { request, body, respond, in_use: Arc::new(streams.enter()) }));
                 }
@@ -84,6 +86,10 @@ where
             () = &mut drained, if !draining => {
                 draining = true;
                 connection.graceful_shutdown();
+            }
+            () = &mut window_changed => {
+                window.update(|window| connection.set_initial_window_size(window));
+                window_changed.set(when_woken(window.changed()));
             }
             () = &mut silent => {
                 tracing::debug!("HTTP/2 peer no longer answers pings");

@@ -123,6 +123,8 @@ pub struct RemoteRequest<'a> {
     pub key: &'a RemoteKey,
     /// The server must authenticate as one of them.
     pub expected: &'a BTreeSet<SpiffeId>,
+    /// Pods that the other gateway should pick only if there is no other.
+    pub avoided_pods: &'a [String],
     /// The timeout for all of it.
     pub timeout: Duration,
     /// Returns the token of a path, by the names of the local gateway and of the path.
@@ -229,7 +231,7 @@ async fn open_through(
 ) -> Result<Remote, UpstreamError> {
     let key = request.key;
     let upstream = format!("{} in {} through {}", key.service, key.cluster, gateway.name);
-    let header = to_header_value(&tunnel_header(key, credentials))
+    let header = to_header_value(&tunnel_header(key, request.avoided_pods, credentials))
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     let headers = vec![(HeaderName::from_static(api::TUNNEL_HEADER), header)];
     let authority = format!("{}:{}", key.service.clusterset_host(), key.port);
@@ -294,7 +296,7 @@ fn accepted(headers: &HeaderMap) -> Accepted {
     }
 }
 
-fn tunnel_header(key: &RemoteKey, credentials: &Credentials) -> Header {
+fn tunnel_header(key: &RemoteKey, avoided_pods: &[String], credentials: &Credentials) -> Header {
     Header {
         version: 1,
         namespace: key.service.namespace().to_string(),
@@ -311,6 +313,8 @@ fn tunnel_header(key: &RemoteKey, credentials: &Credentials) -> Header {
         source: credentials.svid().map(|svid| svid.id().to_string()).unwrap_or_default(),
         traceparent: String::new(),
         udp: key.udp,
+        avoided_pods: avoided_pods.to_vec(),
+        watch_pods: false,
     }
 }
 

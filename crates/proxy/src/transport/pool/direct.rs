@@ -13,7 +13,7 @@ use http::{Request, Response};
 use identity::Credentials;
 use mesh::model::{ClientTls, TrafficPolicy, View};
 
-use super::http::{ConnectionParts, HttpConnection, Pings};
+use super::http::{ConnectionParts, HttpConnection};
 use super::http1::Http1Pool;
 use super::origin::{self, DialTarget, OriginConnector, OriginIo};
 use super::plain::{ConnectionLease, UpstreamProtocol};
@@ -22,6 +22,7 @@ use crate::error::UpstreamError;
 use crate::http::body::{self, Body};
 use crate::http::headers;
 use crate::http::unpooled;
+use crate::transport::http2::Pings;
 
 /// The negotiated protocol of a server is cached for this time: the server may have been replaced.
 const NEGOTIATED_FRESH: Duration = Duration::from_secs(300);

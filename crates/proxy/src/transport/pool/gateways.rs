@@ -3,6 +3,7 @@
 //! A gateway that cannot be reached is in backoff for a time that doubles with each failure; when all are, all are tried
 //! again. Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,6 +13,7 @@ use dial::Dialer;
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{LocalGateway, View};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::expiry::end_with_identity;
 use super::{Lease, Policy, Pool, Pooled};
@@ -20,6 +22,7 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
+use crate::transport::http2::IsRemoved;
 use crate::transport::tunnel::EventDecoder;
 
 /// The URL path on an HBONE connection that streams the health of the gateway's paths.
@@ -29,18 +32,42 @@ impl Pooled for HboneConnection {
     fn is_usable(&self) -> bool {
         HboneConnection::is_usable(self)
     }
+
+    fn has_room(&self, leased: usize) -> bool {
+        HboneConnection::has_room(self, leased)
+    }
 }
+
+/// A connection to a gateway. Its events are followed for as long as it is in the pool or has a flow.
+struct GatewayConnection {
+    hbone: HboneConnection,
+    _events: AbortOnDropHandle<()>,
+}
+
+impl Pooled for GatewayConnection {
+    fn is_usable(&self) -> bool {
+        self.hbone.is_usable()
+    }
+
+    fn has_room(&self, leased: usize) -> bool {
+        self.hbone.has_room(leased)
+    }
+}
+
+/// The newest view.
+pub type CurrentView = Arc<dyn Fn() -> Arc<View> + Send + Sync>;
 
 /// A path between gateways stopped accepting streams, or accepts them again; with the name of the local gateway.
 pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 
 /// Connections to the local gateways.
 pub struct Gateways {
-    pool: Pool<SocketAddr, HboneConnection>,
+    pool: Pool<SocketAddr, GatewayConnection>,
     load: LoadTable<SocketAddr>,
     backoff: Backoff<SocketAddr>,
     credentials: Credentials,
     dialer: Dialer,
+    view: CurrentView,
     on_path_event: OnPathEvent,
 }
 
@@ -54,7 +81,7 @@ pub struct Tunnel {
 
 /// The lease of a tunnelled flow on its HBONE connection.
 pub struct TunnelLease {
-    lease: Lease<HboneConnection>,
+    lease: Lease<GatewayConnection>,
     _load: LoadGuard<SocketAddr>,
     /// Until when the connection between the gateways accepts new flows, if the gateway reported it.
     until: Option<Instant>,
@@ -77,7 +104,7 @@ impl TunnelLease {
 
 impl Gateways {
     /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
-    pub fn new(credentials: Credentials, dialer: Dialer, on_path_event: OnPathEvent) -> Self {
+    pub fn new(credentials: Credentials, dialer: Dialer, view: CurrentView, on_path_event: OnPathEvent) -> Self {
         let (load, backoff) = (LoadTable::default(), Backoff::default());
         Self {
             pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
@@ -85,6 +112,7 @@ impl Gateways {
             backoff,
             credentials,
             dialer,
+            view,
             on_path_event,
         }
     }
@@ -116,7 +144,7 @@ impl Gateways {
             self.backoff.record_failure(address);
         })?;
         let load = self.load.start(address);
-        let connecting = lease.connect(authority, headers).await.map_err(|error| {
+        let connecting = lease.hbone.connect(authority, headers).await.map_err(|error| {
             self.backoff.record_failure(address);
             UpstreamError::from_request(&error, &gateway.name)
         })?;
@@ -129,7 +157,7 @@ impl Gateways {
         self.backoff.record_failure(gateway.hbone_address);
     }
 
-    async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<HboneConnection, UpstreamError> {
+    async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
         let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
         let dial = async {
             let connected = self.dialer.connect(gateway.hbone_address).await;
@@ -142,7 +170,9 @@ impl Gateways {
             let (tls, peer) = identity::connect_tls(config, ReadAhead::new(stream), timeout)
                 .await
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let settings = Settings { stream_window: 256 * 1024, connection_window: 4 << 20, ..Settings::default() };
+            let (view, address) = (Arc::clone(&self.view), gateway.hbone_address);
+            let is_removed = IsRemoved::new(move || view().gateways.values().all(|it| it.hbone_address != address));
+            let settings = Settings { stream_window: 256 * 1024, is_removed, ..Settings::default() };
             let hbone = HboneConnection::handshake(tls, &settings)
                 .await
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
@@ -152,8 +182,8 @@ impl Gateways {
             tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&upstream))??;
         end_with_identity(&hbone, &self.credentials, peer);
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
-        tokio::spawn(async move { watch_paths(&watched, &name, &on_path_event).await });
-        Ok(hbone)
+        let events = tokio::spawn(async move { follow_events(&watched, &name, &on_path_event).await });
+        Ok(GatewayConnection { hbone, _events: AbortOnDropHandle::new(events) })
     }
 
     /// Closes unused connections; called every few seconds.
@@ -167,8 +197,24 @@ impl Gateways {
     }
 }
 
-/// Follows the path events of one HBONE connection until it ends.
-async fn watch_paths(hbone: &HboneConnection, gateway: &str, on_path_event: &OnPathEvent) {
+/// Follows the events of one HBONE connection until it ends. If the gateway is silent, all its paths count as down.
+async fn follow_events(hbone: &HboneConnection, gateway: &str, on_path_event: &OnPathEvent) {
+    let mut usable_paths = BTreeMap::new();
+    let on_event = |event: PathEvent| {
+        on_path_event(gateway, &event);
+        match event.usable && event.withdrawn.is_none() {
+            true => usable_paths.insert(event.path.clone(), event),
+            false => usable_paths.remove(&event.path),
+        };
+    };
+    tokio::select! {
+        () = read_events(hbone, gateway, on_event) => return,
+        () = hbone.silent() => {}
+    }
+    usable_paths.into_values().for_each(|event| on_path_event(gateway, &PathEvent { usable: false, ..event }));
+}
+
+async fn read_events(hbone: &HboneConnection, gateway: &str, mut on_event: impl FnMut(PathEvent)) {
     let response = match hbone.get(PATHS).await {
         Ok(response) if response.status().is_success() => response,
         Ok(response) => {
@@ -188,7 +234,7 @@ async fn watch_paths(hbone: &HboneConnection, gateway: &str, on_path_event: &OnP
         decoder.push(&data);
         loop {
             match decoder.next_event() {
-                Ok(Some(event)) => on_path_event(gateway, &event),
+                Ok(Some(event)) => on_event(event),
                 Ok(None) => break,
                 Err(error) => {
                     tracing::warn!(gateway, %error, "a gateway sent a path event that cannot be read");

@@ -7,28 +7,26 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use h2::client::SendRequest;
-use h2::{Ping, PingPong};
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
-use mesh::model::Http2KeepAlive;
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio_util::io::InspectReader;
+use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
+use super::Pooled;
 pub use super::expiry::END_GRACE;
 use super::gateways::TunnelLease;
 use super::meter::Meter;
-use super::{Policy, Pooled};
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::serve::STREAM_WINDOW;
 use crate::io::batch::Corked;
-use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
 use crate::per_view::PerView;
 use crate::records::access::{GatewayPath, Server};
-use crate::transport::hbone::{LOCAL_FRAME, WAN_FRAME, WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
+use crate::transport::hbone::{LOCAL_FRAME, LOCAL_LINGER, WAN_FRAME, WAN_LINGER, WAN_STREAM_WINDOW};
+use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, StreamWindow, Unanswered};
 
 /// An HTTP/2 client connection.
 pub struct HttpConnection {
@@ -56,6 +54,7 @@ struct HttpConnectionState {
     lost: Arc<CancellationToken>,
     /// Why this side ended it.
     aborted: OnceLock<String>,
+    unanswered: Unanswered,
 }
 
 impl Pooled for HttpConnection {
@@ -64,8 +63,17 @@ impl Pooled for HttpConnection {
         self.hold.as_ref().is_none_or(|hold| hold.is_usable())
             && !self.shared.retired.load(Ordering::Acquire)
             && !self.shared.lost.is_cancelled()
+            && !self.shared.unanswered.is_at_limit()
             // A clone has no stream of its own that is pending, so this never waits.
             && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
+    }
+
+    fn has_room(&self, leased: usize) -> bool {
+        http2::has_room(&self.requests, leased)
+    }
+
+    fn pod(&self) -> &str {
+        &self.endpoint
     }
 
     fn is_light(&self) -> bool {
@@ -83,7 +91,7 @@ pub struct ConnectionParts<T> {
     pub via: Option<GatewayPath>,
     /// The pod, when it is known.
     pub endpoint: String,
-    /// Cancelled when the path below goes down: the connection then accepts nothing new, and requests without a response are
+    /// Cancelled when the path below goes down, or a local peer is silent: the connection then accepts nothing new, and requests without a response are
     /// better sent elsewhere.
     pub lost: Arc<CancellationToken>,
     /// Kept as long as the connection.
@@ -91,6 +99,8 @@ pub struct ConnectionParts<T> {
     /// Ping the peer; not across clusters unless a policy says so: flows outlive short outages there, and the gateways watch
     /// the path.
     pub pings: Option<Pings>,
+    /// Whether discovery has removed the peer.
+    pub is_removed: IsRemoved,
     /// Counts the bytes of `io`, if set.
     pub(crate) meter: Option<Meter>,
 }
@@ -106,37 +116,16 @@ impl<T> From<T> for ConnectionParts<T> {
             lost: Arc::default(),
             hold: None,
             pings: None,
+            is_removed: IsRemoved::default(),
             meter: None,
         }
     }
 }
 
-/// How a peer is pinged.
-#[derive(Debug, Clone, Copy)]
-pub struct Pings {
-    /// Time between pings.
-    pub interval: Duration,
-    /// The connection is dead when a response takes longer.
-    pub timeout: Duration,
-}
-
-impl Pings {
-    /// To sidecars in the local cluster.
-    pub const SIDECAR: Self = Self { interval: Duration::from_secs(15), timeout: Duration::from_secs(10) };
-}
-
-impl From<Http2KeepAlive> for Pings {
-    fn from(policy: Http2KeepAlive) -> Self {
-        Self { interval: policy.interval, timeout: policy.timeout }
-    }
-}
-
-/// What may wait on one connection for clients that read slowly: the windows of all streams that share it, or a few slow
-/// readers would stall the responses of all the others.
-const WINDOW: u32 = STREAM_WINDOW * Policy::SHARED.soft_max_streams as u32;
-
 /// Streams that are opened before the peer's settings arrive; RFC 9113 §6.5.2 recommends that it allows as many.
 const INITIAL_STREAMS: usize = 100;
+/// How long a new connection waits for the settings of a server without a sidecar, which may allow fewer.
+const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl HttpConnection {
     /// Starts HTTP/2 and a task that drives it. The connection ends when the peer's identity expires.
@@ -144,32 +133,52 @@ impl HttpConnection {
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let (stream_window, connection_window, max_frame) = match parts.via {
-            Some(_) => (WAN_STREAM_WINDOW, WAN_RESPONSES_WINDOW, WAN_FRAME),
-            None => (STREAM_WINDOW, WINDOW, LOCAL_FRAME),
+        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, meter } = parts;
+        let (stream_window, max_frame, linger) = match (&via, &peer) {
+            (Some(_), _) => (WAN_STREAM_WINDOW, WAN_FRAME, WAN_LINGER),
+            (None, Some(_)) => (STREAM_WINDOW, LOCAL_FRAME, LOCAL_LINGER),
+            (None, None) => (STREAM_WINDOW, LOCAL_FRAME, Duration::ZERO),
         };
-        let mut builder = h2::client::Builder::new();
-        builder
-            .initial_window_size(stream_window)
-            .initial_connection_window_size(connection_window)
-            .max_frame_size(max_frame)
-            .initial_max_send_streams(INITIAL_STREAMS)
-            .max_header_list_size(64 * 1024)
-            .enable_push(false);
-        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, meter } = parts;
-        let has_received = Arc::new(AtomicBool::new(false));
-        let noted = Arc::clone(&has_received);
-        let io: BoxedIo = Box::new(InspectReader::new(io, move |_: &[u8]| noted.store(true, Ordering::Relaxed)));
-        let handshake = builder.handshake(Corked::new(io)).await;
+        let window = StreamWindow::new(stream_window);
+        let mut builder = http2::client_builder(&window, max_frame);
+        builder.initial_max_send_streams(INITIAL_STREAMS).max_header_list_size(64 * 1024);
+        let liveness = Liveness::new(pings, is_removed);
+        let handshake = builder.handshake(Corked::new(PeerIo::boxed(Box::new(io), liveness.clone(), linger))).await;
         let (requests, mut connection) = handshake
             .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
-        let shared = Arc::new(HttpConnectionState { retired: AtomicBool::new(false), lost, aborted: OnceLock::new() });
+        let shared = Arc::new(HttpConnectionState {
+            retired: AtomicBool::new(false),
+            lost,
+            aborted: OnceLock::new(),
+            unanswered: Unanswered::default(),
+        });
         let hold = hold.map(Arc::new);
         let (state, watched, credentials, held) = (shared.clone(), peer.clone(), credentials.clone(), hold.clone());
+        let (is_local, (has_settings, settings)) = (via.is_none(), oneshot::channel::<()>());
         tokio::spawn(async move {
-            let pinged = until_unresponsive(connection.ping_pong().zip(pings), &has_received);
+            let ping = connection.ping_pong();
+            let watch = async {
+                // This runs after the poll of the connection that read them, the first frame of a server.
+                liveness.heard().await;
+                drop(has_settings);
+            };
+            let report_silence = async {
+                liveness.silent().await;
+                // The token of a path is shared with other connections.
+                if is_local {
+                    state.lost.cancel();
+                }
+            };
+            let pinged = async {
+                let never = async { tokio::join!(watch, report_silence, std::future::pending::<()>()) };
+                tokio::select! {
+                    biased;
+                    () = liveness.until_dead(ping, || true) => {}
+                    _ = never => {}
+                }
+            };
             tokio::select! {
-                result = &mut connection => {
+                result = window.drive(&mut connection) => {
                     if let Err(error) = result {
                         tracing::debug!(error = chain(&error), "connection to a peer failed");
                     }
@@ -180,6 +189,9 @@ impl HttpConnection {
             state.retired.store(true, Ordering::Release);
             drop((connection, held));
         });
+        if peer.is_none() {
+            let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settings).await;
+        }
         Ok(Self {
             requests,
             opening: Arc::default(),
@@ -206,6 +218,7 @@ impl HttpConnection {
             }
             error
         };
+        self.shared.unanswered.count_request();
         let turn = Arc::clone(&self.opening).lock_owned().await;
         let mut requests = self.requests.clone();
         let response = h2body::open(&mut requests, request).map_err(|error| failed(error, true))?;
@@ -215,32 +228,12 @@ impl HttpConnection {
         } else {
             drop((requests, turn));
         }
-        response.await.map_err(|error| failed(error, false))
+        response.await.inspect(|_| self.shared.unanswered.count_response()).map_err(|error| failed(error, false))
     }
 
-    /// Resolves when the path below goes down.
+    /// Resolves when the path below goes down, or a local peer is silent.
     pub async fn lost(&self) {
         self.shared.lost.cancelled().await;
-    }
-}
-
-/// Resolves when nothing arrives after a ping. Idle connections are pinged too, so that a dead one is found before the next
-/// request. Any byte counts as an answer: that to a ping may wait behind a download.
-async fn until_unresponsive(pings: Option<(PingPong, Pings)>, has_received: &AtomicBool) {
-    let Some((mut peer, Pings { interval, timeout })) = pings else { return std::future::pending().await };
-    let is_quiet = || !has_received.swap(false, Ordering::Relaxed);
-    loop {
-        tokio::time::sleep(interval).await;
-        if !is_quiet() {
-            continue;
-        }
-        let mut pong = std::pin::pin!(peer.ping(Ping::opaque()));
-        while tokio::time::timeout(timeout, pong.as_mut()).await.is_err() {
-            if is_quiet() {
-                return;
-            }
-        }
-        has_received.store(false, Ordering::Relaxed);
     }
 }
 
@@ -290,20 +283,44 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn an_idle_connection_to_a_peer_that_vanished_is_not_used_again() {
-        let (connection, _silent) = connect(Some(Pings::SIDECAR)).await;
-        tokio::time::sleep(Pings::SIDECAR.interval).await;
+        let (connection, _silent) = connect(Some(Pings::REQUESTS)).await;
+        tokio::time::sleep(Pings::REQUESTS.idle).await;
         assert!(connection.is_usable());
-        tokio::time::sleep(Pings::SIDECAR.timeout * 2).await;
+        tokio::time::sleep(Pings::REQUESTS.silent_after * 2).await;
         assert!(!connection.is_usable());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_request_outlasts_a_short_silence_but_not_a_long_one() {
+        let (connection, _silent) = connect(Some(Pings::REQUESTS)).await;
+        let begun = tokio::time::Instant::now();
+        let lost = async {
+            connection.lost().await;
+            begun.elapsed().as_secs()
+        };
+        let (sent, lost_after) = tokio::join!(connection.send(post("/"), &"a"), lost);
+        assert_eq!(sent.unwrap_err().message, "a failed: it does not answer pings");
+        assert_eq!((lost_after, begun.elapsed().as_secs()), (20, 130));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_connection_is_retired_before_its_cancellations_look_like_a_flood() {
+        let (connection, _stopped) = connect(None).await;
+        let mut cancelled = 0;
+        while connection.is_usable() {
+            drop(tokio::time::timeout(Duration::ZERO, connection.send(post("/"), &"a")).await);
+            cancelled += 1;
+            assert!(cancelled + http2::STREAMS_MAX <= http2::PENDING_RESETS_MAX);
+        }
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_peer_whose_bytes_arrive_is_alive_without_an_answer_to_a_ping() {
         const EMPTY_SETTINGS: [u8; 9] = [0, 0, 0, 4, 0, 0, 0, 0, 0];
-        let (connection, mut server) = connect(Some(Pings::SIDECAR)).await;
-        tokio::time::sleep(Pings::SIDECAR.interval).await;
+        let (connection, mut server) = connect(Some(Pings::REQUESTS)).await;
+        tokio::time::sleep(Pings::REQUESTS.idle).await;
         for _ in 0..20 {
-            tokio::time::sleep(Pings::SIDECAR.timeout / 3).await;
+            tokio::time::sleep(Pings::REQUESTS.silent_after / 3).await;
             server.write_all(&EMPTY_SETTINGS).await.unwrap();
         }
         assert!(connection.is_usable());

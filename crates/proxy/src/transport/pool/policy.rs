@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use mesh::model::ConnectionPool;
 
-use crate::transport::hbone::{WAN_RESPONSES_WINDOW, WAN_STREAM_WINDOW};
+use crate::transport::hbone::WAN_STREAM_WINDOW;
+use crate::transport::http2::CONNECTION_WINDOW;
 
 /// How a pool grows and shrinks.
 #[derive(Debug, Clone, Copy)]
 pub struct Policy {
     /// Each [worker](crate::io::workers) has connections of its own, and the limits are for each.
     pub per_worker: bool,
-    /// Connections per destination.
+    /// Connections per destination. There are more when all are at their limit of streams.
     pub max_connections: usize,
     /// Requests in flight on a connection before another one is dialled.
     pub soft_max_streams: usize,
@@ -65,13 +66,14 @@ impl Policy {
         lifetime: Some(Duration::from_secs(30)),
         idle: Duration::from_secs(30),
         max_requests: None,
-        max_streams: None,
+        // Their windows fit into half of the connection's.
+        max_streams: Some((CONNECTION_WINDOW / 2 / WAN_STREAM_WINDOW) as usize),
         preconnect: Some(Preconnect { short_requests_per_connection: SHORT_REQUESTS_PER_CONNECTION, initial_dials: 2 }),
     };
 }
 
-/// One less than the streams whose whole windows fit into a connection's: slow readers never stall the others.
-const SHORT_REQUESTS_PER_CONNECTION: usize = (WAN_RESPONSES_WINDOW / WAN_STREAM_WINDOW) as usize - 1;
+/// Few, because a lost packet delays all of them.
+const SHORT_REQUESTS_PER_CONNECTION: usize = 11;
 
 impl Policy {
     /// The same within a destination's `connectionPool`: the idle timeout and maximum age of connections, and their requests,
@@ -91,7 +93,7 @@ impl Policy {
         }
         // When the limit of streams is reached, further connections are dialled, as in Envoy.
         if let Some(most) = pool.max_concurrent_streams.and_then(|most| usize::try_from(most).ok()) {
-            policy.max_streams = Some(most.max(1));
+            policy.max_streams = Some(most.clamp(1, policy.max_streams.unwrap_or(usize::MAX)));
             policy.soft_max_streams = policy.soft_max_streams.min(most.max(1));
             policy.max_dials = policy.max_dials.max(16);
             policy.preconnect = policy.preconnect.map(|ahead| Preconnect {

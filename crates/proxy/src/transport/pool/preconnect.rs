@@ -9,7 +9,7 @@ use mesh::request::{CandidateConnection, MultiplexingLimits, RequestTraits, Sele
 use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
-use super::{DialGuard, Lease, Policy, Pool, Pooled, PooledConnection, Preconnect, Slot, SlotState, lock};
+use super::{DialGuard, Lease, Policy, Pool, Pooled, PooledConnection, Preconnect, Slot, SlotState, lock, spread};
 use crate::error::UpstreamError;
 
 /// The part of a connection's life after which it should be replaced.
@@ -26,6 +26,8 @@ pub struct PoolRequest<'a> {
     pub policy: Policy,
     /// The request is short: it may share a connection.
     pub short_request: bool,
+    /// The healthy pods of the destination, over which requests are spread.
+    pub pods: usize,
     /// Cancels dials that nobody waits for.
     pub ended: &'a CancellationToken,
 }
@@ -39,7 +41,8 @@ enum PreconnectStep<C: Pooled> {
 
 impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
     /// As [`Pool::get_with_policy`], with preconnected connections where the policy says so: a dial goes on without the
-    /// caller for whom it began, and the caller takes whichever connection is ready first.
+    /// caller for whom it began, and the caller takes whichever connection is ready first. `dial` gets the pods that it should
+    /// avoid.
     pub async fn get_preconnected<D, F>(
         &self,
         key: &K,
@@ -47,11 +50,13 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         dial: D,
     ) -> Result<Lease<C>, UpstreamError>
     where
-        D: Fn() -> F,
+        D: Fn(Vec<String>) -> F,
         F: Future<Output = Result<C, UpstreamError>> + Send + 'static,
     {
         let policy = request.policy;
-        let Some(preconnect) = policy.preconnect else { return self.get_with_policy(key, policy, dial).await };
+        let Some(preconnect) = policy.preconnect else {
+            return self.get_with_policy(key, policy, || dial(Vec::new())).await;
+        };
         let slot = self.slot(key);
         let (began, mut caller) = (
             Instant::now(),
@@ -60,11 +65,22 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         // The result of this caller's own dial.
         let mut own_dial: Option<oneshot::Receiver<Result<Lease<C>, UpstreamError>>> = None;
         let start = |guard: DialGuard<C>, result_sender: Option<oneshot::Sender<Result<Lease<C>, UpstreamError>>>| {
-            let (dialling, ended) = (dial(), request.ended.clone());
+            let known: Vec<String> = {
+                let state = lock(&guard.slot.state);
+                let pods = spread::pods_if_too_few(&state, request.pods, Instant::now());
+                pods.into_iter().flatten().map(str::to_owned).collect()
+            };
+            let (dialling, ended) = (dial(known.clone()), request.ended.clone());
             tokio::spawn(async move {
                 let ends = || Err(UpstreamError::connect("shutting down"));
                 let dialled = match ended.run_until_cancelled(dialling).await.unwrap_or_else(ends) {
-                    Ok(connection) => Ok(guard.slot.lease(&guard.slot.admit(&policy, connection))),
+                    Ok(connection) => {
+                        if known.iter().any(|pod| pod == connection.pod()) {
+                            lock(&guard.slot.state).found_no_new_pod = Some(Instant::now());
+                        }
+                        let member = guard.slot.admit(&policy, connection);
+                        Ok(result_sender.as_ref().map(|_| guard.slot.lease(&member)))
+                    }
                     Err(error) => {
                         tracing::debug!(%error, "a connection could not be dialled");
                         guard.slot.fail(&error);
@@ -73,14 +89,14 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
                 };
                 drop(guard);
                 // If the caller has found another one, or is gone, the connection stays in the pool.
-                result_sender.map(|sender| sender.send(dialled));
+                result_sender.zip(dialled.transpose()).map(|(sender, dialled)| sender.send(dialled));
             });
         };
         loop {
             let changed = slot.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
-            match try_acquire(&policy, preconnect, &slot, caller, began) {
+            match try_acquire(request, preconnect, &slot, caller, began) {
                 PreconnectStep::Use(lease, more) => {
                     more.into_iter().for_each(|guard| start(guard, None));
                     return Ok(lease);
@@ -115,7 +131,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
 }
 
 fn try_acquire<C: Pooled>(
-    policy: &Policy,
+    PoolRequest { policy, pods, .. }: &PoolRequest<'_>,
     preconnect: Preconnect,
     slot: &Arc<Slot<C>>,
     caller: RequestTraits,
@@ -125,14 +141,20 @@ fn try_acquire<C: Pooled>(
     let mut state = lock(&slot.state);
     // Connections in use live on through their leases.
     state.connections.retain(|member| member.is_usable(now) && member.has_requests_left(policy));
+    if *pods > 1 {
+        spread::sort_by_turn(&mut state.connections);
+    }
     let snapshot = PoolSnapshot::of(policy, preconnect, &state, now);
-    let chosen = mesh::request::select_connection(
+    let mut chosen = mesh::request::select_connection(
         &snapshot.candidates,
         state.dialling,
         snapshot.backing_off,
         caller,
         &snapshot.bounds,
     );
+    if let SelectionStep::Use { dial_ahead, .. } = &mut chosen {
+        *dial_ahead = *dial_ahead || !snapshot.backing_off && spread::should_search(&state, *pods, now);
+    }
     // Callers that wait for the dials of others share their failure, as long as there is nothing else.
     let failed = state.failed.as_ref().filter(|_| !caller.has_own_dial && state.connections.is_empty());
     if let Some((_, error)) = failed.filter(|(at, _)| *at >= began)

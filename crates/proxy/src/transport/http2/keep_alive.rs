@@ -1,0 +1,218 @@
+//! Pings that detect a silent peer. A short silence only keeps new streams away: a process may stand still for a while, and
+//! TCP connections survive that.
+
+use std::fmt;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use h2::{Ping, PingPong};
+use http::{HeaderMap, HeaderName, HeaderValue};
+use mesh::model::{Http2KeepAlive, TcpKeepAlive};
+use tokio::sync::watch;
+use tokio::time::{sleep, timeout};
+use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
+
+/// On a CONNECT to another cluster: the `tcpKeepalive` of its service, as milliseconds between pings and to wait for an answer.
+/// With it the server's side gives up as early as the client's.
+pub(crate) const KEEP_ALIVE: HeaderName = HeaderName::from_static("x-isthmus-keep-alive");
+
+/// How often a ping without an answer is looked at.
+const TICK: Duration = Duration::from_secs(1);
+/// The silence after which open flows end.
+const LONG_SILENCE: Duration = Duration::from_secs(120);
+
+/// How a peer is pinged. Any byte counts as an answer: that to a ping may wait behind a download.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Pings {
+    /// Time between pings while no stream is open.
+    pub idle: Duration,
+    /// Time between pings while a stream is open.
+    pub in_use: Duration,
+    /// Without an answer for this long, the connection gets no new streams.
+    pub silent_after: Duration,
+    /// Without an answer for this long, the connection is closed.
+    pub dead_after: Duration,
+}
+
+impl Pings {
+    /// For flows to a proxy in the local cluster.
+    pub const FLOWS: Self = Self {
+        idle: Duration::from_secs(10),
+        in_use: Duration::from_secs(2),
+        silent_after: Duration::from_secs(5),
+        dead_after: LONG_SILENCE,
+    };
+    /// For requests to a sidecar in the local cluster.
+    pub const REQUESTS: Self =
+        Self { silent_after: Duration::from_secs(10), ..Self::every(Duration::from_secs(15), LONG_SILENCE) };
+    /// For flows to another cluster. They outlive an outage as long as the tunnel below does, whose gateways watch the path.
+    pub const ACROSS_CLUSTERS: Self = Self::every(Duration::from_secs(30), LONG_SILENCE);
+
+    /// Pings that only close a connection.
+    pub const fn every(interval: Duration, dead_after: Duration) -> Self {
+        Self { idle: interval, in_use: interval, silent_after: dead_after, dead_after }
+    }
+
+    /// Pings that give up when the kernel would with these settings; `None` if that is no sooner than between clusters by
+    /// default. What is not set has the value of Linux.
+    pub(crate) fn for_tcp_keep_alive(keep_alive: &TcpKeepAlive) -> Option<Self> {
+        let time = keep_alive.time.unwrap_or(Duration::from_secs(7200));
+        let interval = keep_alive.interval.unwrap_or(Duration::from_secs(75));
+        let total = time.saturating_add(interval.saturating_mul(keep_alive.probes.unwrap_or(9)));
+        // A silence is noticed after one to two intervals.
+        let between = (time / 2).min(Self::ACROSS_CLUSTERS.in_use);
+        let pings = Self::shorter(between, total - between * 2);
+        (pings != Self::ACROSS_CLUSTERS).then_some(pings)
+    }
+
+    fn shorter(interval: Duration, dead_after: Duration) -> Self {
+        let longest = Self::ACROSS_CLUSTERS;
+        Self::every(interval.clamp(TICK, longest.in_use), dead_after.clamp(TICK, longest.dead_after))
+    }
+
+    /// The value of [`KEEP_ALIVE`].
+    pub(crate) fn to_header(self) -> Option<HeaderValue> {
+        format!("{},{}", self.in_use.as_millis(), self.dead_after.as_millis()).try_into().ok()
+    }
+
+    /// What a client asks for with [`KEEP_ALIVE`].
+    pub(crate) fn of_headers(headers: &HeaderMap) -> Option<Self> {
+        let (interval, dead_after) = headers.get(KEEP_ALIVE)?.to_str().ok()?.split_once(',')?;
+        let duration = |millis: &str| millis.parse().ok().map(Duration::from_millis);
+        Some(Self::shorter(duration(interval)?, duration(dead_after)?))
+    }
+}
+
+impl From<Http2KeepAlive> for Pings {
+    fn from(policy: Http2KeepAlive) -> Self {
+        Self::every(policy.interval, policy.timeout)
+    }
+}
+
+/// Whether discovery has removed a peer. Then a short silence ends its connections.
+#[derive(Clone, Default)]
+pub struct IsRemoved(Option<Arc<dyn Fn() -> bool + Send + Sync>>);
+
+impl IsRemoved {
+    pub(crate) fn new(is_removed: impl Fn() -> bool + Send + Sync + 'static) -> Self {
+        Self(Some(Arc::new(is_removed)))
+    }
+}
+
+impl fmt::Debug for IsRemoved {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("IsRemoved")
+    }
+}
+
+/// The signs of life of one connection's peer.
+#[derive(Debug)]
+pub(crate) struct Liveness {
+    pings: watch::Sender<Option<Pings>>,
+    is_removed: IsRemoved,
+    has_received: AtomicBool,
+    /// Cancelled by the first bytes.
+    heard: CancellationToken,
+    silent: CancellationToken,
+}
+
+impl Liveness {
+    pub(crate) fn new(pings: Option<Pings>, is_removed: IsRemoved) -> Arc<Self> {
+        let (has_received, heard, silent) = Default::default();
+        Arc::new(Self { pings: watch::Sender::new(pings), is_removed, has_received, heard, silent })
+    }
+
+    pub(crate) fn set_pings(&self, pings: Pings) {
+        self.pings.send_replace(Some(pings));
+    }
+
+    pub(super) fn note_received(&self) {
+        if !self.has_received.swap(true, Ordering::Relaxed) {
+            self.heard.cancel();
+        }
+    }
+
+    /// Resolves when the peer has sent anything.
+    pub(crate) fn heard(&self) -> WaitForCancellationFuture<'_> {
+        self.heard.cancelled()
+    }
+
+    /// Whether the peer has been silent, now or earlier.
+    pub(crate) fn was_silent(&self) -> bool {
+        self.silent.is_cancelled()
+    }
+
+    /// Resolves when [`Liveness::was_silent`].
+    pub(crate) fn silent(&self) -> WaitForCancellationFuture<'_> {
+        self.silent.cancelled()
+    }
+
+    fn is_quiet(&self) -> bool {
+        !self.has_received.swap(false, Ordering::Relaxed)
+    }
+
+    /// Pings the peer, and resolves when the connection is to be closed. Idle ones are pinged too, so that a dead one is
+    /// found before its next stream.
+    pub(crate) async fn until_dead(&self, peer: Option<PingPong>, is_in_use: impl Fn() -> bool) {
+        let Some(mut peer) = peer else { return std::future::pending().await };
+        let (mut changes, mut quiet_for) = (self.pings.subscribe(), Duration::ZERO);
+        loop {
+            let Some(pings) = *changes.borrow_and_update() else { return std::future::pending().await };
+            if timeout(pings.in_use, changes.changed()).await.is_ok() {
+                continue;
+            }
+            quiet_for = if self.is_quiet() { quiet_for + pings.in_use } else { Duration::ZERO };
+            if quiet_for.is_zero() || quiet_for < pings.idle && !is_in_use() {
+                continue;
+            }
+            tokio::select! {
+                // An error means that the connection is ending by itself.
+                _ = peer.ping(Ping::opaque()) => {}
+                () = self.until_silent_for_too_long(pings) => return,
+            }
+            quiet_for = Duration::ZERO;
+            self.has_received.store(false, Ordering::Relaxed);
+        }
+    }
+
+    /// Counts ticks instead of reading the clock: time in which this process stood still is not the peer's silence.
+    async fn until_silent_for_too_long(&self, pings: Pings) {
+        let (tick, mut silence) = (TICK.min(pings.silent_after), Duration::ZERO);
+        loop {
+            sleep(tick).await;
+            silence = if self.is_quiet() { silence + tick } else { Duration::ZERO };
+            if silence >= pings.silent_after {
+                self.silent.cancel();
+                if silence >= pings.dead_after || self.is_removed.0.as_ref().is_some_and(|is_removed| is_removed()) {
+                    return;
+                }
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn tcp_keep_alive_only_shortens_the_silence_and_reaches_the_server() {
+        let seconds = Duration::from_secs;
+        for (time, interval, probes, expected) in [
+            (None, None, None, None),
+            (Some(7200), Some(1), Some(1), None),
+            (Some(10), Some(5), Some(3), Some((5, 15))),
+            (Some(100), Some(1), Some(3), Some((30, 43))),
+            (Some(10), None, None, Some((5, 120))),
+            (Some(0), Some(0), Some(0), Some((1, 1))),
+            (Some(u64::MAX), Some(u64::MAX), Some(u32::MAX), None),
+        ] {
+            let keep_alive = TcpKeepAlive { time: time.map(seconds), interval: interval.map(seconds), probes };
+            let pings = Pings::for_tcp_keep_alive(&keep_alive);
+            assert_eq!(pings, expected.map(|(every, dead)| Pings::every(seconds(every), seconds(dead))));
+            let headers = pings.and_then(Pings::to_header).map(|value| (KEEP_ALIVE, value));
+            assert_eq!(Pings::of_headers(&headers.into_iter().collect()), pings);
+        }
+    }
+}

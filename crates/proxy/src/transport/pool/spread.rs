@@ -1,0 +1,58 @@
+//! Spreads requests over the pods of another cluster. Its gateway picks a pod for each connection, so a pool keeps connections
+//! to several pods and takes them in turns.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+
+use super::{Pooled, PooledConnection, SlotState};
+
+/// The most pods to which connections are opened only to spread requests. Others get their turn as connections are replaced.
+const PODS_MAX: usize = 16;
+/// How long no further pod is looked for after a gateway has picked a known one: it may have no other.
+const SEARCH_BACKOFF: Duration = Duration::from_secs(2);
+
+/// The requests of one pool to one pod.
+#[derive(Debug, Default)]
+pub(super) struct PodUsage {
+    active: AtomicUsize,
+    last_turn: AtomicU64,
+}
+
+impl PodUsage {
+    pub(super) fn begin_request(&self) {
+        static TURN: AtomicU64 = AtomicU64::new(1);
+        self.active.fetch_add(1, Ordering::Relaxed);
+        self.last_turn.store(TURN.fetch_add(1, Ordering::Relaxed), Ordering::Relaxed);
+    }
+
+    pub(super) fn end_request(&self) {
+        self.active.fetch_sub(1, Ordering::Relaxed);
+    }
+}
+
+/// Puts the connections to the pod with the fewest requests first, and among equals to the one that has waited longest.
+pub(super) fn sort_by_turn<C>(connections: &mut [Arc<PooledConnection<C>>]) {
+    connections.sort_by_cached_key(|member| {
+        member.pod.as_ref().map(|pod| (pod.active.load(Ordering::Relaxed), pod.last_turn.load(Ordering::Relaxed)))
+    });
+}
+
+/// The pods that have a connection which is not due for replacement, if they are fewer than wanted of the `healthy` ones.
+pub(super) fn pods_if_too_few<C: Pooled>(state: &SlotState<C>, healthy: usize, now: Instant) -> Option<BTreeSet<&str>> {
+    let (wanted, mut pods) = (healthy.min(PODS_MAX), BTreeSet::new());
+    for member in state.connections.iter().filter(|member| member.is_young(now)) {
+        pods.insert(member.connection.pod());
+        if pods.len() >= wanted {
+            return None;
+        }
+    }
+    Some(pods)
+}
+
+/// Whether to dial for a further pod.
+pub(super) fn should_search<C: Pooled>(state: &SlotState<C>, healthy: usize, now: Instant) -> bool {
+    let is_backing_off = state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < SEARCH_BACKOFF);
+    healthy > 1 && state.dialling == 0 && !is_backing_off && pods_if_too_few(state, healthy, now).is_some()
+}

@@ -1,0 +1,102 @@
+//! The sockets of applications.
+
+use std::net::SocketAddr;
+use std::time::Duration;
+
+use fleet::manifests::{MESHED, POD_LABELS, SERVICE_ACCOUNT};
+use multicluster_tests::Scenario;
+use serde_json::json;
+use tokio::io::{AsyncRead, AsyncReadExt};
+use tokio::net::{TcpListener, TcpSocket, TcpStream};
+
+/// How long anything may take that is not stuck, on a busy machine.
+pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+
+/// Ends the application of a pod, and listens on its ports instead.
+pub(crate) async fn replace_application<const N: usize>(scenario: &Scenario, pod: &str) -> [TcpListener; N] {
+    scenario.ok(&["fleet", "kill", &format!("{pod}/app")]).await;
+    let pod = scenario.fleet.pod(pod).unwrap().1;
+    std::array::from_fn(|index| listen((pod.ip, pod.ports[index].app).into()))
+}
+
+/// Listens with small buffers, so that what is not read waits in the proxies.
+pub(crate) fn listen(address: SocketAddr) -> TcpListener {
+    let socket = small_socket();
+    socket.set_reuseaddr(true).unwrap();
+    socket.bind(address).unwrap();
+    socket.listen(4096).unwrap()
+}
+
+fn small_socket() -> TcpSocket {
+    let socket = TcpSocket::new_v4().unwrap();
+    socket.set_recv_buffer_size(128 << 10).unwrap();
+    socket.set_send_buffer_size(128 << 10).unwrap();
+    socket.set_nodelay(true).unwrap();
+    socket
+}
+
+/// How a client reaches a server.
+#[derive(Debug, Clone)]
+pub(crate) enum Dial {
+    Address(SocketAddr),
+    /// Through the explicit proxy of a sidecar.
+    Service(SocketAddr, String, u16),
+}
+
+impl Dial {
+    /// From `east/web`.
+    pub(crate) fn service(scenario: &Scenario, host: &str, port: u16) -> Self {
+        Self::Service(scenario.proxy("east/web"), host.to_owned(), port)
+    }
+
+    pub(crate) fn authority(&self) -> String {
+        match self {
+            Self::Address(address) => address.to_string(),
+            Self::Service(_, host, port) => format!("{host}:{port}"),
+        }
+    }
+
+    pub(crate) async fn connect(&self) -> TcpStream {
+        let (Self::Address(address) | Self::Service(address, ..)) = self;
+        let mut stream = small_socket().connect(*address).await.unwrap();
+        if matches!(self, Self::Service(..)) {
+            let request = format!("CONNECT {0} HTTP/1.1\r\nhost: {0}\r\n\r\n", self.authority());
+            tokio::io::AsyncWriteExt::write_all(&mut stream, request.as_bytes()).await.unwrap();
+            let head = read_head(&mut stream).await.unwrap();
+            assert!(head.starts_with("HTTP/1.1 200"), "{self:?}: {head}");
+        }
+        stream
+    }
+}
+
+/// Reads an HTTP/1 head, and no byte more.
+pub(crate) async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<String> {
+    let mut head = String::new();
+    while !head.ends_with("\r\n\r\n") {
+        head.push(stream.read_u8().await?.into());
+    }
+    Ok(head)
+}
+
+/// Replaces the EndpointSlice of a pod that has one port. `None`: it no longer lists the pod.
+pub(crate) async fn set_readiness(scenario: &Scenario, pod: &str, is_ready: Option<bool>) {
+    let (cluster, plan) = scenario.fleet.pod(pod).unwrap();
+    let labels: Vec<String> = plan.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+    let endpoint = |is_ready| {
+        let reference = json!({"kind": "Pod", "name": plan.name, "namespace": "default"});
+        json!({"addresses": [plan.ip], "conditions": {"ready": is_ready}, "targetRef": reference})
+    };
+    let slice = json!({
+        "apiVersion": "discovery.k8s.io/v1",
+        "kind": "EndpointSlice",
+        "metadata": {
+            "name": format!("{}-{}", plan.workload, plan.name),
+            "labels": {"kubernetes.io/service-name": plan.workload},
+            "annotations": {SERVICE_ACCOUNT: plan.service_account, MESHED: "true", POD_LABELS: labels.join(",")},
+        },
+        "addressType": "IPv4",
+        "endpoints": Vec::from_iter(is_ready.map(endpoint)),
+        "ports": [{"name": plan.ports[0].name, "port": plan.ports[0].number}],
+    });
+    scenario.apply(cluster.name.as_str(), &slice.to_string()).await;
+}
