@@ -5,13 +5,17 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
-use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy, accept_tls};
+use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy};
 use proxy::io::batch::ReadAhead;
+use proxy::transport::renewal::{Renewing, accept_tls};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
 
 use crate::context::Context;
 use crate::quota::{HANDSHAKE_TIMEOUT, HANDSHAKES};
+
+/// An accepted connection, for HTTP/2.
+pub(crate) type PeerStream = Renewing<TlsStream<ReadAhead<TcpStream>>>;
 
 /// A listener.
 #[derive(Clone, Copy)]
@@ -29,7 +33,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
     context: Arc<Context>,
     listener: TcpListener,
     spec: ListenerSpec,
-    serve: impl Fn(Arc<Context>, TlsStream<ReadAhead<TcpStream>>, PeerIdentity) -> F + Clone + Send + 'static,
+    serve: impl Fn(Arc<Context>, PeerStream, PeerIdentity) -> F + Clone + Send + 'static,
 ) {
     let handshakes = HandshakeLimiter::new(HANDSHAKES);
     let draining = context.shutdown.draining();
@@ -74,14 +78,14 @@ async fn handshake(
     context: &Context,
     stream: TcpStream,
     spec: ListenerSpec,
-) -> Result<(TlsStream<ReadAhead<TcpStream>>, PeerIdentity), String> {
+) -> Result<(PeerStream, PeerIdentity), String> {
     let config = context.credentials.server_config((spec.peers)(context), &[spec.alpn]);
     let config = config.map_err(|error| error.to_string())?;
     let _ = stream.set_nodelay(true);
-    accept_tls(config, ReadAhead::new(stream), HANDSHAKE_TIMEOUT).await.map_err(
-        |error| match std::error::Error::source(&error) {
+    accept_tls(&context.credentials, config, ReadAhead::new(stream), HANDSHAKE_TIMEOUT).await.map_err(|error| {
+        match std::error::Error::source(&error) {
             Some(source) => format!("{error}: {source}"),
             None => error.to_string(),
-        },
-    )
+        }
+    })
 }

@@ -43,6 +43,7 @@ mod edge;
 mod clusters;
 mod datagrams;
 mod paths;
+mod renewal;
 mod stream;
 mod transport;
 

@@ -11,14 +11,13 @@ use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
 use mesh::transport::TunnelMode;
-use proxy::io::batch::ReadAhead;
 use proxy::io::copy::{Side, copy_bidirectional};
 use proxy::transport::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::net::TcpListener;
 
-use crate::accept::{ListenerSpec, accept};
+use crate::accept::{ListenerSpec, PeerStream, accept};
 use crate::context::Context;
 use crate::datagrams::DatagramRelay;
 use crate::destination::aborted_outcome;
@@ -41,12 +40,7 @@ pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
     accept(context, listener, spec, move |context, stream, peer| serve(context, stream, peer, quota.clone())).await;
 }
 
-async fn serve(
-    context: Arc<Context>,
-    stream: tokio_rustls::server::TlsStream<ReadAhead<TcpStream>>,
-    peer: PeerIdentity,
-    peers: Quota<SpiffeId>,
-) {
+async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity, peers: Quota<SpiffeId>) {
     let Some(_permit) = peers.try_acquire(&peer.id) else {
         return context.metrics.refuse("hbone", "limit");
     };

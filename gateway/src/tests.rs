@@ -9,6 +9,7 @@ mod holes;
 mod readers;
 mod refusals;
 mod relay;
+pub(crate) mod renewal;
 mod replays;
 mod start;
 mod transports;

@@ -266,7 +266,8 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt) -> Arc<TransportCo
     let mut transport = TransportConfig::default();
     transport
         .max_concurrent_bidi_streams(VarInt::from_u32(STREAMS_PER_CONNECTION))
-        .max_concurrent_uni_streams(VarInt::from_u32(0))
+        // For renewed certificates, one after the other.
+        .max_concurrent_uni_streams(VarInt::from_u32(1))
         .stream_receive_window(var(STREAM_WINDOW))
         // The first connections' share; `set_flow_control_windows` gives later ones less.
         .receive_window(var(CONNECTION_WINDOW_MAX))

@@ -10,6 +10,7 @@ use webpki::{EndEntityCert, KeyUsage, VerifiedPath};
 use crate::bundle::{TrustBundle, TrustBundles};
 use crate::crypto::{algorithms, sha256};
 use crate::leaf::{self, Leaf};
+use crate::renewal_inbox::RenewalInbox;
 
 /// The longest chain that is accepted. Ours have one or two certificates; a bring-your-own CA may add a few.
 const MAX_CHAIN: usize = 8;
@@ -25,6 +26,8 @@ pub struct PeerIdentity {
     /// SHA-256 of the peer's own certificate (DER).
     pub fingerprint: [u8; 32],
     chain: Vec<CertificateDer<'static>>,
+    /// The peer's later certificates, if it can present them on its connection. The other fields describe the handshake.
+    pub(crate) renewals: Option<RenewalInbox>,
 }
 
 impl PeerIdentity {
@@ -132,7 +135,7 @@ pub fn peer_identity(chain: &[CertificateDer<'_>]) -> Result<PeerIdentity, PeerE
     let Leaf { id, not_after, .. } = leaf::parse_leaf(own)?;
     let fingerprint = sha256(own.as_ref());
     let chain = chain.iter().map(|der| der.clone().into_owned()).collect();
-    Ok(PeerIdentity { id, not_after, fingerprint, chain })
+    Ok(PeerIdentity { id, not_after, fingerprint, chain, renewals: None })
 }
 
 /// Validates the identity of `chain` at `now`: strict parsing, then a path to a root of **the trust domain that it

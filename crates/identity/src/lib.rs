@@ -10,8 +10,9 @@
 //! * **A peer is verified only against the bundle of the trust domain that it claims.** There is no flat pool of roots:
 //!   the certificate's one URI SAN is parsed strictly, its trust domain picks the bundle, and only that bundle's roots
 //!   are anchors ([`validate_chain`]).
-//! * **No connection outlives its peer's certificate.** Session resumption, tickets and early data are off on every
-//!   side, and an [`ExpiringStream`] breaks when the peer's certificate expires or its bundle no longer validates it.
+//! * **No connection outlives its peer's last certificate.** Session resumption, tickets and early data are off on every
+//!   side, and an [`ExpiringStream`] breaks when the peer's certificate expires or its bundle no longer validates it. With
+//!   [`Renewal`] a peer can present its next certificate on the open connection.
 //! * **Private keys stay where they were made.** No `Debug` or `Display` prints one, and files that hold one are 0600.
 //! * **Time is an argument** of everything that decides; the clock is read only by the handshakes (through rustls) and by
 //!   the loop in [`Credentials::wait_for_expiry`].
@@ -39,7 +40,11 @@ mod expiry;
 mod handshake_limiter;
 mod key_pair;
 mod keyed_semaphore;
+mod peer_certificates;
 mod pinned;
+mod renewal;
+mod renewal_inbox;
+mod renewal_proof;
 mod resolver;
 mod tls;
 mod verifier;
@@ -66,6 +71,9 @@ pub use key_pair::{KeyPairError, check_key_pair, load_key_pair};
 pub use keyed_semaphore::KeyedSemaphore;
 pub use pinned::pinned_client_config;
 pub use policy::PeerPolicy;
+pub use renewal::{Renewal, RenewalOutbox};
+pub use renewal_inbox::{RENEWAL_PROOF_MAX, RenewalInbox, Side};
+pub use renewal_proof::RenewalError;
 pub use rotation::{is_from_other_ca, is_issued_by, not_after};
 pub use signed::{SIGNED_CONTEXT, SignatureError, SignedPayload, verify_proof, verify_signed};
 pub use svid::{KeyRequest, Svid, SvidError};

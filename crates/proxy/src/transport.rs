@@ -4,5 +4,6 @@ pub(crate) mod balance;
 pub mod hbone;
 pub mod peers;
 pub mod pool;
+pub mod renewal;
 pub mod resolve;
 pub mod tunnel;

@@ -2,8 +2,9 @@
 
 use std::sync::Arc;
 
-use identity::PeerIdentity;
+use identity::{PeerIdentity, Renewal};
 use mesh::transport::Transport;
+use proxy::io::when_woken::when_woken;
 use quinn::{Connection, Endpoint, Incoming};
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -11,6 +12,7 @@ use tokio::time::timeout;
 use super::{UNTRUSTED, admit_peer, begin_stream, reset_slow_readers};
 use crate::context::Context;
 use crate::quota::{HANDSHAKE_TIMEOUT, QUIC_HANDSHAKES};
+use crate::renewal::QuicRenewals;
 use crate::stream::{ConnectionFlows, TunnelIo};
 use crate::transport::set_flow_control_windows;
 
@@ -38,10 +40,10 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
         };
         let context = Arc::clone(&context);
         tokio::spawn(async move {
-            let accepted = handshake(incoming).await;
+            let accepted = handshake(&context, incoming).await;
             drop(permit);
             match accepted {
-                Ok((connection, peer)) => serve(context, connection, peer).await,
+                Ok((connection, peer, renewals)) => serve(context, connection, peer, renewals).await,
                 Err(error) => {
                     context.metrics.refuse("quic", "handshake");
                     telemetry::record_shed_connection("quic", "handshake");
@@ -53,12 +55,16 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
 }
 
 /// Never `into_0rtt`: nothing is read before the client's certificate is verified.
-async fn handshake(incoming: Incoming) -> Result<(Connection, PeerIdentity), String> {
+async fn handshake(context: &Context, incoming: Incoming) -> Result<(Connection, PeerIdentity, QuicRenewals), String> {
+    let renewal = Renewal::prepare(&context.credentials);
     let connecting = incoming.accept().map_err(|error| error.to_string())?;
     let connected = timeout(HANDSHAKE_TIMEOUT, connecting).await.map_err(|_| "it took too long".to_owned())?;
     let connection = connected.map_err(|error| error.to_string())?;
     match identity::quic_peer(&connection) {
-        Ok(peer) => Ok((connection, peer)),
+        Ok(mut peer) => {
+            let renewals = QuicRenewals::bind(renewal, &connection, &mut peer)?;
+            Ok((connection, peer, renewals))
+        }
         Err(error) => {
             connection.close(UNTRUSTED, b"no identity");
             Err(error.to_string())
@@ -66,7 +72,7 @@ async fn handshake(incoming: Incoming) -> Result<(Connection, PeerIdentity), Str
     }
 }
 
-async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity) {
+async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity, renewals: QuicRenewals) {
     let admission = match admit_peer(&context, peer, "quic") {
         Ok(admission) => admission,
         Err((code, reason)) => return connection.close(code, reason.as_bytes()),
@@ -85,6 +91,7 @@ async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity
     };
     tokio::select! {
         () = accept => {}
+        never = when_woken(renewals.exchange()) => match never {},
         () = reset_slow_readers(&context, &flows, Transport::Quic) => {}
         reason = context.until_untrusted(peer) => {
             tracing::info!(peer = %peer.id, reason, "QUIC connection closed");

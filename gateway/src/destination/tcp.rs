@@ -5,13 +5,11 @@ use std::sync::Arc;
 use http::{Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::transport::Transport;
-use proxy::io::batch::ReadAhead;
 use proxy::transport::hbone::{self, Incoming};
-use tokio::net::{TcpListener, TcpStream};
-use tokio_rustls::server::TlsStream;
+use tokio::net::TcpListener;
 
 use super::{admit_peer, begin_stream, reset_slow_readers};
-use crate::accept::{ListenerSpec, accept};
+use crate::accept::{ListenerSpec, PeerStream, accept};
 use crate::context::Context;
 use crate::stream::{ConnectionFlows, TunnelIo};
 use crate::transport::http2_settings;
@@ -27,7 +25,7 @@ pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
     .await;
 }
 
-async fn serve(context: Arc<Context>, stream: TlsStream<ReadAhead<TcpStream>>, peer: PeerIdentity) {
+async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity) {
     // The connection ends with the stream; the metric and the log have the reason.
     let Ok(admission) = admit_peer(&context, peer, "tcp") else { return };
     let peer = Arc::clone(&admission.peer);

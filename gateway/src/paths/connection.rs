@@ -13,6 +13,7 @@ use tokio::time::timeout;
 
 use super::tcp::TcpTunnel;
 use crate::metrics::PathLabels;
+use crate::renewal::QuicRenewals;
 use crate::stream::{ConnectionFlows, TunnelIo};
 
 /// How long opening a stream may take: longer means that the connection is at its limit of streams.
@@ -42,6 +43,8 @@ pub(super) enum TransportConnection {
 pub(super) struct EstablishedConnection {
     pub(super) wire: TransportConnection,
     pub(super) peer: PeerIdentity,
+    /// Absent over TCP, where the TLS stream exchanges renewed certificates itself.
+    pub(super) renewals: Option<QuicRenewals>,
 }
 
 /// One live connection.
@@ -110,9 +113,9 @@ impl Connection {
         now >= *self.renew_at()
     }
 
-    /// Has it replaced before its time.
-    pub(super) fn renew_early(&self, now: Instant) {
-        *self.renew_at() = now;
+    /// Changes when a new connection should replace it.
+    pub(super) fn set_renew_at(&self, time: Instant) {
+        *self.renew_at() = time;
     }
 
     fn renew_at(&self) -> MutexGuard<'_, Instant> {

@@ -15,6 +15,7 @@ use super::peer::Peer;
 use super::probe::probe;
 use super::{Connection, PathState, Paths, TICK};
 use crate::metrics::TransportKindLabels;
+use crate::renewal::QuicRenewals;
 
 /// How long connecting may take, its first probe included.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
@@ -186,13 +187,13 @@ impl Supervisor {
     /// A connection that has answered a probe, with a task that ends it when its peer is no longer trusted.
     async fn connect(&self) -> Result<Arc<Connection>, String> {
         let connecting = async {
-            let EstablishedConnection { wire, peer } =
+            let EstablishedConnection { wire, peer, renewals } =
                 dial(self.paths.context(), &self.peer.target, &self.slot).await?;
             let renew_at = Instant::now() + self.paths.context().credentials.time_to_max_age(&peer);
             let connection = Arc::new(Connection::new(self.slot.id.clone(), self.peer.labels.clone(), wire, renew_at));
             // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
             probe(self.paths.context(), &self.peer.target, &connection).await?;
-            self.renew_in_rotation(&connection, peer.clone());
+            self.follow_certificates(&connection, peer.clone(), renewals);
             self.close_when_untrusted(&connection, peer);
             Ok(connection)
         };
@@ -202,12 +203,32 @@ impl Supervisor {
         }
     }
 
-    /// Has the connection replaced before a root that it depends on is withdrawn.
-    fn renew_in_rotation(&self, connection: &Arc<Connection>, peer: identity::PeerIdentity) {
+    /// Keeps the connection in use while both gateways renew their certificates on it, and has it replaced in a rotation,
+    /// because an older gateway would lose it when the old root is withdrawn.
+    fn follow_certificates(
+        &self,
+        connection: &Arc<Connection>,
+        peer: identity::PeerIdentity,
+        renewals: Option<QuicRenewals>,
+    ) {
         let (credentials, connection) = (self.paths.context().credentials.clone(), Arc::clone(connection));
         tokio::spawn(async move {
+            let schedule_replacement = async {
+                let extend = |left| connection.set_renew_at(Instant::now() + left);
+                tokio::select! {
+                    () = credentials.wait_for_rotation(&peer) => connection.set_renew_at(Instant::now()),
+                    () = credentials.follow_max_age(&peer, extend) => {}
+                }
+                // The flows of a replaced connection still need its renewals.
+                std::future::pending().await
+            };
+            let exchange = async {
+                let Some(renewals) = renewals else { return std::future::pending().await };
+                renewals.exchange().await
+            };
             tokio::select! {
-                () = credentials.wait_for_rotation(&peer) => connection.renew_early(Instant::now()),
+                () = schedule_replacement => {}
+                never = exchange => match never {},
                 _ = connection.closed() => {}
             }
         });

@@ -2,7 +2,7 @@
 
 use std::net::SocketAddr;
 
-use identity::DUMMY_SERVER_NAME;
+use identity::{DUMMY_SERVER_NAME, Renewal};
 use mesh::transport::Transport;
 
 use super::connection::{EstablishedConnection, TransportConnection};
@@ -10,6 +10,7 @@ use super::connection_slot::ConnectionSlot;
 use super::happy_eyeballs::first_to_connect;
 use super::tcp::TcpTunnel;
 use super::{PathsContext, Target};
+use crate::renewal::QuicRenewals;
 use crate::transport::{client_config, set_flow_control_windows};
 
 /// Connects a slot to its gateway, whose TCP port is the same as its UDP port. A name is resolved each time, because
@@ -35,7 +36,8 @@ async fn dial_address(
         Transport::Quic => quic(context, target, slot, address).await,
         Transport::Tcp => {
             let connected = TcpTunnel::dial(address, &context.credentials, &target.trust_domain).await;
-            connected.map(|(tunnel, peer)| EstablishedConnection { wire: TransportConnection::Tcp(tunnel), peer })
+            let (tunnel, peer) = connected?;
+            Ok(EstablishedConnection { wire: TransportConnection::Tcp(tunnel), peer, renewals: None })
         }
     }
 }
@@ -50,9 +52,11 @@ async fn quic(
         .map_err(|error| error.to_string())?;
     // Every slot has its own socket, and so its own UDP source port.
     let endpoint = context.endpoints.get(slot.index % context.endpoints.len().max(1)).ok_or("there is no endpoint")?;
+    let renewal = Renewal::prepare(&context.credentials);
     let connecting = endpoint.connect_with(config, address, DUMMY_SERVER_NAME).map_err(|error| error.to_string())?;
     let connection = connecting.await.map_err(|error| error.to_string())?;
     set_flow_control_windows(&connection, context.open_connections());
-    let peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
-    Ok(EstablishedConnection { wire: TransportConnection::Quic(connection), peer })
+    let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
+    let renewals = Some(QuicRenewals::bind(renewal, &connection, &mut peer)?);
+    Ok(EstablishedConnection { wire: TransportConnection::Quic(connection), peer, renewals })
 }

@@ -8,10 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use identity::{PeerIdentity, PeerPolicy, connect_tls};
+use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::TrustDomain;
 use proxy::io::batch::ReadAhead;
 use proxy::transport::hbone::{H2Io, HboneConnection};
+use proxy::transport::renewal::connect_tls;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
@@ -44,8 +45,9 @@ impl TcpTunnel {
         let _ = stream.set_nodelay(true);
         let received = Arc::new(AtomicU64::new(0));
         let counting = ReadAhead::new(Counting { stream, received: Arc::clone(&received) });
-        let (stream, peer) =
-            connect_tls(config, counting, HANDSHAKE_TIMEOUT).await.map_err(|error| format!("TLS over TCP: {error}"))?;
+        let (stream, peer) = connect_tls(credentials, config, counting, HANDSHAKE_TIMEOUT)
+            .await
+            .map_err(|error| format!("TLS over TCP: {error}"))?;
         let hbone = HboneConnection::handshake(stream, &http2_settings()).await.map_err(|error| error.to_string())?;
         Ok((Self { hbone, remote: address, received }, peer))
     }

@@ -7,6 +7,7 @@ mod federation;
 mod open_flows;
 mod page;
 mod policy_changes;
+mod renewal;
 mod revocation;
 mod stolen;
 mod support;

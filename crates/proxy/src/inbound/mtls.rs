@@ -22,6 +22,7 @@ use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::pool::http::END_GRACE;
+use crate::transport::renewal;
 use crate::udp::capsule::TLS_CAPSULE_FIRST_BYTE;
 use crate::udp::datagram_protection::TlsRole;
 use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramChannel, split_side_channel};
@@ -30,7 +31,7 @@ use crate::udp::side_channel::{DatagramChannel, MaybeSideChannel, RawDatagramCha
 const TERMINATING_LIFETIME: Duration = Duration::from_secs(1);
 
 impl Engine {
-    /// Terminates TLS and serves the peer until it closes, or until its certificate expires.
+    /// Terminates TLS and serves the peer until it closes, or until its last certificate expires.
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
@@ -50,9 +51,10 @@ impl Engine {
             let config = self.config.credentials.server_config(PeerPolicy::AnyKnownOrFederated, &[b"h2"]);
             let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
             let (io, raw) = detect_side_channel(stream, limits.handshake_timeout).await?;
-            match identity::accept_tls(config, io, limits.handshake_timeout).await {
+            match renewal::accept_tls(&self.config.credentials, config, io, limits.handshake_timeout).await {
                 Ok((stream, peer)) => {
-                    let export = |output, label: &[u8]| stream.get_ref().1.export_keying_material(output, label, None);
+                    let tls = stream.tls().get_ref().1;
+                    let export = |output, label: &[u8]| tls.export_keying_material(output, label, None);
                     let datagrams = raw.map(|raw| raw.protect(TlsRole::Server, export)).transpose().ok()?;
                     Some((stream, peer, datagrams))
                 }

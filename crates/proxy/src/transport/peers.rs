@@ -20,6 +20,7 @@ use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::pool::http::END_GRACE;
+use crate::transport::renewal;
 
 /// Handles what peers send.
 pub trait PeerHandler: Send + Sync + 'static {
@@ -29,8 +30,8 @@ pub trait PeerHandler: Send + Sync + 'static {
     fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
 }
 
-/// Terminates mTLS and serves the peer until it closes, until its certificate expires, or, after `draining`, until all
-/// requests in flight have ended.
+/// Terminates mTLS and serves the peer until it closes, until its last certificate expires, or, after `draining`, until
+/// all requests in flight have ended.
 pub async fn serve<P: PeerHandler>(
     stream: TcpStream,
     credentials: &Credentials,
@@ -41,7 +42,7 @@ pub async fn serve<P: PeerHandler>(
     let handshake = async {
         let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
         let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
-        let accepted = identity::accept_tls(config, ReadAhead::new(stream), limits.handshake_timeout).await;
+        let accepted = renewal::accept_tls(credentials, config, ReadAhead::new(stream), limits.handshake_timeout).await;
         let refused = |error: &identity::TlsError| {
             tracing::info!(error = chain(error), "a peer was refused");
             telemetry::record_shed_connection(limits.listener, "handshake");

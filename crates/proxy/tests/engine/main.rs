@@ -33,6 +33,8 @@ mod policy;
 #[cfg(test)]
 mod remote;
 #[cfg(test)]
+mod renewal;
+#[cfg(test)]
 mod request_smuggling;
 #[cfg(test)]
 mod request_smuggling_h2;

@@ -78,3 +78,23 @@ async fn a_connection_ends_with_its_peers_certificate() {
     let ended = tokio::time::timeout(PATIENCE, open.read(&mut [0; 1])).await;
     assert!(ended.is_ok(), "it is still open");
 }
+
+#[tokio::test]
+async fn a_mesh_connection_outlives_a_certificate_that_its_peer_renews() {
+    use crate::tests::renewal::{Renewable, WEB};
+    const EDGE: &str = "spiffe://east.demo/ns/istio-system/sa/edge";
+
+    let listeners = [listener(80, &[server(&["a.example"], Value::Null, "plain")])];
+    let world = World::new(&Ca::new(), view(&listeners, &[]));
+    let mtls = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let address = mtls.local_addr().unwrap();
+    tokio::spawn(world.edge.clone().serve_mesh(mtls));
+    let expiry = std::time::SystemTime::now() + Duration::from_secs(6);
+    let [renewed, not_renewed] = [expiry, expiry + Duration::from_secs(1)]
+        .map(|expiry| Renewable::new(&world.trust, &world.trust.east, WEB, expiry));
+    let (kept, control) = (renewed.connect(address, EDGE).await, not_renewed.connect(address, EDGE).await);
+    renewed.renew_until(expiry + Duration::from_secs(3600));
+    tokio::time::timeout(6 * PATIENCE, control.closed()).await.unwrap();
+    let connecting = kept.connect("egress.istio-system:80", Vec::new()).await.unwrap();
+    assert_eq!(ask(connecting.io, "a.example").await.unwrap(), "200 plain");
+}

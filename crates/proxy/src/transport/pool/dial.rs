@@ -24,6 +24,7 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::records::access::GatewayPath;
 use crate::transport::hbone::{H2Io, ResponseError};
+use crate::transport::renewal::{self, Renewing};
 use crate::transport::tunnel::{reply_of, to_header_value};
 use crate::udp::datagram_protection::TlsRole;
 use crate::udp::side_channel::{self, DatagramChannel, MaybeSideChannel};
@@ -73,7 +74,7 @@ pub async fn local(
     key: &LocalKey,
     timeout: Duration,
     keep_alive: Option<&TcpKeepAlive>,
-) -> Result<(TlsStream<ReadAhead<TcpStream>>, PeerIdentity), UpstreamError> {
+) -> Result<(Renewing<TlsStream<ReadAhead<TcpStream>>>, PeerIdentity), UpstreamError> {
     wait_for_identity(credentials).await?;
     let peer = key.address;
     let dial = async {
@@ -86,7 +87,7 @@ pub async fn local(
         let config = credentials
             .client_config(PeerPolicy::only(key.expected.clone()), &[b"h2"])
             .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))?;
-        identity::connect_tls(config, ReadAhead::new(stream), timeout)
+        renewal::connect_tls(credentials, config, ReadAhead::new(stream), timeout)
             .await
             .map_err(|error| UpstreamError::connect(format!("{peer}: {}", chain(&error))))
     };
@@ -97,7 +98,7 @@ pub async fn local(
 const IDENTITY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The stream to a sidecar in another cluster: inner mTLS on a tunnelled flow.
-pub type RemoteIo = TlsStream<MaybeSideChannel<H2Io>>;
+pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<H2Io>>>;
 
 /// An open stream to a sidecar in another cluster.
 pub struct Remote {
@@ -245,7 +246,7 @@ async fn open_through(
         false => (MaybeSideChannel::TlsOnly(tunnel.connecting.io), None),
     };
     // The ClientHello is sent at once; the gateway's response and the ServerHello race.
-    let handshake = identity::connect_tls(config, io, timeout);
+    let handshake = renewal::connect_tls(credentials, config, io, timeout);
     let answer = tunnel.connecting.answer;
     tokio::pin!(handshake, answer);
     let mut lost = None;
@@ -270,7 +271,7 @@ async fn open_through(
         },
     };
     let (io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-    let export = |output, label: &[u8]| io.get_ref().1.export_keying_material(output, label, None);
+    let export = |output, label: &[u8]| io.tls().get_ref().1.export_keying_material(output, label, None);
     let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
     let datagrams = datagrams.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     let accepted = accepted(&parts.headers);

@@ -12,6 +12,7 @@ use dial::Dialer;
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{LocalGateway, View};
+use tokio_util::task::AbortOnDropHandle;
 
 use super::expiry::end_with_identity;
 use super::{Lease, Policy, Pool, Pooled};
@@ -20,6 +21,7 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
+use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
 
 /// The URL path on an HBONE connection that streams the health of the gateway's paths.
@@ -31,12 +33,24 @@ impl Pooled for HboneConnection {
     }
 }
 
+/// A connection to a gateway, and the task that follows its path events. That task alone must not keep it open.
+struct GatewayConnection {
+    hbone: HboneConnection,
+    _events: AbortOnDropHandle<()>,
+}
+
+impl Pooled for GatewayConnection {
+    fn is_usable(&self) -> bool {
+        self.hbone.is_usable()
+    }
+}
+
 /// A path between gateways stopped accepting streams, or accepts them again; with the name of the local gateway.
 pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 
 /// Connections to the local gateways.
 pub struct Gateways {
-    pool: Pool<SocketAddr, HboneConnection>,
+    pool: Pool<SocketAddr, GatewayConnection>,
     load: LoadTable<SocketAddr>,
     backoff: Backoff<SocketAddr>,
     credentials: Credentials,
@@ -54,7 +68,7 @@ pub struct Tunnel {
 
 /// The lease of a tunnelled flow on its HBONE connection.
 pub struct TunnelLease {
-    lease: Lease<HboneConnection>,
+    lease: Lease<GatewayConnection>,
     _load: LoadGuard<SocketAddr>,
     /// Until when the connection between the gateways accepts new flows, if the gateway reported it.
     until: Option<Instant>,
@@ -116,7 +130,7 @@ impl Gateways {
             self.backoff.record_failure(address);
         })?;
         let load = self.load.start(address);
-        let connecting = lease.connect(authority, headers).await.map_err(|error| {
+        let connecting = lease.hbone.connect(authority, headers).await.map_err(|error| {
             self.backoff.record_failure(address);
             UpstreamError::from_request(&error, &gateway.name)
         })?;
@@ -129,7 +143,7 @@ impl Gateways {
         self.backoff.record_failure(gateway.hbone_address);
     }
 
-    async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<HboneConnection, UpstreamError> {
+    async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
         let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
         let dial = async {
             let connected = self.dialer.connect(gateway.hbone_address).await;
@@ -139,7 +153,7 @@ impl Gateways {
                 .credentials
                 .client_config(PeerPolicy::only(gateway.identity.clone()), &[b"h2"])
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let (tls, peer) = identity::connect_tls(config, ReadAhead::new(stream), timeout)
+            let (tls, peer) = renewal::connect_tls(&self.credentials, config, ReadAhead::new(stream), timeout)
                 .await
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
             let settings = Settings { stream_window: 256 * 1024, connection_window: 4 << 20, ..Settings::default() };
@@ -152,8 +166,8 @@ impl Gateways {
             tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&upstream))??;
         end_with_identity(&hbone, &self.credentials, peer);
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
-        tokio::spawn(async move { watch_paths(&watched, &name, &on_path_event).await });
-        Ok(hbone)
+        let events = tokio::spawn(async move { watch_paths(&watched, &name, &on_path_event).await });
+        Ok(GatewayConnection { hbone, _events: AbortOnDropHandle::new(events) })
     }
 
     /// Closes unused connections; called every few seconds.
