@@ -44,6 +44,7 @@ mod edge;
 mod clusters;
 mod datagrams;
 mod paths;
+mod renewal;
 mod stream;
 mod transport;
 

@@ -5,5 +5,6 @@ pub mod hbone;
 pub mod http2;
 pub mod peers;
 pub mod pool;
+pub mod renewal;
 pub mod resolve;
 pub mod tunnel;

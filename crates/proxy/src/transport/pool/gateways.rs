@@ -23,6 +23,7 @@ use crate::io::batch::ReadAhead;
 use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
 use crate::transport::http2::IsRemoved;
+use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
 
 /// The URL path on an HBONE connection that streams the health of the gateway's paths.
@@ -167,7 +168,7 @@ impl Gateways {
                 .credentials
                 .client_config(PeerPolicy::only(gateway.identity.clone()), &[b"h2"])
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-            let (tls, peer) = identity::connect_tls(config, ReadAhead::new(stream), timeout)
+            let (tls, peer) = renewal::connect_tls(&self.credentials, config, ReadAhead::new(stream), timeout)
                 .await
                 .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
             let (view, address) = (Arc::clone(&self.view), gateway.hbone_address);
