@@ -89,7 +89,7 @@ fuzz_target!(|text: &str| {
     }
     if let (Ok(method), Ok(target)) = (method.parse::<http::Method>(), path.parse::<http::Uri>()) {
         let version = if sni.is_empty() { http::Version::HTTP_11 } else { http::Version::HTTP_2 };
-        let rules = mesh::request::HeadRules { max_headers: mesh::request::HEADERS_MAX, paths: Base, connect: true };
+        let rules = mesh::request::HeadRules { connect: true, ..mesh::request::HeadRules::for_clients(Base) };
         let head = mesh::request::RequestHead { method: &method, target: &target, version, headers: &headers, rules };
         if let Ok(admitted) = mesh::request::admit_request(&head) {
             // What is let through says once where it goes and where it ends, and hides nothing that others rely on.

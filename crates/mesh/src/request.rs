@@ -37,8 +37,8 @@ pub use facts::{Claims, ConnectionFacts, HttpRequest};
 pub use format::{FormatFacts, render_format, rfc3339, rfc3339_ascii, unsupported_operators};
 pub use hash::{HashMember, HashRing};
 pub use head::{
-    AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEADERS_MAX, RequestHead, TARGET_MAX,
-    admit_request, checked_authority, is_tunnel_response, needs_default_host,
+    AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEAD_MAX, MESH_HEADERS_MAX, RequestHead,
+    TARGET_MAX, admit_request, checked_authority, is_tunnel_response, needs_default_host,
 };
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PREMATURE_RESET_WINDOW, has_too_many_premature_resets};

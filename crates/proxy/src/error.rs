@@ -2,7 +2,7 @@
 
 use http::{HeaderMap, StatusCode};
 use mesh::model::Denial;
-use mesh::request::Failure;
+use mesh::request::{Failure, HEAD_MAX, HEADERS_MAX};
 
 use crate::http::body::chain;
 use crate::http::headers::DENIAL;
@@ -175,8 +175,20 @@ impl UpstreamError {
         Self { failure: Failure::PathDown, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
     }
 
+    /// The head of a server's response exceeds the limits.
+    pub(crate) fn response_head_too_large(peer: impl std::fmt::Display) -> Self {
+        let message = format!(
+            "the response headers of {peer} exceed {} KiB or {HEADERS_MAX} fields; hint: send large values in the body",
+            HEAD_MAX / 1024
+        );
+        Self { failure: Failure::Broken, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
+    }
+
     /// An error of an HTTP/1 client after it took the request. `unsent` when hyper returned the request.
     pub fn from_hyper(error: &hyper::Error, unsent: bool, peer: impl std::fmt::Display) -> Self {
+        if error.is_parse_too_large() {
+            return Self::response_head_too_large(peer);
+        }
         let failure = if unsent { Failure::Refused } else { Failure::Broken };
         let message = format!("{peer} failed: {}", chain(error));
         Self { failure, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }

@@ -64,9 +64,8 @@ impl Edge {
         let policy = &workload.config.inbound;
         headers::default_host(&mut request, || connection.dialled_host());
         // Before any header is trusted or added: `connection` must not name headers that the gateway sets.
-        let most_headers =
-            if connection.peer.is_some() { mesh::request::MESH_HEADERS_MAX } else { mesh::request::HEADERS_MAX };
-        let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: false };
+        let rules = if connection.peer.is_some() { HeadRules::for_proxies } else { HeadRules::for_clients };
+        let rules = rules(view.paths());
         let authority = match headers::admit(&mut request, rules) {
             Ok(authority) => authority.to_string(),
             Err(refusal) => {

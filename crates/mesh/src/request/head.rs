@@ -16,9 +16,10 @@ use crate::request::{ENVOY_HEADER_PREFIX, normalize_path};
 pub const HEADERS_MAX: usize = 100;
 /// The same between proxies of the mesh, which add a few of their own.
 pub const MESH_HEADERS_MAX: usize = 128;
-/// Maximum size of a head in bytes. It is the limit of the HTTP/1.1 parser, which exceeds it by what is in its buffer, and of
-/// the fields of an admitted request.
+/// Maximum size in bytes of a head as applications send it: the limit of the HTTP/1.1 parser, and of the header fields.
 pub const HEAD_MAX: usize = 64 * 1024;
+/// Maximum size in bytes of a head between proxies of the mesh. It leaves room for the fields that proxies and rules add.
+pub const MESH_HEAD_MAX: usize = 2 * HEAD_MAX;
 /// Maximum length of a request's target in bytes.
 pub const TARGET_MAX: usize = 32 * 1024;
 
@@ -42,10 +43,24 @@ pub struct RequestHead<'a> {
 pub struct HeadRules {
     /// Maximum of header fields; [`HEADERS_MAX`] or [`MESH_HEADERS_MAX`].
     pub max_headers: usize,
+    /// Maximum size of the names and values in bytes; [`HEAD_MAX`] or [`MESH_HEAD_MAX`].
+    pub max_bytes: usize,
     /// How paths are normalized.
     pub paths: PathNormalization,
     /// Whether the server may be a forward proxy, so that a CONNECT of HTTP/1 is for it to answer.
     pub connect: bool,
+}
+
+impl HeadRules {
+    /// For requests of applications and of clients outside the mesh.
+    pub fn for_clients(paths: PathNormalization) -> Self {
+        Self { max_headers: HEADERS_MAX, max_bytes: HEAD_MAX, paths, connect: false }
+    }
+
+    /// For requests that a proxy of the mesh has already admitted and edited.
+    pub fn for_proxies(paths: PathNormalization) -> Self {
+        Self { max_headers: MESH_HEADERS_MAX, max_bytes: MESH_HEAD_MAX, paths, connect: false }
+    }
 }
 
 /// What to forward instead of the original head.
@@ -116,7 +131,7 @@ refusals! {
     Expectation => EXPECTATION_FAILED, "expectation";
     /// Too many header fields.
     TooManyHeaders => REQUEST_HEADER_FIELDS_TOO_LARGE, "too-many-headers";
-    /// The head is larger than [`HEAD_MAX`].
+    /// The head is larger than [`HeadRules::max_bytes`].
     TooLarge => REQUEST_HEADER_FIELDS_TOO_LARGE, "head-too-large";
 }
 
@@ -140,7 +155,7 @@ pub fn admit_request(head: &RequestHead<'_>) -> Result<AdmittedRequest, HeadRefu
     }
     check_target(head)?;
     let fields = head.headers.iter().map(|(name, value)| name.as_str().len() + value.len());
-    if fields.sum::<usize>() > HEAD_MAX {
+    if fields.sum::<usize>() > head.rules.max_bytes {
         return Err(HeadRefusal::TooLarge);
     }
     let authority = authority(head)?;

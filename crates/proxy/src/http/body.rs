@@ -38,6 +38,9 @@ pub enum BodyError {
     /// It is larger than a policy allows.
     #[error("the body exceeds the size limit")]
     TooLarge,
+    /// Its trailers are larger than a head may be.
+    #[error("the trailers exceed 64 KiB; hint: send large values in the body")]
+    TrailersTooLarge,
     /// It is not in the encoding that its head names.
     #[error("the body is not valid base64")]
     Base64,

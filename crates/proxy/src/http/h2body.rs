@@ -8,12 +8,13 @@ use std::task::{Context, Poll, Waker, ready};
 use bytes::Bytes;
 use h2::client::SendRequest;
 use h2::{Reason, RecvStream, SendStream};
-use http::{HeaderMap, Method, Request, Response};
+use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::body::{Body, BodyError, CoalescingBody, chain};
+use crate::http::{head_size, reply};
 use crate::transport::hbone::Incoming;
 
 /// The first piece of a body is handed to h2 without waiting for the peer's window if it has at most so many bytes, so
@@ -60,6 +61,7 @@ impl HttpBody for H2Body {
         }
         let trailers = ready!(self.stream.poll_trailers(cx));
         Poll::Ready(match trailers {
+            Ok(Some(trailers)) if !head_size::may_enter(&trailers) => Some(Err(BodyError::TrailersTooLarge)),
             Ok(Some(mut trailers)) => {
                 crate::http::headers::clean_trailers(&mut trailers);
                 Some(Ok(Frame::trailers(trailers)))
@@ -120,12 +122,13 @@ pub(crate) async fn serve<F: Future<Output = Response<Body>>>(
 ) {
     let Incoming { request, body, mut respond, .. } = incoming;
     let body = H2Body::wrap(body, request.headers());
-    let (parts, body) = tokio::select! {
+    let response = tokio::select! {
         biased;
         // The peer reset the stream: cancel the request; its record says so.
         _ = poll_fn(|cx| respond.poll_reset(cx)) => return,
-        response = handle(request.map(|()| body)) => response.into_parts(),
+        response = handle(request.map(|()| body)) => response,
     };
+    let (parts, body) = within_size_limit(response).into_parts();
     let ended = body.is_end_stream();
     let stream = match respond.send_response(Response::from_parts(parts, ()), ended) {
         Ok(stream) if !ended => stream,
@@ -133,6 +136,15 @@ pub(crate) async fn serve<F: Future<Output = Response<Body>>>(
         _ => return,
     };
     send_body(stream, body).await;
+}
+
+/// Replaces a response whose head header rules have made too large.
+fn within_size_limit(response: Response<Body>) -> Response<Body> {
+    if head_size::may_send_response(response.headers()) {
+        return response;
+    }
+    let message = "the response headers exceed 128 KiB; hint: check the header rules of the route and the authorizer";
+    reply::text_or_grpc(StatusCode::SERVICE_UNAVAILABLE, message, reply::is_grpc(response.headers()))
 }
 
 async fn send_body(mut stream: SendStream<Bytes>, mut body: Body) {

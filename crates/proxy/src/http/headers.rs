@@ -314,11 +314,7 @@ mod tests {
     fn the_target_wins_and_headers_named_by_connection_are_gone() {
         let request = Request::get("http://b/x").header("host", "a").header("connection", "x-hop").header("x-hop", "1");
         let mut request = request.body(()).unwrap();
-        let rules = HeadRules {
-            max_headers: mesh::request::HEADERS_MAX,
-            paths: mesh::model::PathNormalization::Base,
-            connect: false,
-        };
+        let rules = HeadRules::for_clients(mesh::model::PathNormalization::Base);
         assert_eq!(admit(&mut request, rules).unwrap(), "b");
         assert_eq!(request.headers()["host"], "b");
         assert!(!request.headers().contains_key("x-hop"));
@@ -334,11 +330,7 @@ mod tests {
             ("*", "*"),
         ] {
             let mut request = Request::options(given).header("host", "b").body(()).unwrap();
-            let rules = HeadRules {
-                max_headers: mesh::request::HEADERS_MAX,
-                paths: mesh::model::PathNormalization::Base,
-                connect: false,
-            };
+            let rules = HeadRules::for_clients(mesh::model::PathNormalization::Base);
             admit(&mut request, rules).unwrap();
             assert_eq!(request.uri(), expected, "{given}");
         }

@@ -7,13 +7,12 @@ use std::task::{Context, Poll};
 use http::header::{CONNECTION, HeaderValue};
 use http::{Method, Request, Response, Uri};
 use hyper::body::Incoming;
-use hyper::client::conn::http1;
-use hyper_util::rt::TokioIo;
 use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadBuf};
 
 use crate::error::UpstreamError;
-use crate::http::body::{Body, chain};
+use crate::http::body::Body;
 use crate::http::framing;
+use crate::http::http1_client;
 use crate::http::target;
 use crate::io::stream::BoxedIo;
 
@@ -35,13 +34,7 @@ pub(crate) async fn send(
     *request.uri_mut() = Uri::from_static("/");
     let io: BoxedIo = Box::new(SkipWritten { inner, skip: request.method().as_str().len() + " /".len() });
     let broken = |error| UpstreamError::from_hyper(&error, false, upstream);
-    let (mut sender, connection) = http1::handshake(TokioIo::new(io)).await.map_err(broken)?;
-    let response = sender.send_request(request);
-    tokio::spawn(async move {
-        if let Err(error) = connection.with_upgrades().await {
-            tracing::debug!(error = chain(&error), "a connection to a server failed");
-        }
-    });
+    let response = http1_client::handshake(io).await.map_err(broken)?.send_request(request);
     framing::reframe_http1_response(response.await.map_err(broken)?, upstream)
 }
 

@@ -45,10 +45,9 @@ impl Engine {
         headers::default_host(&mut request, || {
             Some(SocketAddr::new(caller.destination_ip?, listener_port?).to_string())
         });
-        let most_headers =
-            if listener_port.is_some() { mesh::request::HEADERS_MAX } else { mesh::request::MESH_HEADERS_MAX };
         target::keep_absolute_form(&mut request);
-        let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: true };
+        let rules = if listener_port.is_some() { HeadRules::for_clients } else { HeadRules::for_proxies };
+        let rules = HeadRules { connect: true, ..rules(view.paths()) };
         let admitted = headers::admit(&mut request, rules);
         let mut record = Record::begin_request(Reporter::Destination, admitted.as_ref().map_or("", Authority::as_str));
         self.record_ends(&mut record, &ends, &view, caller);

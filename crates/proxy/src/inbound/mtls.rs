@@ -75,7 +75,7 @@ impl Engine {
             max_concurrent_streams: limits.max_concurrent_streams,
             stream_window: STREAM_WINDOW,
             connection_window: CONNECTION_WINDOW,
-            max_header_list: mesh::request::HTTP2_BOUNDS.header_list,
+            max_header_list: crate::http::head_size::SHARED_HEADER_LIST,
             listener: limits.listener,
             extended_connect: true,
             ..Settings::default()

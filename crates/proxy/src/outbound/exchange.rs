@@ -16,6 +16,7 @@ use super::context::IngressKind;
 use super::{Engine, TargetKey};
 use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay};
+use crate::http::head_size;
 use crate::http::headers;
 use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
@@ -218,6 +219,9 @@ impl Engine {
                 request.headers_mut().remove(headers::XFCC);
             }
             match self.direct.send(request, outgoing.authority, protocol, &target, view).await {
+                Ok((response, _)) if !head_size::may_enter(response.headers()) => {
+                    return Err(UpstreamError::response_head_too_large(address));
+                }
                 Ok((response, lease)) => {
                     let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
                     return Ok(Exchange { response, server: Arc::new(server), lease });

@@ -10,7 +10,7 @@ use http::uri::Authority;
 use http::{Method, Request, Response, request};
 use hyper::body::Incoming;
 use mesh::model::{Denial, View};
-use mesh::request::{Failure, HeadRules, InjectedFault, RouteDecision};
+use mesh::request::{Failure, HeadRefusal, HeadRules, InjectedFault, RouteDecision};
 
 use super::Outbound;
 use super::connect::{EarlyData, Established};
@@ -21,6 +21,7 @@ use super::forward::{ForwardError, ForwardedResponse, outcome_at_end, route_time
 use super::stream::authority_of;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
+use crate::http::head_size;
 use crate::http::headers;
 use crate::http::reply;
 use crate::http::target;
@@ -58,15 +59,12 @@ impl Outbound {
         mut request: Request<Body>,
         ingress: IngressKind,
     ) -> BoxFuture<'static, Response<Body>> {
-        let most_headers = if matches!(ingress, IngressKind::Gateway(_)) {
-            mesh::request::MESH_HEADERS_MAX
-        } else {
-            mesh::request::HEADERS_MAX
-        };
         let view = self.0.view();
         let dialled = ingress.original_destination();
         headers::default_host(&mut request, || dialled.map(|dialled| authority_of(&dialled.host, dialled.port)));
-        let rules = HeadRules { max_headers: most_headers, paths: view.paths(), connect: dialled.is_some() };
+        let rules =
+            if matches!(ingress, IngressKind::Gateway(_)) { HeadRules::for_proxies } else { HeadRules::for_clients };
+        let rules = HeadRules { connect: dialled.is_some(), ..rules(view.paths()) };
         let admitted = headers::admit(&mut request, rules);
         let mut record = Record::begin_request(Reporter::Source, admitted.as_ref().map_or("", Authority::as_str));
         record.set_request(&request);
@@ -118,6 +116,9 @@ impl Outbound {
             return local_reply(response, record, flag::NONE);
         }
         let authority = edits::edit(&decision, &answers, &mut head, authority, ingress.scheme());
+        if !head_size::may_send_request(&head, authority.as_str()) {
+            return refuse_edited_head(&head, record);
+        }
         if let Some(switch) = switch {
             // The request goes over an opaque flow, on which this header would not be trusted.
             head.headers.remove(headers::XFCC);
@@ -263,6 +264,18 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
             || error.denial.is_some_and(Denial::is_retriable);
     });
     local_reply(response, record, error.flag)
+}
+
+/// The local reply to a request whose head was within the limit until rules edited it.
+fn refuse_edited_head(head: &request::Parts, mut record: OpenRecord) -> Response<Body> {
+    let refusal = HeadRefusal::TooLarge;
+    record.update(|record| {
+        record.response_code_details = refusal.as_str().into();
+        record.error =
+            Some("the edited request headers are too large; hint: check the header rules of the route".into());
+    });
+    let response = reply::for_refused_head(refusal, head.version, reply::is_grpc(&head.headers));
+    local_reply(response, record, flag::DOWNSTREAM_PROTOCOL_ERROR)
 }
 
 /// Records a local reply.

@@ -18,6 +18,7 @@ use super::decide::{RouteQuery, facts};
 use super::exchange::OutgoingRequest;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TrackedBody};
+use crate::http::head_size;
 use crate::http::headers;
 use crate::io::stream::BoxFuture;
 use crate::transport::pool::origin::DialTarget;
@@ -88,6 +89,9 @@ impl Outbound {
         body: Body,
         authority: &Authority,
     ) -> Result<Response<Body>, UpstreamError> {
+        if !head_size::may_send_request(head, authority.as_str()) {
+            return Err(UpstreamError::connect(format!("the headers of the request to {authority} are too large")));
+        }
         let body = Replay::new(body);
         let idempotent = super::http::is_idempotent(&head.method);
         let (ingress, attempt) = (&IngressKind::ExplicitHost(None), AtomicU32::new(1));

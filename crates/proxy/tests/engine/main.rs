@@ -15,6 +15,8 @@ mod framing;
 #[cfg(test)]
 mod grpc;
 #[cfg(test)]
+mod head_limits;
+#[cfg(test)]
 mod high_latency;
 #[cfg(test)]
 mod http;

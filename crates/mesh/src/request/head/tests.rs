@@ -12,8 +12,7 @@ fn check(line: &str, fields: &[(&'static str, &str)]) -> String {
     for (name, value) in fields {
         headers.append(*name, HeaderValue::from_bytes(value.as_bytes()).unwrap());
     }
-    let rules =
-        HeadRules { max_headers: HEADERS_MAX, paths: PathNormalization::default(), connect: line.ends_with(" proxy") };
+    let rules = HeadRules { connect: line.ends_with(" proxy"), ..HeadRules::for_clients(PathNormalization::default()) };
     match admit_request(&RequestHead { method: &method, target: &target, version, headers: &headers, rules }) {
         Ok(admitted) => {
             let named: Vec<&str> = admitted.hop_by_hop_headers.iter().map(HeaderName::as_str).collect();

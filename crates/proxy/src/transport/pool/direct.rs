@@ -37,6 +37,8 @@ struct DirectKey {
     tls: Option<TlsKey>,
     /// With the PROXY protocol a connection serves only one source: the version, the source and what that dialled.
     proxy_protocol: Option<(u8, [Option<SocketAddr>; 2])>,
+    /// For HTTP/2 requests whose heads may make a server close the connection.
+    large_heads: bool,
 }
 
 /// The settings of TLS that the proxy originates.
@@ -159,8 +161,8 @@ impl DirectPool {
             let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
             HttpConnection::handshake(parts, &self.credentials).await
         };
-        let lease =
-            self.http2.get_with_policy(&key_of(target), Policy::SHARED.within(&target.policy.pool), dial).await?;
+        let key = DirectKey { large_heads: crate::http::head_size::is_large(&request), ..key_of(target) };
+        let lease = self.http2.get_with_policy(&key, Policy::SHARED.within(&target.policy.pool), dial).await?;
         let response = lease.send(request, &target.address).await?;
         Ok((response, ConnectionLease::Http2(lease)))
     }
@@ -209,6 +211,7 @@ fn key_of(target: &DialTarget<'_>) -> DirectKey {
         address: target.address,
         tls: is_originated.then(|| TlsKey { host: target.host.to_owned(), policy: Arc::clone(target.policy) }),
         proxy_protocol: target.policy.proxy_protocol.map(|version| (version, [target.source, target.dialled])),
+        large_heads: false,
     }
 }
 

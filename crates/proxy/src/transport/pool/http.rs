@@ -154,7 +154,7 @@ impl HttpConnection {
             .initial_connection_window_size(connection_window)
             .max_frame_size(max_frame)
             .initial_max_send_streams(INITIAL_STREAMS)
-            .max_header_list_size(64 * 1024)
+            .max_header_list_size(crate::http::head_size::SHARED_HEADER_LIST)
             .enable_push(false);
         let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, meter } = parts;
         let has_received = Arc::new(AtomicBool::new(false));

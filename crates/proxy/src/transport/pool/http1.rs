@@ -7,8 +7,7 @@ use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
 use http::{Request, Response};
-use hyper::client::conn::http1::{self, SendRequest};
-use hyper_util::rt::TokioIo;
+use hyper::client::conn::http1::SendRequest;
 use mesh::model::ConnectionPool;
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -16,7 +15,7 @@ use super::policy::idle_of;
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, chain};
 use crate::http::framing;
-use crate::io::stream::BoxedIo;
+use crate::http::http1_client;
 use crate::io::workers;
 
 /// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
@@ -145,14 +144,8 @@ async fn handshake<T>(
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let io: BoxedIo = Box::new(io.await?);
-    let (requests, connection) = http1::handshake(TokioIo::new(io))
+    let requests = http1_client::handshake(Box::new(io.await?))
         .await
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
-    tokio::spawn(async move {
-        if let Err(error) = connection.await {
-            tracing::debug!(error = chain(&error), "a connection to a server failed");
-        }
-    });
     Ok(Connection { requests, opened_at: Instant::now(), request_count: 0 })
 }

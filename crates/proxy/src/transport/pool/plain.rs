@@ -17,6 +17,7 @@ use super::http1::{Http1Lease, Http1Pool};
 use super::{Lease, Policy, Pool};
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body};
+use crate::http::head_size;
 use crate::http::headers;
 use crate::http::target;
 use crate::http::unpooled;
@@ -45,7 +46,8 @@ pub enum ConnectionLease {
 /// Connections in plain text.
 pub struct PlainPool {
     http1: Http1Pool<SocketAddr>,
-    http2: Pool<SocketAddr, HttpConnection>,
+    /// By address, and by whether the heads of its requests are large.
+    http2: Pool<(SocketAddr, bool), HttpConnection>,
     /// The defaults: the application has no limits for single connections.
     limits: ConnectionPool,
     credentials: Credentials,
@@ -86,8 +88,12 @@ impl PlainPool {
             }
             UpstreamProtocol::Http2 => {
                 headers::to_http2(&mut request, authority);
-                let lease = self.http2.get(&address, || self.dial(address)).await?;
-                Ok((lease.send(request, &address).await?, ConnectionLease::Http2(lease)))
+                let lease = self.http2.get(&(address, head_size::is_large(&request)), || self.dial(address)).await?;
+                let response = lease.send(request, &address).await?;
+                if !head_size::may_enter(response.headers()) {
+                    return Err(UpstreamError::response_head_too_large(address));
+                }
+                Ok((response, ConnectionLease::Http2(lease)))
             }
         }
     }
