@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::uri::Authority;
 use http::{HeaderName, HeaderValue, Request, Response, request};
-use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, TrafficPolicy, View};
+use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, Target};
 
 use super::attempt::{Attempts, SelectedTarget};
@@ -18,6 +18,7 @@ use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay};
 use crate::http::head_size;
 use crate::http::headers;
+use crate::http::reply;
 use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
 use crate::transport::pool::http::{ConnectionParts, HttpConnection, Pings};
@@ -201,7 +202,7 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<Exchange, UpstreamError> {
         let Origin { host, addresses, party } = origin;
-        let protocol = upstream_protocol(decision.protocol, &decision.policy, outgoing.head);
+        let protocol = upstream_protocol(decision, outgoing);
         let view = outgoing.view;
         let mut failed = None;
         for address in addresses {
@@ -333,20 +334,24 @@ pub(super) struct Origin<'a> {
     pub(super) party: Party,
 }
 
-/// The HTTP version for a server without a sidecar: from its policy, else from the declaration of its port, else the
-/// client's. With TLS that starts here, a port that declares nothing gets what the server negotiates: the client's HTTP/2 to
-/// this proxy says nothing about the server.
-pub(super) fn upstream_protocol(protocol: Protocol, policy: &TrafficPolicy, head: &request::Parts) -> UpstreamProtocol {
+/// The HTTP version for a server without a sidecar: from its policy, else from the declaration of its port. For a port that
+/// declares nothing, TLS that starts here negotiates it. Otherwise a sidecar uses the version that its workload chose for
+/// this server. The clients of a gateway negotiate with the gateway and know nothing about the server, so as in Istio it
+/// gets HTTP/1.1, except for gRPC, which needs HTTP/2.
+pub(super) fn upstream_protocol(decision: &RouteDecision, outgoing: &OutgoingRequest<'_>) -> UpstreamProtocol {
+    let (policy, head) = (&decision.policy, outgoing.head);
     let of_client =
         if head.version == http::Version::HTTP_2 { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
     if policy.pool.use_client_protocol {
         return of_client;
     }
-    match protocol {
+    let for_http =
+        if policy.pool.upgrade_to_http2 == Some(true) { UpstreamProtocol::Http2 } else { UpstreamProtocol::Http1 };
+    match decision.protocol {
         Protocol::Http2 | Protocol::Grpc => UpstreamProtocol::Http2,
-        Protocol::Http if policy.pool.upgrade_to_http2 == Some(true) => UpstreamProtocol::Http2,
-        Protocol::Http => UpstreamProtocol::Http1,
+        Protocol::Http => for_http,
         _ if matches!(policy.tls, mesh::model::ClientTls::Originate(_)) => UpstreamProtocol::Negotiated,
+        _ if matches!(outgoing.ingress, IngressKind::Gateway(_)) && !reply::is_grpc(&head.headers) => for_http,
         _ => of_client,
     }
 }

@@ -201,7 +201,7 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
     ) -> Result<(Exchange, Permit), UpstreamError> {
         let pool = &decision.policy.pool;
-        let protocol = upstream_protocol(decision.protocol, &decision.policy, outgoing.head);
+        let protocol = upstream_protocol(decision, outgoing);
         let destination = &attempts.destination;
         let exclusive = || is_exclusive(decision, protocol, destination.negotiated_http2());
         let mut permit =

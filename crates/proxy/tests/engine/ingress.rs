@@ -191,3 +191,23 @@ async fn at_an_unknown_address_a_request_is_routed_by_its_host() {
     let records = client.records.lock().unwrap();
     assert!(records[0].mutual_tls && !records[2].mutual_tls);
 }
+
+#[tokio::test]
+async fn a_gateway_speaks_http1_to_a_port_without_a_protocol_unless_told_otherwise() {
+    let (world, app) = (World::new(), http_app("legacy").await);
+    let view = ViewBuilder::cluster("east").endpoints("reviews", Protocol::Auto, &[app.ip()], app.port(), None);
+    let cases = [
+        (ConnectionPool::default(), "text/html", "HTTP/1.1"),
+        (ConnectionPool::default(), "application/grpc", "HTTP/2.0"),
+        (ConnectionPool { use_client_protocol: true, ..ConnectionPool::default() }, "text/html", "HTTP/2.0"),
+        (ConnectionPool { upgrade_to_http2: Some(true), ..ConnectionPool::default() }, "text/html", "HTTP/2.0"),
+    ];
+    for (pool, content_type, expected) in cases {
+        let view = with_policy(view.clone(), TrafficPolicy { pool, ..TrafficPolicy::default() });
+        let gateway = Client::start_with_view(world.credentials("east", &id("east", "edge")), edge(view, rule()));
+        let request = Request::get("https://shop.example/").version(http::Version::HTTP_2);
+        let request = request.header("content-type", content_type).body(body::empty()).unwrap();
+        let seen = json(&whole(gateway.outbound.gateway_request(request, ingress()).await).await);
+        assert_eq!(seen["version"], expected, "{content_type}");
+    }
+}
