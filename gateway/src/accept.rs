@@ -42,7 +42,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
             Ok((stream, source)) => (stream, SocketAddr::new(source.ip().to_canonical(), source.port())),
             Err(error) => {
                 // Such as too many open files: it is transient, and until then accepting in a loop would spin.
-                tracing::warn!(listener = spec.name, %error, "connection not accepted");
+                telemetry::warn_accept_failed(spec.name, &error);
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
             }

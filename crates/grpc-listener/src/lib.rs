@@ -103,7 +103,7 @@ async fn accept_all(
         let (tcp, client) = match listener.accept().await {
             Ok(connection) => connection,
             Err(error) => {
-                tracing::warn!(listener = config.name, %error, "a connection cannot be accepted");
+                telemetry::warn_accept_failed(config.name, &error);
                 tokio::time::sleep(ACCEPT_PAUSE).await;
                 continue;
             }

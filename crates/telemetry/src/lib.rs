@@ -12,6 +12,7 @@
 //!
 //! Start reading at [`Shutdown`], which a binary passes to everything it starts, then [`Admin`].
 
+mod accept_errors;
 mod access_log;
 mod admin;
 mod bind_retry;
@@ -27,6 +28,7 @@ mod shed;
 mod shutdown;
 mod workers;
 
+pub use accept_errors::warn_accept_failed;
 pub use access_log::AccessLog;
 pub use admin::{Admin, AdminError, Query};
 pub use bind_retry::{BIND_RETRY_TIMEOUT, bind_with_retry};

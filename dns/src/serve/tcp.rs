@@ -57,7 +57,7 @@ pub(super) async fn listen(
             Ok(accepted) => accepted,
             Err(error) => {
                 // Usually file descriptors are exhausted; they become free when other connections close.
-                tracing::warn!(%error, "cannot accept a connection");
+                telemetry::warn_accept_failed("dns", &error);
                 tokio::time::sleep(Duration::from_millis(50)).await;
                 continue;
             }

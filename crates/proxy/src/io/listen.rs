@@ -215,7 +215,7 @@ where
                 }
                 Ok(None) => {}
                 Err(error) => {
-                    tracing::warn!(%error, "cannot accept a connection");
+                    telemetry::warn_accept_failed(limits.listener, &error);
                     // Out of file descriptors: give connections time to end instead of spinning.
                     tokio::time::sleep(Duration::from_millis(20)).await;
                 }
