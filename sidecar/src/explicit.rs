@@ -5,7 +5,6 @@
 use std::net::{IpAddr, SocketAddr};
 
 use http::{Method, Request, Response, StatusCode, Version};
-use hyper::body::Incoming;
 use proxy::http::body::{self, Body};
 use proxy::http::reply;
 use proxy::http::serve::{Handler, serve, upgraded_stream};
@@ -86,7 +85,7 @@ impl ExplicitProxy {
         }
     }
 
-    fn request(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+    fn request(&self, request: Request<Body>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
         let response = if request.version() == Version::HTTP_2 {
             // HTTP/2 always names a host, also in a request for this listener itself, which would be forwarded in a loop.
             reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: send HTTP/2 through CONNECT")
@@ -102,7 +101,7 @@ impl ExplicitProxy {
     }
 
     /// Responds at once, except to a probe; whether the server can be reached shows in the flow.
-    fn connect(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+    fn connect(&self, request: Request<Body>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
         let authority = request.uri().authority();
         let named = authority.and_then(|authority| mesh::request::checked_authority(authority.clone()).ok());
         let Some((host, port)) = named.and_then(|named| Some((named.host().to_owned(), named.port_u16()?))) else {

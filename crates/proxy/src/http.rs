@@ -7,6 +7,7 @@ pub(crate) mod h2body;
 pub(crate) mod head_size;
 pub mod headers;
 pub(crate) mod http1_client;
+pub(crate) mod interim;
 pub mod reply;
 pub mod serve;
 pub mod target;

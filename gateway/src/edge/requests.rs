@@ -33,7 +33,7 @@ impl Edge {
         let handle = serve::handler(move |request| {
             let (edge, connection) = (edge.clone(), connection.clone());
             async move {
-                let mut response = edge.handle_request(request.map(body::incoming), &connection).await;
+                let mut response = edge.handle_request(request, &connection).await;
                 if connection.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());

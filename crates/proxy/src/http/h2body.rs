@@ -1,12 +1,14 @@
-//! Requests and responses on streams of crate `h2`. The mTLS port is served by it so that resets of opaque flows stay
-//! resets; clients use it because hyper's would add a channel and a task to each request.
+//! Requests and responses on streams of crate `h2`. Listeners use it directly because hyper's server sends no interim
+//! responses and hides the resets of opaque flows; clients because hyper's would add a channel and a task to each request.
 
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::task::{Context, Poll, Waker, ready};
+use std::time::Duration;
 
 use bytes::Bytes;
 use h2::client::SendRequest;
+use h2::server::SendResponse;
 use h2::{Reason, RecvStream, SendStream};
 use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -14,6 +16,7 @@ use http_body_util::BodyExt;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::body::{Body, BodyError, CoalescingBody, chain};
+use crate::http::interim::{self, InterimRelay};
 use crate::http::{head_size, reply};
 use crate::transport::hbone::Incoming;
 
@@ -21,8 +24,12 @@ use crate::transport::hbone::Incoming;
 /// that it leaves together with the head.
 const SMALL: usize = 16 * 1024;
 
+/// Delay between a failure of a response's body and the reset of its stream. A reset discards the frames that h2 has not
+/// written yet, the head included, and h2 does not report when it has written them.
+const RESET_DELAY: Duration = Duration::from_millis(20);
+
 /// A body as it comes from the peer; flow control is released as it is read.
-struct H2Body {
+pub(crate) struct H2Body {
     stream: RecvStream,
     data_ended: bool,
     declared: Option<u64>,
@@ -30,7 +37,7 @@ struct H2Body {
 
 impl H2Body {
     /// Wraps what follows a head.
-    fn wrap(stream: RecvStream, headers: &HeaderMap) -> Body {
+    pub(crate) fn wrap(stream: RecvStream, headers: &HeaderMap) -> Body {
         if stream.is_end_stream() {
             return crate::http::body::empty();
         }
@@ -95,10 +102,14 @@ pub(crate) fn open(
         head.headers.entry(http::header::CONTENT_LENGTH).or_insert_with(|| length.into());
     }
     let ended = body.is_end_stream();
-    let (response, stream) = requests.send_request(Request::from_parts(head, ()), ended)?;
+    let (mut response, stream) = requests.send_request(Request::from_parts(head, ()), ended)?;
     let rest = (!ended).then_some((stream, body));
     Ok(async move {
         let upload = rest.and_then(|(stream, body)| start_upload(stream, body));
+        // The response reports a failure.
+        while let Some(Ok(head)) = poll_fn(|cx| response.poll_informational(cx)).await {
+            interim::forward(head);
+        }
         let (head, stream) = response.await?.into_parts();
         if let Some(upload) = upload {
             upload.detach();
@@ -110,7 +121,7 @@ pub(crate) fn open(
 
 /// Sends what there is of a body, which is mostly all of it; a task sends the rest.
 fn start_upload(stream: SendStream<Bytes>, body: Body) -> Option<AbortOnDropHandle<()>> {
-    let mut upload = Box::pin(send_body(stream, body));
+    let mut upload = Box::pin(send_body(stream, body, Duration::ZERO));
     let is_sent = upload.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready();
     (!is_sent).then(|| AbortOnDropHandle::new(tokio::spawn(upload)))
 }
@@ -122,20 +133,45 @@ pub(crate) async fn serve<F: Future<Output = Response<Body>>>(
 ) {
     let Incoming { request, body, mut respond, .. } = incoming;
     let body = H2Body::wrap(body, request.headers());
-    let response = tokio::select! {
-        biased;
-        // The peer reset the stream: cancel the request; its record says so.
-        _ = poll_fn(|cx| respond.poll_reset(cx)) => return,
-        response = handle(request.map(|()| body)) => response,
-    };
-    let (parts, body) = within_size_limit(response).into_parts();
+    let request = request.map(|()| body);
+    let relay = InterimRelay::of(&request);
+    let Some(response) = await_response(&mut respond, relay, std::pin::pin!(handle(request))).await else { return };
+    if let Some((stream, body)) = send_head(&mut respond, response) {
+        send_response_body(stream, body).await;
+    }
+}
+
+/// Waits for the response of a handler and sends the interim responses before it. `None`: the peer reset the stream.
+pub(crate) fn await_response<F: Future<Output = Response<Body>> + ?Sized>(
+    respond: &mut SendResponse<Bytes>,
+    mut relay: InterimRelay,
+    mut handler: Pin<&mut F>,
+) -> impl Future<Output = Option<Response<Body>>> {
+    poll_fn(move |cx| {
+        if respond.poll_reset(cx).is_ready() {
+            return Poll::Ready(None);
+        }
+        // Fails only when the peer is gone.
+        relay.poll_response(cx, handler.as_mut(), |head| drop(respond.send_informational(head))).map(Some)
+    })
+}
+
+/// Sends the head of a response. `None`: it has no body, or the peer went away.
+pub(crate) fn send_head(
+    respond: &mut SendResponse<Bytes>,
+    response: Response<Body>,
+) -> Option<(SendStream<Bytes>, Body)> {
+    let (mut head, body) = within_size_limit(response).into_parts();
+    // A rule may have added one, and h2 rejects them.
+    crate::http::headers::strip_hop_by_hop(&mut head.headers);
     let ended = body.is_end_stream();
-    let stream = match respond.send_response(Response::from_parts(parts, ()), ended) {
-        Ok(stream) if !ended => stream,
-        // Either it is over, or the peer went away.
-        _ => return,
-    };
-    send_body(stream, body).await;
+    let stream = respond.send_response(Response::from_parts(head, ()), ended).ok()?;
+    (!ended).then_some((stream, body))
+}
+
+/// Sends the body of a response. If the body breaks off, the peer gets what came before and then a reset.
+pub(crate) fn send_response_body(stream: SendStream<Bytes>, body: Body) -> impl Future<Output = ()> {
+    send_body(stream, body, RESET_DELAY)
 }
 
 /// Replaces a response whose head header rules have made too large.
@@ -147,7 +183,7 @@ fn within_size_limit(response: Response<Body>) -> Response<Body> {
     reply::text_or_grpc(StatusCode::SERVICE_UNAVAILABLE, message, reply::is_grpc(response.headers()))
 }
 
-async fn send_body(mut stream: SendStream<Bytes>, mut body: Body) {
+async fn send_body(mut stream: SendStream<Bytes>, mut body: Body, reset_delay: Duration) {
     let mut is_first = true;
     loop {
         let frame = tokio::select! {
@@ -162,6 +198,10 @@ async fn send_body(mut stream: SendStream<Bytes>, mut body: Body) {
             }
             Some(Err(error)) => {
                 tracing::debug!(error = chain(&error), "a body broke off");
+                drop(body);
+                if !reset_delay.is_zero() {
+                    Box::pin(tokio::time::sleep(reset_delay)).await;
+                }
                 stream.send_reset(if is_cancellation(&error) { Reason::CANCEL } else { Reason::INTERNAL_ERROR });
                 return;
             }

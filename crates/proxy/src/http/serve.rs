@@ -2,42 +2,27 @@
 
 mod activity;
 mod client_stream;
+mod handler;
+mod http1;
+mod http2;
+mod outbox;
 mod parse_error;
 
-use std::convert::Infallible;
+use std::io;
+use std::pin::pin;
 
-use hyper::body::Incoming;
-use hyper::service::service_fn;
-use hyper::{Request, Response};
-use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
-use hyper_util::server::conn::auto;
-use mesh::request::HTTP2_BOUNDS;
 use telemetry::record_shed_connection;
 
-use crate::http::body::{Body, chain};
-use crate::io::detect::Rewind;
+use crate::http::body::chain;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::io::when_woken::when_woken;
 use activity::Activity;
-use client_stream::{ClientStream, RawTargets, SlowHead};
+use client_stream::{ClientStream, SlowHead};
+pub use handler::{Handler, handler};
+pub use http1::upgraded_stream;
+pub use http2::{CONNECTION_WINDOW, STREAM_WINDOW};
 pub use parse_error::Http1ParseError;
-
-/// Bytes that a peer may send on one HTTP/2 stream before they are read.
-pub const STREAM_WINDOW: u32 = 256 * 1024;
-/// The same for a whole HTTP/2 connection; bounds its memory, and keeps a few slow readers from blocking the others.
-pub const CONNECTION_WINDOW: u32 = 4 * 1024 * 1024;
-
-/// Answers the requests of one connection.
-pub type Handler = Box<dyn Fn(Request<Incoming>) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
-
-/// The handler of a function whose futures are not boxed yet.
-pub fn handler<F>(handle: impl Fn(Request<Incoming>) -> F + Send + Sync + 'static) -> Handler
-where
-    F: Future<Output = Response<Body>> + Send + 'static,
-{
-    Box::new(move |request| Box::pin(handle(request)))
-}
 
 /// Serves HTTP/1.1 and HTTP/2 with prior knowledge, detected by the first bytes, until the client closes or the last
 /// request after draining is answered. A connection without requests is closed after the idle timeout. `Some`: it ended
@@ -57,23 +42,8 @@ async fn serve_connection(
     life: &Lifecycle,
     handle: Handler,
 ) -> Option<Http1ParseError> {
-    let mut builder = auto::Builder::new(TokioExecutor::new());
-    // hyper's timeout for heads also runs between requests, so `ClientStream` has its own.
-    builder.http1().header_read_timeout(None).max_buf_size(mesh::request::HEAD_MAX);
-    builder
-        .http2()
-        .timer(TokioTimer::new())
-        .max_header_list_size(HTTP2_BOUNDS.header_list)
-        .max_concurrent_streams(limits.max_concurrent_streams)
-        .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)
-        .max_local_error_reset_streams(HTTP2_BOUNDS.local_error_resets)
-        .max_send_buf_size(HTTP2_BOUNDS.send_buffer)
-        .keep_alive_interval(HTTP2_BOUNDS.keep_alive)
-        .keep_alive_timeout(HTTP2_BOUNDS.keep_alive_timeout)
-        .initial_stream_window_size(STREAM_WINDOW)
-        .initial_connection_window_size(CONNECTION_WINDOW);
-    let (activity, raw_targets) = (Activity::new(), RawTargets::default());
-    let io = ClientStream::new(io, limits.header_timeout, activity.clone(), raw_targets.clone());
+    let activity = Activity::new();
+    let mut io = ClientStream::new(io, limits.header_timeout, activity.clone());
     let untimed = io.untimed.clone();
     let idle = async {
         // Where a slow head cannot be told from idling, the shorter time counts.
@@ -81,66 +51,55 @@ async fn serve_connection(
             activity.idle(limits.header_timeout).await;
         }
     };
-    let used = activity.clone();
-    let service = service_fn(move |mut request: Request<Incoming>| {
-        if let Some(raw) = raw_targets.pop() {
-            request.extensions_mut().insert(raw);
-        }
-        let active = used.begin();
-        let answer = handle(request);
-        async move {
-            let mut response = answer.await;
-            // The server's version is of its hop. From this one hyper derives the framing and keep-alive for any client.
-            *response.version_mut() = http::Version::HTTP_11;
-            Ok::<_, Infallible>(active.track_response(response))
-        }
-    });
-    let connection = builder.serve_connection_with_upgrades(TokioIo::new(io), service);
-    tokio::pin!(connection);
-    let result = tokio::select! {
-        result = connection.as_mut() => result,
-        _ = when_woken(life.draining.run_until_cancelled(idle)) => {
-            connection.as_mut().graceful_shutdown();
-            connection.await
-        }
-        () = when_woken(activity.reset_flood()) => {
-            record_shed_connection(limits.listener, "resets");
-            return None;
-        }
+    let mut drain = pin!(when_woken(life.draining.run_until_cancelled(idle)));
+    let detected = tokio::select! {
+        biased;
+        detected = io.detect_http2() => detected,
+        _ = &mut drain => return None,
     };
-    let error = result.err()?;
-    tracing::debug!(error = chain(error.as_ref()), "HTTP connection failed");
-    let Some(error) = error.downcast_ref::<hyper::Error>() else {
-        record_shed_connection(limits.listener, SLOW_HEAD);
-        return None;
+    let error = match detected {
+        Err(error) => ConnectionError::Detection(error),
+        Ok(false) => ConnectionError::Http1(Box::pin(http1::serve(io, activity.clone(), handle, drain)).await.err()?),
+        Ok(true) => tokio::select! {
+            served = Box::pin(http2::serve(io, limits, activity.clone(), handle, drain)) => {
+                ConnectionError::Http2(served.err()?)
+            }
+            () = when_woken(activity.reset_flood()) => ConnectionError::ResetFlood,
+        },
     };
-    if let Some(reason) = shed_reason(error) {
+    tracing::debug!(error = chain(&error), "HTTP connection failed");
+    if let Some(reason) = error.shed_reason() {
         record_shed_connection(limits.listener, reason);
     }
-    Http1ParseError::of(error)
+    let ConnectionError::Http1(error) = error else { return None };
+    Http1ParseError::of(&error)
 }
 
-/// The stream that [`serve`] was given, after an HTTP/1 upgrade or CONNECT on it; `None` if it was served by something else.
-pub fn upgraded_stream(upgraded: hyper::upgrade::Upgraded) -> Option<BoxedStream> {
-    let parts = auto::upgrade::downcast::<TokioIo<ClientStream<BoxedStream>>>(upgraded).ok()?;
-    let (unread, io) = parts.io.into_inner().into_parts();
-    Some(Rewind::boxed([parts.read_buf, unread].concat().into(), io))
+#[derive(Debug, thiserror::Error)]
+enum ConnectionError {
+    #[error(transparent)]
+    Detection(io::Error),
+    #[error(transparent)]
+    Http1(hyper::Error),
+    #[error(transparent)]
+    Http2(h2::Error),
+    #[error("the client resets too many requests")]
+    ResetFlood,
 }
 
-const SLOW_HEAD: &str = "slow-head";
-
-/// Why a connection was closed, as a reason for `telemetry::record_shed_connection`; `None`: it just ended.
-fn shed_reason(error: &hyper::Error) -> Option<&'static str> {
-    let ours = |error: &h2::Error| error.is_library() && !error.is_io();
-    let cause = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<h2::Error>());
-    let io = std::error::Error::source(error).and_then(|cause| cause.downcast_ref::<std::io::Error>()?.get_ref());
-    match error {
-        error if error.is_timeout() || io.is_some_and(|cause| cause.is::<SlowHead>()) => Some(SLOW_HEAD),
-        _ if cause.is_some_and(|cause| ours(cause) && cause.reason() == Some(h2::Reason::ENHANCE_YOUR_CALM)) => {
-            Some("resets")
+impl ConnectionError {
+    /// Why the connection was closed, as a reason for `telemetry::record_shed_connection`; `None`: it just ended.
+    fn shed_reason(&self) -> Option<&'static str> {
+        let slow_head = |error: &io::Error| error.get_ref()?.is::<SlowHead>().then_some("slow-head");
+        match self {
+            Self::Detection(error) => slow_head(error),
+            Self::Http1(error) => std::error::Error::source(error)
+                .and_then(|cause| slow_head(cause.downcast_ref()?))
+                .or_else(|| Http1ParseError::of(error).map(Http1ParseError::as_str)),
+            Self::Http2(error) if !error.is_library() || error.is_io() => None,
+            Self::Http2(error) if error.reason() != Some(h2::Reason::ENHANCE_YOUR_CALM) => Some("protocol"),
+            Self::Http2(_) | Self::ResetFlood => Some("resets"),
         }
-        _ if cause.is_some_and(ours) => Some("protocol"),
-        error => Http1ParseError::of(error).map(Http1ParseError::as_str),
     }
 }
 
@@ -148,13 +107,15 @@ fn shed_reason(error: &hyper::Error) -> Option<&'static str> {
 mod tests {
     use std::time::Duration;
 
+    use http::{Request, Response};
     use http_body_util::BodyExt;
     use hyper::client::conn::http2;
+    use hyper_util::rt::{TokioExecutor, TokioIo};
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::time::Instant;
 
     use super::*;
-    use crate::http::body;
+    use crate::http::body::{self, Body};
 
     #[tokio::test(start_paused = true)]
     async fn an_idle_connection_is_closed_and_one_with_a_slow_response_is_not() {
@@ -201,11 +162,35 @@ mod tests {
         let _ = client.await;
     }
 
+    #[tokio::test(start_paused = true)]
+    async fn an_http2_client_that_does_not_answer_pings_is_disconnected() {
+        let (seconds, _) = served(&["PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"], false).await;
+        assert!((150..=210).contains(&seconds), "{seconds}");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_expectation_behind_a_pipelined_request_gets_no_automatic_continue() {
+        let (mut client, io) = tokio::io::duplex(64);
+        tokio::spawn(async move {
+            let handle = |request: Request<Body>| async move {
+                let _withheld = tokio::time::timeout(Duration::from_secs(1), request.into_body().collect()).await;
+                Response::new(body::full("x".repeat(1000)))
+            };
+            serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handler(handle)).await
+        });
+        let requests = "GET / HTTP/1.1\r\n\r\nPUT / HTTP/1.1\r\nexpect: 100-continue\r\ncontent-length: 1\r\n\r\n";
+        client.write_all(requests.as_bytes()).await.unwrap();
+        let mut responses = String::new();
+        client.read_to_string(&mut responses).await.unwrap();
+        let statuses: Vec<_> = responses.split("HTTP/1.1 ").filter_map(|response| response.get(..3)).collect();
+        assert_eq!(statuses, ["200", "200"]);
+    }
+
     /// For how many seconds a connection is served whose client sends these pieces, 4 s apart, and the responses.
     async fn served(pieces: &[&str], closes: bool) -> (u64, String) {
         let (mut client, io) = tokio::io::duplex(4096);
         let server = tokio::spawn(async move {
-            let handle = |request: Request<Incoming>| async move {
+            let handle = |request: Request<Body>| async move {
                 let millis = if request.uri() == "/slow" { 100_000 } else { 10 };
                 tokio::time::sleep(Duration::from_millis(millis)).await;
                 Response::new(body::full(crate::http::target::on_the_wire(&request)))
@@ -221,9 +206,9 @@ mod tests {
         if closes {
             client.shutdown().await.unwrap();
         }
-        let mut responses = String::new();
-        client.read_to_string(&mut responses).await.unwrap();
-        (server.await.unwrap(), responses)
+        let mut responses = Vec::new();
+        client.read_to_end(&mut responses).await.unwrap();
+        (server.await.unwrap(), String::from_utf8_lossy(&responses).into_owned())
     }
 
     #[tokio::test(start_paused = true)]

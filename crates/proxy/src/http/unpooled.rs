@@ -12,7 +12,7 @@ use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadBuf};
 use crate::error::UpstreamError;
 use crate::http::body::Body;
 use crate::http::framing;
-use crate::http::http1_client;
+use crate::http::http1_client::Http1Client;
 use crate::http::target;
 use crate::io::stream::BoxedIo;
 
@@ -33,9 +33,10 @@ pub(crate) async fn send(
     inner.write_all(&start).await.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     *request.uri_mut() = Uri::from_static("/");
     let io: BoxedIo = Box::new(SkipWritten { inner, skip: request.method().as_str().len() + " /".len() });
-    let broken = |error| UpstreamError::from_hyper(&error, false, upstream);
-    let response = http1_client::handshake(io).await.map_err(broken)?.send_request(request);
-    framing::reframe_http1_response(response.await.map_err(broken)?, upstream)
+    let broken = |error: &hyper::Error| UpstreamError::from_hyper(error, false, upstream);
+    let mut client = Http1Client::handshake(io).await.map_err(|error| broken(&error))?;
+    let response = client.send(request).await.map_err(|error| broken(error.error()))?;
+    framing::reframe_http1_response(response, upstream)
 }
 
 /// Drops the first bytes that are written.

@@ -13,7 +13,6 @@ use tokio::net::TcpStream;
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
-use crate::http::body;
 use crate::http::headers::DENIAL;
 use crate::http::serve;
 use crate::io::copy::copy_reporting;
@@ -226,9 +225,7 @@ impl Engine {
         let InboundConnection { caller, admitted, view, mut record } = connection;
         let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Requests);
         let (engine, number, client) = (self.clone(), admitted.port.number, caller.clone());
-        let handle = move |request: http::Request<hyper::body::Incoming>| {
-            engine.serve_request(request.map(body::incoming), &client, Some(number))
-        };
+        let handle = move |request| engine.serve_request(request, &client, Some(number));
         let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
         // New requests are denied meanwhile.
         let denied = async {

@@ -8,7 +8,6 @@ use std::time::Instant;
 
 use http::uri::Authority;
 use http::{Method, Request, Response, request};
-use hyper::body::Incoming;
 use mesh::model::{Denial, View};
 use mesh::request::{Failure, HeadRefusal, HeadRules, InjectedFault, RouteDecision};
 
@@ -43,8 +42,8 @@ struct AdmittedRequest {
 
 impl Outbound {
     /// Proxies one request with an explicit host, as clients of a forward proxy send them. Failures become responses.
-    pub fn request(&self, request: Request<Incoming>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
-        self.proxy_request(request.map(body::incoming), IngressKind::ExplicitHost(Some(source)))
+    pub fn request(&self, request: Request<Body>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+        self.proxy_request(request, IngressKind::ExplicitHost(Some(source)))
     }
 
     /// Proxies one request that arrived at a gateway. Failures become responses.

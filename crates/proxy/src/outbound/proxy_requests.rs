@@ -20,6 +20,7 @@ use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TrackedBody};
 use crate::http::head_size;
 use crate::http::headers;
+use crate::http::interim;
 use crate::io::stream::BoxFuture;
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::plain::UpstreamProtocol;
@@ -49,7 +50,7 @@ impl Outbound {
         port: u16,
         timeout: Duration,
     ) -> Result<Response<Body>, UpstreamError> {
-        let called = Box::pin(self.call_untimed(destination, request, port));
+        let called = Box::pin(interim::discard(self.call_untimed(destination, request, port)));
         tokio::time::timeout(timeout, called).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
     }
 
@@ -105,7 +106,8 @@ impl Outbound {
     /// The document at a URL, `http` or `https`.
     pub fn fetch<'a>(&'a self, url: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Bytes, UpstreamError>> {
         Box::pin(async move {
-            tokio::time::timeout(timeout, self.fetch_untimed(url)).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
+            let fetched = interim::discard(self.fetch_untimed(url));
+            tokio::time::timeout(timeout, fetched).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
         })
     }
 

@@ -5,8 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::Request;
-use hyper::body::Incoming;
 use mesh::model::View;
 use mesh::request::RouteDecision;
 
@@ -14,7 +12,6 @@ use super::connect::{Connected, EarlyData, Established};
 use super::context::{IngressKind, OriginalDestination, RequestContext};
 use super::{Engine, Outbound};
 use crate::error::{UpstreamError, flag};
-use crate::http::body;
 use crate::http::serve::{self, Http1ParseError};
 use crate::io::copy::{CopyOutcome, copy_reporting};
 use crate::io::detect::Rewind;
@@ -72,8 +69,7 @@ impl Outbound {
 
     pub(super) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
         let (outbound, of_requests) = (self.clone(), ingress.clone());
-        let handle =
-            move |request: Request<Incoming>| outbound.proxy_request(request.map(body::incoming), of_requests.clone());
+        let handle = move |request| outbound.proxy_request(request, of_requests.clone());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
         if let Some(why) = served.await {
             Box::pin(self.0.record_malformed_stream(&ingress, why)).await;

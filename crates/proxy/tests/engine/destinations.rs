@@ -62,7 +62,7 @@ async fn an_upgrade_goes_to_the_subset_of_its_rule() {
     let world = World::new();
     let mut servers = Vec::new();
     for version in ["v1", "v2"] {
-        let app = app_with(move |mut request: Request<hyper::body::Incoming>| async move {
+        let app = app_with(move |mut request: Request<body::Body>| async move {
             let upgraded = hyper::upgrade::on(&mut request);
             tokio::spawn(async move {
                 let mut io = hyper_util::rt::TokioIo::new(upgraded.await.unwrap());
@@ -202,7 +202,7 @@ async fn an_idle_flow_is_closed_after_its_idle_timeout() {
 #[tokio::test]
 async fn http2_streams_beyond_the_limit_get_connections_of_their_own() {
     let world = World::new();
-    let app = app_with(|request: Request<hyper::body::Incoming>| async move {
+    let app = app_with(|request: Request<body::Body>| async move {
         Response::new(body::full(format!("{:?}", request.version())))
     })
     .await;

@@ -29,6 +29,10 @@ mod inbound;
 #[cfg(test)]
 mod ingress;
 #[cfg(test)]
+mod interim;
+#[cfg(test)]
+mod odd_responses;
+#[cfg(test)]
 mod origin;
 #[cfg(test)]
 mod policy;

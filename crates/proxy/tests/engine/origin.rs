@@ -70,7 +70,7 @@ impl TlsApp {
                 tokio::spawn(async move {
                     let Ok(stream) = acceptor.accept(stream).await else { return };
                     counted.fetch_add(1, Ordering::SeqCst);
-                    let answer = move |request: Request<hyper::body::Incoming>| {
+                    let answer = move |request: Request<body::Body>| {
                         let open = open.clone();
                         requests.fetch_add(1, Ordering::SeqCst);
                         async move {

@@ -451,7 +451,7 @@ async fn a_header_value_hashes_to_one_endpoint() {
 #[tokio::test]
 async fn the_proxy_itself_calls_services_and_fetches_documents() {
     let world = World::new();
-    let app = app_with(|_: Request<hyper::body::Incoming>| async { Response::<Body>::new(body::full("{}")) }).await;
+    let app = app_with(|_: Request<Body>| async { Response::<Body>::new(body::full("{}")) }).await;
     let client = Client::start(&world, unmeshed(&[app]));
     let request = Request::get("http://reviews:9080/check").body(body::empty()).unwrap();
     let response = client.outbound.call(&destination("reviews"), request, Duration::from_secs(5)).await.unwrap();

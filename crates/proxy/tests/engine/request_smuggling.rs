@@ -252,7 +252,8 @@ fn targets() -> Vec<Case> {
         case(
             "100-continue",
             post("expect: 100-continue\r\ncontent-length: 5\r\n", "hello"),
-            &[100, 200, 200],
+            // This application reads the body without sending 100.
+            &[200, 200],
             &["POST /x a hello", "GET /next a"],
         ),
         case(

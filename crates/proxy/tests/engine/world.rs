@@ -421,7 +421,7 @@ pub(crate) async fn http_app(name: &'static str) -> SocketAddr {
 
 pub(crate) async fn app_with<H, F>(handle: H) -> SocketAddr
 where
-    H: Fn(Request<Incoming>) -> F + Clone + Send + Sync + 'static,
+    H: Fn(Request<Body>) -> F + Clone + Send + Sync + 'static,
     F: Future<Output = Response<Body>> + Send + 'static,
 {
     app_at(([127, 0, 0, 1], 0).into(), handle).await
@@ -429,7 +429,7 @@ where
 
 pub(crate) async fn app_at<H, F>(at: SocketAddr, handle: H) -> SocketAddr
 where
-    H: Fn(Request<Incoming>) -> F + Clone + Send + Sync + 'static,
+    H: Fn(Request<Body>) -> F + Clone + Send + Sync + 'static,
     F: Future<Output = Response<Body>> + Send + 'static,
 {
     let listener = TcpListener::bind(at).await.unwrap();
@@ -451,7 +451,7 @@ where
     at
 }
 
-pub(crate) fn answer(name: &str, request: Request<Incoming>) -> Response<Body> {
+pub(crate) fn answer(name: &str, request: Request<Body>) -> Response<Body> {
     if request.uri().path() == "/echo" {
         let trailers = async {
             let mut trailers = http::HeaderMap::new();
@@ -459,7 +459,7 @@ pub(crate) fn answer(name: &str, request: Request<Incoming>) -> Response<Body> {
             Some(Ok(trailers))
         };
         let grpc = request.headers().get("content-type").cloned();
-        let body = body::incoming(request.into_body()).with_trailers(trailers).boxed_unsync();
+        let body = request.into_body().with_trailers(trailers).boxed_unsync();
         let mut response = Response::new(body);
         if let Some(grpc) = grpc {
             response.headers_mut().insert("content-type", grpc);

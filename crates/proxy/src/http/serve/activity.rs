@@ -1,17 +1,10 @@
 //! When a connection was last used.
 
-use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll};
 use std::time::Duration;
 
-use bytes::Bytes;
-use http::Response;
-use http_body::{Body as HttpBody, Frame, SizeHint};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
-
-use crate::http::body::{Body, BodyError};
 
 /// The requests of one connection.
 #[derive(Debug, Clone)]
@@ -31,7 +24,7 @@ struct State {
     premature_resets: u64,
 }
 
-/// A request in flight.
+/// A request in flight, until its response has been forwarded.
 pub(super) struct ActiveRequest {
     activity: Activity,
     begun: Instant,
@@ -97,31 +90,8 @@ impl Drop for ActiveRequest {
 }
 
 impl ActiveRequest {
-    /// The request is in flight until the response has been forwarded.
-    pub(super) fn track_response(mut self, response: Response<Body>) -> Response<TrackedResponseBody> {
+    /// The response has started, so a reset is no longer premature.
+    pub(super) fn mark_answered(&mut self) {
         self.answered = true;
-        response.map(|inner| TrackedResponseBody { inner, _active: self })
-    }
-}
-
-pub(super) struct TrackedResponseBody {
-    inner: Body,
-    _active: ActiveRequest,
-}
-
-impl HttpBody for TrackedResponseBody {
-    type Data = Bytes;
-    type Error = BodyError;
-
-    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
-        Pin::new(&mut self.inner).poll_frame(cx)
-    }
-
-    fn is_end_stream(&self) -> bool {
-        self.inner.is_end_stream()
-    }
-
-    fn size_hint(&self) -> SizeHint {
-        self.inner.size_hint()
     }
 }

@@ -1,22 +1,22 @@
 //! A client's stream as the HTTP parser reads it: heads come in time, and their targets are URIs.
 
 use std::collections::VecDeque;
-use std::io;
+use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use mesh::request::{Http1Scanner, Scanned, TARGET_MAX, escape_target};
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
+use mesh::request::{HTTP2_PREFACE, Http1Scanner, Scanned, TARGET_MAX, escape_target};
+use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
+use super::outbox::Outbox;
 use crate::http::target::RawTarget;
 use crate::io::batch::Corked;
-use crate::io::delegate::delegate_async_write;
 
 /// How long a request goes on after its client has closed. A client that has left looks like one that closed only its sending
 /// side and still waits, as `printf … | nc` does.
@@ -49,7 +49,8 @@ pub(super) struct ClientStream<T> {
     partial_target: Vec<u8>,
     /// Scanned, and not yet read by the parser.
     unread: Bytes,
-    raw_targets: RawTargets,
+    pub(super) raw_targets: RawTargets,
+    pub(super) outbox: Outbox,
     activity: Activity,
     head_timeout: Duration,
     /// With the number of the head that it is for.
@@ -60,14 +61,15 @@ pub(super) struct ClientStream<T> {
 }
 
 impl<T> ClientStream<T> {
-    pub(super) fn new(inner: T, head_timeout: Duration, activity: Activity, raw_targets: RawTargets) -> Self {
-        let (scanner, partial_target, unread) = Default::default();
+    pub(super) fn new(inner: T, head_timeout: Duration, activity: Activity) -> Self {
+        let (scanner, partial_target, unread, raw_targets, outbox) = Default::default();
         Self {
             inner: Corked::open(inner),
             scanner,
             partial_target,
             unread,
             raw_targets,
+            outbox,
             activity,
             head_timeout,
             head_deadline: None,
@@ -141,6 +143,21 @@ impl<T> ClientStream<T> {
     }
 }
 
+impl<T: AsyncRead + AsyncWrite + Unpin> ClientStream<T> {
+    /// Waits until the first bytes show whether the client speaks HTTP/2. The parser reads them again.
+    pub(super) async fn detect_http2(&mut self) -> io::Result<bool> {
+        let mut first = Vec::with_capacity(HTTP2_PREFACE.len());
+        while first.len() < HTTP2_PREFACE.len() && HTTP2_PREFACE.starts_with(&first) {
+            if self.read_buf(&mut first).await? == 0 {
+                break;
+            }
+        }
+        first.extend_from_slice(&self.unread);
+        self.unread = first.into();
+        Ok(self.scanner.is_http2())
+    }
+}
+
 impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buf.filled().len();
@@ -163,4 +180,35 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
     }
 }
 
-delegate_async_write!(ClientStream);
+impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
+    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
+        match self.outbox.suppressed(buf) {
+            Some(count) => Poll::Ready(Ok(count)),
+            None => Pin::new(&mut self.inner).poll_write(cx, buf),
+        }
+    }
+
+    fn poll_write_vectored(
+        mut self: Pin<&mut Self>,
+        cx: &mut Context<'_>,
+        bufs: &[IoSlice<'_>],
+    ) -> Poll<io::Result<usize>> {
+        match bufs.iter().find(|buf| !buf.is_empty()).and_then(|first| self.outbox.suppressed(first)) {
+            Some(count) => Poll::Ready(Ok(count)),
+            None => Pin::new(&mut self.inner).poll_write_vectored(cx, bufs),
+        }
+    }
+
+    fn is_write_vectored(&self) -> bool {
+        self.inner.is_write_vectored()
+    }
+
+    fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        let Self { outbox, inner, .. } = self.get_mut();
+        outbox.poll_flush(cx, inner)
+    }
+
+    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        Pin::new(&mut self.inner).poll_shutdown(cx)
+    }
+}

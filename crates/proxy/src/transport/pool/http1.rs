@@ -7,7 +7,6 @@ use std::time::{Duration, Instant};
 
 use foldhash::fast::RandomState;
 use http::{Request, Response};
-use hyper::client::conn::http1::SendRequest;
 use mesh::model::ConnectionPool;
 use tokio::io::{AsyncRead, AsyncWrite};
 
@@ -15,7 +14,7 @@ use super::policy::idle_of;
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, chain};
 use crate::http::framing;
-use crate::http::http1_client;
+use crate::http::http1_client::Http1Client;
 use crate::io::workers;
 
 /// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
@@ -33,7 +32,7 @@ type Unused = Mutex<Vec<(Connection, Instant)>>;
 pub(super) struct Http1Pool<K>(Mutex<HashMap<(usize, K), Arc<Unused>, RandomState>>);
 
 struct Connection {
-    requests: SendRequest<Body>,
+    requests: Http1Client,
     opened_at: Instant,
     request_count: u32,
 }
@@ -94,7 +93,7 @@ impl<K: Eq + Hash> Http1Pool<K> {
                 }
             };
             connection.request_count += 1;
-            match connection.requests.try_send_request(request).await {
+            match connection.requests.send(request).await {
                 Ok(response) => {
                     let response = framing::reframe_http1_response(response, upstream)?.map(body::incoming);
                     let last = limits.max_requests_per_connection.is_some_and(|most| connection.request_count >= most);
@@ -144,7 +143,7 @@ async fn handshake<T>(
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let requests = http1_client::handshake(Box::new(io.await?))
+    let requests = Http1Client::handshake(Box::new(io.await?))
         .await
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     Ok(Connection { requests, opened_at: Instant::now(), request_count: 0 })

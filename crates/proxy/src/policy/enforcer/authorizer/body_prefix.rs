@@ -38,6 +38,7 @@ impl BodyPrefix {
         wanted: Option<ExternalAuthorizerBody>,
     ) -> Result<(Self, Body), BodyPrefixError> {
         let Some(wanted) = wanted else { return Ok((Self::default(), from)) };
+        crate::http::interim::request_body();
         let max = usize::try_from(wanted.max_bytes).unwrap_or(usize::MAX);
         let (mut read, mut trailers) = (BytesMut::new(), None);
         // One byte more than the maximum tells a body that is too long from one that just fits. Frames are merged: a

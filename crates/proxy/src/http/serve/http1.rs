@@ -1,0 +1,140 @@
+//! Serves a connection of HTTP/1.
+
+use std::convert::Infallible;
+use std::future::poll_fn;
+use std::pin::{Pin, pin};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::task::{Context, Poll, ready};
+
+use bytes::Bytes;
+use http::header::{CONNECTION, HeaderValue};
+use http::{Request, Response, StatusCode, Version};
+use http_body::{Body as HttpBody, Frame, SizeHint};
+use http_body_util::BodyExt;
+use hyper::body::Incoming;
+use hyper::server::conn::http1::Builder;
+use hyper::service::service_fn;
+use hyper_util::rt::TokioIo;
+
+use super::activity::{ActiveRequest, Activity};
+use super::client_stream::ClientStream;
+use super::handler::Handler;
+use super::outbox::Outbox;
+use crate::http::body::{self, Body, BodyError};
+use crate::http::interim::InterimRelay;
+use crate::io::detect::Rewind;
+use crate::io::stream::BoxedStream;
+
+/// Serves requests until the client closes, or until the request in flight is answered after `drain` has resolved.
+pub(super) async fn serve(
+    io: ClientStream<BoxedStream>,
+    activity: Activity,
+    handle: Handler,
+    drain: impl Future,
+) -> hyper::Result<()> {
+    let (raw_targets, outbox) = (io.raw_targets.clone(), io.outbox.clone());
+    let service = service_fn(move |mut request: Request<Incoming>| {
+        if let Some(raw) = raw_targets.pop() {
+            request.extensions_mut().insert(raw);
+        }
+        respond(request.map(body::incoming), &handle, activity.begin(), outbox.clone())
+    });
+    let mut builder = Builder::new();
+    // hyper's timeout for heads also runs between requests, so `ClientStream` has its own.
+    builder.header_read_timeout(None).max_buf_size(mesh::request::HEAD_MAX);
+    let mut connection = pin!(builder.serve_connection(TokioIo::new(io), service).with_upgrades());
+    tokio::select! {
+        result = connection.as_mut() => result,
+        _ = drain => {
+            connection.as_mut().graceful_shutdown();
+            connection.await
+        }
+    }
+}
+
+/// The stream that was served, after an upgrade or CONNECT on it; `None` if it was served by something else.
+pub fn upgraded_stream(upgraded: hyper::upgrade::Upgraded) -> Option<BoxedStream> {
+    let parts = upgraded.downcast::<TokioIo<ClientStream<BoxedStream>>>().ok()?;
+    let (unread, io) = parts.io.into_inner().into_parts();
+    Some(Rewind::boxed([parts.read_buf, unread].concat().into(), io))
+}
+
+/// Runs the handler of one request, and writes its interim responses.
+fn respond(
+    mut request: Request<Body>,
+    handle: &Handler,
+    mut active: ActiveRequest,
+    outbox: Outbox,
+) -> impl Future<Output = Result<Response<ResponseBody>, Infallible>> + use<> {
+    let mut relay = InterimRelay::of(&request);
+    let has_body_begun = relay.awaits_continue().then(|| watch_first_frame(request.body_mut()));
+    let mut handler = handle(request);
+    async move {
+        if relay.awaits_continue() {
+            // The server decides on the body. An earlier response may still be in hyper's buffer.
+            outbox.request_flush();
+            poll_fn(|_| outbox.poll_flushed()).await;
+            outbox.suppress_continue();
+        }
+        let mut response = poll_fn(|cx| relay.poll_response(cx, handler.as_mut(), |head| outbox.push(&head))).await;
+        poll_fn(|_| outbox.poll_flushed()).await;
+        let is_body_withheld = relay.awaits_continue() && has_body_begun.is_some_and(|it| !it.load(Ordering::Relaxed));
+        if is_body_withheld && response.status() != StatusCode::SWITCHING_PROTOCOLS {
+            // The client's next bytes could be the body or another request (RFC 9110 §10.1.1).
+            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        }
+        // The server's version is of its hop. From this one hyper derives the framing and keep-alive for any client.
+        *response.version_mut() = Version::HTTP_11;
+        active.mark_answered();
+        Ok(response.map(|inner| ResponseBody { inner, failure: None, outbox, _active: active }))
+    }
+}
+
+/// Returns a flag that is set when the first frame of the body has been read.
+fn watch_first_frame(body: &mut Body) -> Arc<AtomicBool> {
+    let has_begun = Arc::new(AtomicBool::new(false));
+    let noted = Arc::clone(&has_begun);
+    let note = move |frame| {
+        noted.store(true, Ordering::Relaxed);
+        frame
+    };
+    *body = std::mem::take(body).map_frame(note).boxed_unsync();
+    has_begun
+}
+
+/// Holds back the failure of a body until what came before it has been written. On a failure hyper closes the connection
+/// and discards its buffer, which may still contain the head.
+struct ResponseBody {
+    inner: Body,
+    failure: Option<BodyError>,
+    outbox: Outbox,
+    _active: ActiveRequest,
+}
+
+impl HttpBody for ResponseBody {
+    type Data = Bytes;
+    type Error = BodyError;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        if self.failure.is_none() {
+            match ready!(Pin::new(&mut self.inner).poll_frame(cx)) {
+                Some(Err(error)) => self.failure = Some(error),
+                frame => return Poll::Ready(frame),
+            }
+            self.outbox.request_flush();
+            // hyper does not flush after every poll of a body.
+            cx.waker().wake_by_ref();
+        }
+        ready!(self.outbox.poll_flushed());
+        Poll::Ready(self.failure.take().map(Err))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.failure.is_none() && self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}

@@ -1,0 +1,135 @@
+//! Serves a connection of HTTP/2 whose client is not a proxy of the mesh.
+
+use std::cell::RefCell;
+use std::pin::pin;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use bytes::Bytes;
+use h2::server::{Builder, SendResponse};
+use h2::{Ping, PingPong, RecvStream};
+use http::header::{CONTENT_LENGTH, DATE, HeaderValue};
+use http::{Request, Response};
+use http_body::Body as _;
+use mesh::request::HTTP2_BOUNDS;
+use tokio_util::io::InspectReader;
+
+use super::activity::{ActiveRequest, Activity};
+use super::client_stream::ClientStream;
+use super::handler::Handler;
+use crate::http::body::Body;
+use crate::http::h2body::{self, H2Body};
+use crate::http::interim::InterimRelay;
+use crate::io::listen::ListenerLimits;
+use crate::io::stream::BoxedStream;
+use crate::io::when_woken::when_woken;
+
+/// Bytes that a peer may send on one HTTP/2 stream before they are read.
+pub const STREAM_WINDOW: u32 = 256 * 1024;
+/// The same for a whole HTTP/2 connection; bounds its memory, and keeps a few slow readers from blocking the others.
+pub const CONNECTION_WINDOW: u32 = 4 * 1024 * 1024;
+
+fn builder(limits: &ListenerLimits) -> Builder {
+    let mut builder = Builder::new();
+    builder
+        .max_header_list_size(HTTP2_BOUNDS.header_list)
+        .max_concurrent_streams(limits.max_concurrent_streams)
+        .max_pending_accept_reset_streams(HTTP2_BOUNDS.pending_accept_resets)
+        .max_local_error_reset_streams(Some(HTTP2_BOUNDS.local_error_resets))
+        .max_send_buffer_size(HTTP2_BOUNDS.send_buffer)
+        .initial_window_size(STREAM_WINDOW)
+        .initial_connection_window_size(CONNECTION_WINDOW);
+    builder
+}
+
+/// Serves requests until the client closes, or until the last stream has ended after `drain` has resolved.
+pub(super) async fn serve(
+    io: ClientStream<BoxedStream>,
+    limits: &ListenerLimits,
+    activity: Activity,
+    handle: Handler,
+    drain: impl Future,
+) -> Result<(), h2::Error> {
+    let has_received = AtomicBool::new(false);
+    let io = InspectReader::new(io, |_: &[u8]| has_received.store(true, Ordering::Relaxed));
+    let mut connection = builder(limits).handshake::<_, Bytes>(io).await?;
+    let mut unresponsive = pin!(when_woken(until_unresponsive(connection.ping_pong(), &has_received)));
+    let (mut drain, mut is_draining) = (pin!(drain), false);
+    loop {
+        tokio::select! {
+            accepted = connection.accept() => {
+                let Some((request, respond)) = accepted.transpose()? else { return Ok(()) };
+                spawn_stream(request, respond, &handle, activity.begin());
+            }
+            _ = &mut drain, if !is_draining => {
+                is_draining = true;
+                connection.graceful_shutdown();
+            }
+            () = &mut unresponsive => {
+                tracing::debug!("an HTTP/2 client does not answer pings");
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Resolves when a client that has been silent does not answer a ping.
+async fn until_unresponsive(client: Option<PingPong>, has_received: &AtomicBool) {
+    let Some(mut client) = client else { return std::future::pending().await };
+    loop {
+        has_received.store(false, Ordering::Relaxed);
+        tokio::time::sleep(HTTP2_BOUNDS.keep_alive).await;
+        if !has_received.load(Ordering::Relaxed)
+            && tokio::time::timeout(HTTP2_BOUNDS.keep_alive_timeout, client.ping(Ping::opaque())).await.is_err()
+        {
+            return;
+        }
+    }
+}
+
+fn spawn_stream(
+    request: Request<RecvStream>,
+    mut respond: SendResponse<Bytes>,
+    handle: &Handler,
+    mut active: ActiveRequest,
+) {
+    let (head, received) = request.into_parts();
+    let body = H2Body::wrap(received, &head.headers);
+    let request = Request::from_parts(head, body);
+    let relay = InterimRelay::of(&request);
+    let mut handler = handle(request);
+    tokio::spawn(async move {
+        let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut()).await else { return };
+        drop(handler);
+        active.mark_answered();
+        complete_head(&mut response);
+        if let Some((stream, body)) = h2body::send_head(&mut respond, response) {
+            h2body::send_response_body(stream, body).await;
+        }
+    });
+}
+
+/// Adds `date` (RFC 9110 §6.6.1) and a known `content-length` where they are missing, as hyper does for HTTP/1.
+fn complete_head(response: &mut Response<Body>) {
+    if let Some(length) = response.body().size_hint().exact().filter(|_| !response.body().is_end_stream()) {
+        response.headers_mut().entry(CONTENT_LENGTH).or_insert_with(|| length.into());
+    }
+    response.headers_mut().entry(DATE).or_insert_with(date);
+}
+
+/// The current time as a field value, formatted once a second.
+fn date() -> HeaderValue {
+    thread_local! {
+        static LAST: RefCell<(u64, HeaderValue)> = const { RefCell::new((0, HeaderValue::from_static(""))) };
+    }
+    let now = SystemTime::now();
+    let second = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
+    LAST.with_borrow_mut(|last| {
+        if last.0 != second
+            && let Ok(value) = HeaderValue::try_from(httpdate::fmt_http_date(now))
+        {
+            *last = (second, value);
+        }
+        last.1.clone()
+    })
+}
