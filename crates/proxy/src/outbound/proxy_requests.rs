@@ -18,7 +18,9 @@ use super::decide::{RouteQuery, facts};
 use super::exchange::OutgoingRequest;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TrackedBody};
+use crate::http::head_size;
 use crate::http::headers;
+use crate::http::interim;
 use crate::io::stream::BoxFuture;
 use crate::transport::pool::origin::DialTarget;
 use crate::transport::pool::plain::UpstreamProtocol;
@@ -48,7 +50,7 @@ impl Outbound {
         port: u16,
         timeout: Duration,
     ) -> Result<Response<Body>, UpstreamError> {
-        let called = Box::pin(self.call_untimed(destination, request, port));
+        let called = Box::pin(interim::discard(self.call_untimed(destination, request, port)));
         tokio::time::timeout(timeout, called).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
     }
 
@@ -88,6 +90,9 @@ impl Outbound {
         body: Body,
         authority: &Authority,
     ) -> Result<Response<Body>, UpstreamError> {
+        if !head_size::may_send_request(head, authority.as_str()) {
+            return Err(UpstreamError::connect(format!("the headers of the request to {authority} are too large")));
+        }
         let body = Replay::new(body);
         let idempotent = super::http::is_idempotent(&head.method);
         let (ingress, attempt) = (&IngressKind::ExplicitHost(None), AtomicU32::new(1));
@@ -101,7 +106,8 @@ impl Outbound {
     /// The document at a URL, `http` or `https`.
     pub fn fetch<'a>(&'a self, url: &'a str, timeout: Duration) -> BoxFuture<'a, Result<Bytes, UpstreamError>> {
         Box::pin(async move {
-            tokio::time::timeout(timeout, self.fetch_untimed(url)).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
+            let fetched = interim::discard(self.fetch_untimed(url));
+            tokio::time::timeout(timeout, fetched).await.unwrap_or_else(|_| Err(timeout_error(timeout)))
         })
     }
 

@@ -15,6 +15,8 @@ mod framing;
 #[cfg(test)]
 mod grpc;
 #[cfg(test)]
+mod head_limits;
+#[cfg(test)]
 mod high_latency;
 #[cfg(test)]
 mod http;
@@ -26,6 +28,10 @@ mod idle;
 mod inbound;
 #[cfg(test)]
 mod ingress;
+#[cfg(test)]
+mod interim;
+#[cfg(test)]
+mod odd_responses;
 #[cfg(test)]
 mod origin;
 #[cfg(test)]

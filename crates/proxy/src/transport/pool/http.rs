@@ -141,7 +141,9 @@ impl HttpConnection {
         };
         let window = StreamWindow::new(stream_window);
         let mut builder = http2::client_builder(&window, max_frame);
-        builder.initial_max_send_streams(INITIAL_STREAMS).max_header_list_size(64 * 1024);
+        builder
+            .initial_max_send_streams(INITIAL_STREAMS)
+            .max_header_list_size(crate::http::head_size::SHARED_HEADER_LIST);
         let liveness = Liveness::new(pings, is_removed);
         let handshake = builder.handshake(Corked::new(PeerIo::boxed(Box::new(io), liveness.clone(), linger))).await;
         let (requests, mut connection) = handshake
