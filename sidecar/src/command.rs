@@ -6,6 +6,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
+use proxy::inbound::InterceptionMode;
 use sidecar::Config;
 use sidecar::capture::{self, Options, Setting};
 
@@ -68,6 +69,9 @@ pub(crate) struct CaptureArguments {
     /// As `capture.udp: true` in the file. Without `dns` there, queries to the system's name server are not captured.
     #[arg(long)]
     capture_udp: bool,
+    /// As `capture.interception_mode` in the file: REDIRECT or TPROXY.
+    #[arg(long, value_name = "MODE")]
+    interception_mode: Option<InterceptionMode>,
     /// Add the rule by which `capture wait` notices the ruleset.
     #[arg(long)]
     validation: bool,
@@ -94,6 +98,7 @@ impl CaptureArguments {
         if self.capture_udp {
             capture_udp(&mut config)?;
         }
+        set_interception_mode(&mut config, self.interception_mode)?;
         let Some(mut options) = config.capture_options() else {
             bail!(
                 "{} has no section `capture`\nhint: write `capture: {{}}`; its defaults are Istio's ports",
@@ -118,6 +123,9 @@ impl CaptureArguments {
                 "the sidecar's own connections would be captured too\nhint: leave out `capture.mark: 0`, or give --proxy-uid"
             );
         }
+        if options.client_addresses && options.mark == Some(capture::UDP_MARK) {
+            bail!("capture.mark: interceptionMode TPROXY uses the mark {}\nhint: choose another", capture::UDP_MARK);
+        }
         Ok(options)
     }
 }
@@ -131,6 +139,14 @@ pub(crate) fn capture_udp(config: &mut Config) -> anyhow::Result<()> {
         }
         Some(section) => section.udp = true,
     }
+    Ok(())
+}
+
+/// Applies the flag `--interception-mode` to the configuration.
+pub(crate) fn set_interception_mode(config: &mut Config, mode: Option<InterceptionMode>) -> anyhow::Result<()> {
+    let Some(mode) = mode else { return Ok(()) };
+    let missing = "--interception-mode needs a section `capture` in the file\nhint: write `capture: {}`";
+    config.capture.as_mut().context(missing)?.mode = mode;
     Ok(())
 }
 

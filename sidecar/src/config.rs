@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use mesh::model::Protocol;
-use proxy::inbound::AppPort;
+use proxy::inbound::{AppPort, InterceptionMode};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use settings::{ConfigError, InvalidField, address};
@@ -51,6 +51,8 @@ pub struct CaptureConfig {
     pub mark: Option<u32>,
     /// Whether datagrams of the application are captured too, to `outbound_port`.
     pub udp: bool,
+    /// Which address the application sees for its clients.
+    pub mode: InterceptionMode,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -89,12 +91,16 @@ struct RawCapture {
     #[schemars(range(min = 1))]
     inbound_port: u16,
     /// `SO_MARK` of the sidecar's own sockets, by which the kernel exempts them. 0: none; then the sidecar needs a user or
-    /// group of its own. With `udp` it cannot be 1338.
+    /// group of its own. With `udp` or `TPROXY` it cannot be 1338.
     #[serde(default = "default_mark")]
     mark: u32,
     /// Whether UDP of the application is captured too, to `outbound_port`.
     #[serde(default)]
     udp: bool,
+    /// The client address that the application sees. `REDIRECT`: 127.0.0.6 or `::6`. `TPROXY`: the real address of a client
+    /// in the local cluster.
+    #[serde(default = "default_mode")]
+    interception_mode: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -137,6 +143,10 @@ fn default_inbound() -> u16 {
 /// Istio's user id of the proxy, here as a mark.
 fn default_mark() -> u32 {
     1337
+}
+
+fn default_mode() -> String {
+    "REDIRECT".to_owned()
 }
 
 fn default_protocol() -> String {
@@ -210,6 +220,7 @@ impl Config {
             mark: capture.mark,
             own_ports: self.own_ports(),
             udp: capture.udp,
+            client_addresses: capture.mode == InterceptionMode::Tproxy,
             resolver: self.dns.map(|shim| shim.ip()),
             ..options
         })
@@ -259,8 +270,11 @@ fn check_capture(raw: &RawCapture) -> Result<CaptureConfig, InvalidField> {
         let hint = "leave it out, or write another number: datagrams on their way to the sidecar carry this one";
         return Err(InvalidField::new("capture.mark", format!("{UDP_MARK} is the mark of captured datagrams"), hint));
     }
+    let mode = raw.interception_mode.parse::<InterceptionMode>().map_err(|error| {
+        InvalidField::new("capture.interception_mode", error.to_string(), "leave it out, or write TPROXY")
+    })?;
     let (outbound_port, inbound_port) = (raw.outbound_port, raw.inbound_port);
-    Ok(CaptureConfig { outbound_port, inbound_port, mark: (raw.mark != 0).then_some(raw.mark), udp: raw.udp })
+    Ok(CaptureConfig { outbound_port, inbound_port, mark: (raw.mark != 0).then_some(raw.mark), udp: raw.udp, mode })
 }
 
 fn check_port(index: usize, raw: &RawPort) -> Result<AppPort, InvalidField> {
@@ -312,6 +326,7 @@ mod tests {
             ("[]", "capture: {}", "listen.outbound: its port is one of capture's"),
             ("[{number: 15008}]", "capture: {outbound_port: 16001}", "ports[0].number: it is a port of the sidecar"),
             ("[]", "capture: {ports: 1}", "ports"),
+            ("[]", "capture: {interception_mode: NONE}", "capture.interception_mode: invalid value \"NONE\""),
             ("[]", "capture: {outbound_port: 16001, udp: true, mark: 1338}", "capture.mark: 1338 is the mark of"),
         ];
         for (ports, rest, expected) in cases {
@@ -325,7 +340,13 @@ mod tests {
         let text = "credential: /c\ncache_dir: /d\nlisten: {mtls: '[::]:15008', admin: '[::]:15020'}\nbind: 10.0.0.9\n\
                     ports: [{number: 9080}]\ncapture: {}\n";
         let config = settings::parse(text, Path::new("sidecar.yaml"), Config::check).unwrap();
-        let capture = CaptureConfig { outbound_port: 15001, inbound_port: 15006, mark: Some(1337), udp: false };
+        let capture = CaptureConfig {
+            outbound_port: 15001,
+            inbound_port: 15006,
+            mark: Some(1337),
+            udp: false,
+            mode: InterceptionMode::Redirect,
+        };
         assert_eq!((config.capture, config.listen_outbound, config.ports[0].app), (Some(capture), None, None));
         let options = config.capture_options().unwrap();
         assert_eq!(options.own_ports, [15001, 15006, 15008, 15020, 15021].into());

@@ -28,6 +28,9 @@ struct Arguments {
     /// As `capture.udp: true` in the file, for one of the pods that share it.
     #[arg(long)]
     capture_udp: bool,
+    /// As `capture.interception_mode` in the file, for one of the pods that share it: REDIRECT or TPROXY.
+    #[arg(long, value_name = "MODE")]
+    interception_mode: Option<proxy::inbound::InterceptionMode>,
     /// The host of the agents, instead of the one in the credential file: those of a revision.
     #[arg(long, value_name = "HOST")]
     agent: Option<String>,
@@ -71,6 +74,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     if arguments.capture_udp {
         command::capture_udp(&mut config)?;
     }
+    command::set_interception_mode(&mut config, arguments.interception_mode)?;
     // For discovery, the admin port and the listeners; connections run on workers.
     let runtime =
         tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime cannot start")?;

@@ -10,7 +10,7 @@ use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
 use mesh::model::{NameError, ServiceName};
 use mesh::request::PortScope;
-use proxy::inbound::{Application, Inbound, InboundConfig};
+use proxy::inbound::{Application, Inbound, InboundConfig, InterceptionMode};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::io::workers::Workers;
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
@@ -65,6 +65,11 @@ pub enum RunError {
         /// The system's error.
         source: io::Error,
     },
+    /// The sidecar may not connect from the addresses of clients.
+    #[error(
+        "capture.interception_mode: the sidecar may not connect from the addresses of clients\nhint: TPROXY needs CAP_NET_RAW or CAP_NET_ADMIN"
+    )]
+    Transparent(#[source] io::Error),
     /// A listener cannot be bound.
     #[error("{what} cannot listen on {address}\nhint: is another process there, and is the address local?")]
     Bind {
@@ -96,6 +101,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let probes = Probes::from_environment().map_err(RunError::Probes)?;
     let listeners = bind(&config).await?;
     let dialer = dialer(&config)?;
+    if config.capture.is_some_and(|capture| capture.mode == InterceptionMode::Tproxy) {
+        Dialer::check_transparent().map_err(RunError::Transparent)?;
+    }
     let mut credential = Credential::load(&config.credential).map_err(RunError::Credential)?;
     if let Some(host) = &config.agent_host {
         for address in credential.ca_addresses.iter_mut().chain(&mut credential.discovery_addresses) {
@@ -132,7 +140,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         life: life.clone(),
         limits: ListenerLimits::default(),
         ports: config.ports.clone(),
-        application: config.capture.map(|_| application(&config)),
+        application: config.capture.map(|capture| application(&config, capture.mode)),
         policy_enforcer: PolicyEnforcer::new(outbound.clone()),
         dialer,
     });
@@ -167,9 +175,9 @@ fn dialer(config: &Config) -> Result<Dialer, RunError> {
     Ok(dialer)
 }
 
-fn application(config: &Config) -> Application {
+fn application(config: &Config, mode: InterceptionMode) -> Application {
     let explicit = config.listen_outbound.map(|address| address.port());
-    Application { address: config.bind, reserved: config.own_ports().into_iter().chain(explicit).collect() }
+    Application { address: config.bind, reserved: config.own_ports().into_iter().chain(explicit).collect(), mode }
 }
 
 /// Resolves hosts outside the mesh.

@@ -4,6 +4,8 @@
 
 #![expect(clippy::unwrap_used, reason = "tests")]
 
+#[path = "netns_capture/client_address.rs"]
+mod client_address;
 #[path = "netns_capture/ground.rs"]
 mod ground;
 #[path = "netns_capture/mesh.rs"]
@@ -15,8 +17,9 @@ use std::time::Duration;
 
 use ground::{TestHost, TestNetwork};
 use mesh::model::{MtlsMode, UnknownHosts};
-use mesh_of::{Client, Server};
+use mesh_of::{Client, Server, SidecarSetup};
 use pod::{Apps, Pod};
+use proxy::inbound::InterceptionMode;
 
 /// Both pods with sidecars, capture applied in both, and a host outside.
 struct World {
@@ -32,10 +35,15 @@ impl World {
     }
 
     fn with(mode: MtlsMode, unknown: UnknownHosts) -> Self {
+        Self::intercepting(InterceptionMode::Redirect, mode, unknown)
+    }
+
+    fn intercepting(interception: InterceptionMode, mode: MtlsMode, unknown: UnknownHosts) -> Self {
         let network = TestNetwork::new();
         let authority = mesh_of::Authority::new();
         let outside = Pod::apps_only(&network, TestHost::Outside, Apps::outside());
-        let server = Pod::with_sidecar(&network, TestHost::Server, Apps::server(), authority.pod(&Server { mode }));
+        let setup = SidecarSetup { interception, ..authority.pod(&Server { mode }) };
+        let server = Pod::with_sidecar(&network, TestHost::Server, Apps::server(), setup);
         let client = Pod::with_sidecar(&network, TestHost::Client, Apps::none(), authority.pod(&Client { unknown }));
         network.capture(TestHost::Client, "apply", &[]);
         network.capture(TestHost::Server, "apply", &[]);

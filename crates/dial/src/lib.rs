@@ -8,11 +8,15 @@
 //! **Invariant:** a socket has its mark before its first packet leaves. `clippy.toml` of the crates that run next to a
 //! workload forbids every other way to open one.
 
+mod source;
+
 use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket, lookup_host};
+
+pub use source::{PLACEHOLDER_V6, Source};
 
 /// Opens sockets, marked or not.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
@@ -36,10 +40,21 @@ impl Dialer {
         self.mark(&TcpSocket::new_v4()?)
     }
 
+    /// Whether the process may connect from a [`Source::Client`] (`CAP_NET_ADMIN` or `CAP_NET_RAW`).
+    pub fn check_transparent() -> io::Result<()> {
+        SockRef::from(&TcpSocket::new_v4()?).set_ip_transparent_v4(true)
+    }
+
     /// Connects to an address.
     pub async fn connect(&self, address: SocketAddr) -> io::Result<TcpStream> {
+        self.connect_from(Source::Default, address).await
+    }
+
+    /// Connects to an application, which sees `source` as its client.
+    pub async fn connect_from(&self, source: Source, address: SocketAddr) -> io::Result<TcpStream> {
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
         self.mark(&socket)?;
+        source.bind(&socket, address.ip())?;
         socket.connect(address).await
     }
 

@@ -149,13 +149,23 @@ pub(crate) fn hold_application(kind: SidecarKind, container: &mut Value) {
     }
 }
 
-/// Has UDP captured, too. The sidecar answers from the addresses and ports of others, which takes two capabilities.
-/// Kubernetes gives capabilities to root alone, so the kernel then knows the sidecar by its group, as in Istio's mode TPROXY.
+/// Has UDP captured, too.
 pub(crate) fn capture_udp(capture: &mut Value, sidecar: &mut Value) {
-    add_arguments(capture, &["--capture-udp", "--proxy-gid", &PROXY_USER.to_string()]);
+    add_arguments(capture, &["--capture-udp"]);
     add_arguments(sidecar, &["--capture-udp"]);
+}
+
+/// Has the sidecar connect to the application from the addresses of clients. The init container reads the annotation itself.
+pub(crate) fn use_client_addresses(sidecar: &mut Value) {
+    add_arguments(sidecar, &["--interception-mode", "TPROXY"]);
+}
+
+/// Lets the sidecar send from the addresses of others, and with `udp` also from their ports below 1024. Kubernetes gives
+/// capabilities to root alone, so the kernel then knows the sidecar by its group, as in Istio's mode TPROXY.
+pub(crate) fn allow_foreign_addresses(capture: &mut Value, sidecar: &mut Value, udp: bool) {
+    add_arguments(capture, &["--proxy-gid", &PROXY_USER.to_string()]);
     let security = &mut sidecar["securityContext"];
-    security["capabilities"]["add"] = json!(["NET_BIND_SERVICE", "NET_RAW"]);
+    security["capabilities"]["add"] = if udp { json!(["NET_BIND_SERVICE", "NET_RAW"]) } else { json!(["NET_RAW"]) };
     security["runAsUser"] = json!(0);
     security["runAsNonRoot"] = json!(false);
 }

@@ -8,8 +8,8 @@ use serde_json::{Map, Value, json};
 
 use crate::containers::{self, SidecarKind, VOLUMES};
 use crate::names::{
-    CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_NATIVE_SIDECAR, ISTIO_REWRITE_PROBES, MESHED_LABEL,
-    REVISION_LABEL, SIDECAR_CONTAINER,
+    CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_INTERCEPTION_MODE, ISTIO_NATIVE_SIDECAR,
+    ISTIO_REWRITE_PROBES, MESHED_LABEL, REVISION_LABEL, SIDECAR_CONTAINER,
 };
 use crate::options::{Capture, Options, PROXY_USER};
 use crate::patch::PatchBuilder;
@@ -60,9 +60,11 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let kind = if native { SidecarKind::Native } else { SidecarKind::Ordinary };
 
     let udp = boolean(annotations, CAPTURE_UDP)? == Some(true);
-    // A pod that captures UDP has privileges anyway.
+    let tproxy = is_tproxy(annotations)?;
+    let root_for = udp.then_some(CAPTURE_UDP).or(tproxy.then_some(ISTIO_INTERCEPTION_MODE));
+    // A pod whose sidecar runs as root has privileges anyway.
     let mut capture =
-        containers::capture(if udp { Capture::InitContainer } else { options.capture }, options, &resources);
+        containers::capture(root_for.map_or(options.capture, |_| Capture::InitContainer), options, &resources);
 
     let mut patch = PatchBuilder::default();
     let no_labels = pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty);
@@ -83,13 +85,20 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         containers::hold_application(kind, &mut sidecar);
     }
     if udp {
-        if let Some(field) = field_with_proxy_id(spec, "runAsGroup") {
-            return Err(Refusal::ProxyGroup { field });
-        }
         containers::capture_udp(&mut capture, &mut sidecar);
         warnings.push(format!(
             "{CAPTURE_UDP}: the sidecar runs as root with NET_RAW and NET_BIND_SERVICE, and the node needs nft_tproxy"
         ));
+    }
+    if tproxy {
+        containers::use_client_addresses(&mut sidecar);
+        warnings.push(format!("{ISTIO_INTERCEPTION_MODE}: with TPROXY the sidecar runs as root with NET_RAW"));
+    }
+    if let Some(annotation) = root_for {
+        if let Some(field) = field_with_proxy_id(spec, "runAsGroup") {
+            return Err(Refusal::ProxyGroup { field, annotation });
+        }
+        containers::allow_foreign_addresses(&mut capture, &mut sidecar, udp);
     }
     let no_init = spec.init_containers.as_ref().is_none_or(Vec::is_empty);
     match kind {
@@ -116,6 +125,14 @@ fn field_with_proxy_id(spec: &PodSpec, member: &str) -> Option<String> {
             _ => None,
         }
     })
+}
+
+fn is_tproxy(annotations: &BTreeMap<String, String>) -> Result<bool, Refusal> {
+    match annotations.get(ISTIO_INTERCEPTION_MODE).map(String::as_str) {
+        None | Some("REDIRECT") => Ok(false),
+        Some("TPROXY") => Ok(true),
+        Some(mode) => Err(Refusal::InterceptionMode(mode.to_owned())),
+    }
 }
 
 /// As Go parses it, and so Istio.
@@ -189,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn with_the_cni_plugin_only_a_pod_that_captures_udp_gets_a_privilege() {
+    fn with_the_cni_plugin_only_a_pod_with_udp_or_tproxy_gets_a_privilege() {
         let options = Options { capture: Capture::Cni, revision: "canary".parse().ok(), ..Options::new("isthmus") };
         let injected = |annotations: Value| {
             let mut pod = json!({"metadata": {"annotations": annotations}, "spec": {"containers": [{"name": "web"}]}});
@@ -203,7 +220,27 @@ mod tests {
         assert_eq!(validation["securityContext"], sidecar["securityContext"]);
         assert!(sidecar["args"].to_string().ends_with(r#""--agent","agent-canary.isthmus-system.svc"]"#), "{sidecar}");
         assert_eq!(pod["metadata"]["labels"][REVISION_LABEL], "canary");
-        assert_eq!(injected(json!({CAPTURE_UDP: "true"}))["spec"]["initContainers"][0]["name"], "isthmus-capture");
+        for annotations in [json!({CAPTURE_UDP: "true"}), json!({ISTIO_INTERCEPTION_MODE: "TPROXY"})] {
+            assert_eq!(injected(annotations)["spec"]["initContainers"][0]["name"], "isthmus-capture");
+        }
+    }
+
+    #[test]
+    fn tproxy_gets_and_names_what_it_needs() {
+        let mode = |mode: &str, group| injected(&json!({ISTIO_INTERCEPTION_MODE: mode}), group, true);
+        let (spec, warnings) = mode("TPROXY", 1).unwrap();
+        let (capture, sidecar) = (&spec["initContainers"][0], &spec["initContainers"][1]);
+        assert!(capture["args"].to_string().ends_with(r#""--proxy-gid","1337"]"#), "{capture}");
+        assert!(sidecar["args"].to_string().ends_with(r#""--interception-mode","TPROXY"]"#), "{sidecar}");
+        let security = &sidecar["securityContext"];
+        assert_eq!(security["capabilities"], json!({"add": ["NET_RAW"], "drop": ["ALL"]}));
+        assert_eq!((&security["runAsUser"], &security["runAsGroup"]), (&json!(0), &json!(1337)));
+        assert!(warnings[0].contains("NET_RAW"), "{warnings:?}");
+        assert!(mode("TPROXY", PROXY_USER).unwrap_err().contains("with sidecar.istio.io/interceptionMode"));
+        assert_eq!(mode("REDIRECT", 1).unwrap(), injected(&json!({}), 1, true).unwrap());
+        assert!(mode("NONE", 1).unwrap_err().contains("invalid value \"NONE\": expected REDIRECT or TPROXY\nhint: "));
+        let both = injected(&json!({ISTIO_INTERCEPTION_MODE: "TPROXY", CAPTURE_UDP: "true"}), 1, true).unwrap().0;
+        assert_eq!(both["initContainers"][0]["args"].to_string().matches("--proxy-gid").count(), 1);
     }
 
     #[test]

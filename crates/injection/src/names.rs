@@ -32,6 +32,8 @@ pub(crate) const ISTIO_NATIVE_SIDECAR: &str = "sidecar.istio.io/nativeSidecar";
 pub(crate) const ISTIO_REWRITE_PROBES: &str = "sidecar.istio.io/rewriteAppHTTPProbers";
 /// Istio's annotation with a ProxyConfig, as YAML or JSON.
 pub(crate) const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
+/// Istio's annotation that lets the application see the addresses of its clients.
+pub(crate) const ISTIO_INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
 /// The annotation that has UDP captured, too.
 pub(crate) const CAPTURE_UDP: &str = "isthmus.dev/capture-udp";
 /// Port of the sidecar's admin listener, also in Istio.

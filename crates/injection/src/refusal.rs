@@ -1,6 +1,6 @@
 //! Why a pod that should get a sidecar cannot.
 
-use crate::names::{CAPTURE_UDP, ISTIO_PROXY_CONFIG};
+use crate::names::{ISTIO_INTERCEPTION_MODE, ISTIO_PROXY_CONFIG};
 use crate::options::PROXY_USER;
 
 /// A field of the pod that prevents the injection.
@@ -14,14 +14,21 @@ pub enum Refusal {
         /// Where the user stands.
         field: String,
     },
-    /// The application has the sidecar's group, by which the kernel knows a sidecar that captures UDP.
+    /// The application has the sidecar's group, by which the kernel knows a sidecar that runs as root.
     #[error(
-        "{field}: {PROXY_USER} is the sidecar's group, and with {CAPTURE_UDP} connections of that group bypass the mesh\nhint: run the application with another group"
+        "{field}: {PROXY_USER} is the sidecar's group, and with {annotation} connections of that group bypass the mesh\nhint: run the application with another group"
     )]
     ProxyGroup {
         /// Where the group stands.
         field: String,
+        /// The annotation for which the sidecar runs as root.
+        annotation: &'static str,
     },
+    /// The interception mode is not supported.
+    #[error(
+        "metadata.annotations[{ISTIO_INTERCEPTION_MODE}]: invalid value {0:?}: expected REDIRECT or TPROXY\nhint: remove the annotation, or write TPROXY if the application needs the addresses of its clients"
+    )]
+    InterceptionMode(String),
     /// Istio's ProxyConfig cannot be read.
     #[error(
         "metadata.annotations[{ISTIO_PROXY_CONFIG}]: {why}\nhint: write for example 'holdApplicationUntilProxyStarts: true'"

@@ -5,6 +5,7 @@
 //! [`PolicyEnforcer`] for each request or opaque connection before the application receives anything, and
 //! again for open flows when the policies change.
 
+mod client_address;
 mod flow;
 mod http;
 mod mtls;
@@ -16,7 +17,7 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use ::http::HeaderValue;
-use dial::Dialer;
+use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
 use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope};
@@ -31,7 +32,8 @@ use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
 use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
-use crate::transport::pool::plain::PlainPool;
+use crate::transport::pool::plain::{AppTarget, PlainPool};
+pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
 pub use plain_text::{PlainTextClient, PlainTextReport};
 
@@ -77,6 +79,8 @@ pub struct Application {
     pub address: IpAddr,
     /// Ports that belong to the sidecar and never to the application.
     pub reserved: BTreeSet<u16>,
+    /// Which address it sees for its clients.
+    pub mode: InterceptionMode,
 }
 
 /// The inbound engine; clones share it.
@@ -166,7 +170,7 @@ struct AdmittedPort {
     port: WorkloadPort,
     /// The number by which the peer requested it: its own, or that of a service port.
     requested: u16,
-    app: SocketAddr,
+    app: AppTarget,
     /// The same for records.
     upstream: Arc<str>,
     protocol: Protocol,
@@ -290,6 +294,11 @@ impl Engine {
                 listener.and_then(|listener| listener.endpoint).map_or(app, |endpoint| app_address(endpoint, app.ip()));
             let protocol =
                 listener.map(|listener| listener.protocol).filter(|own| *own != Protocol::Auto).unwrap_or(protocol);
+            let source = application.map_or(Source::Default, |application| {
+                let (peer, own) = (caller.peer.authenticated(), self.config.credentials.svid());
+                application.mode.source(caller.source.ip(), peer.map(|peer| &peer.id), own.as_ref().map(|own| own.id()))
+            });
+            let app = AppTarget { address: app, source };
             Ok(AdmittedPort { port, requested: number, app, upstream: app.to_string().into(), protocol })
         });
         (decision, admitted)

@@ -2,10 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use proxy::inbound::InterceptionMode;
+
 use super::options::{Options, OptionsError, Setting};
 
 const PREFIX: &str = "traffic.sidecar.istio.io/";
-/// Istio's interception mode; only its default is supported.
+/// Istio's interception mode: `REDIRECT` or `TPROXY`.
 pub const INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
 const REROUTE: &str = "istio.io/reroute-virtual-interfaces";
 
@@ -37,7 +39,7 @@ pub enum AnnotationError {
         hint: String,
     },
     /// An interception mode that is not supported.
-    #[error("{INTERCEPTION_MODE}: {mode:?} is not supported\nhint: leave it out or write REDIRECT")]
+    #[error("{INTERCEPTION_MODE}: {mode:?} is not supported\nhint: leave it out, or write REDIRECT or TPROXY")]
     Mode {
         /// The requested mode.
         mode: String,
@@ -60,8 +62,11 @@ impl Options {
         for (name, value) in annotations {
             match KNOWN.iter().find(|(known, _)| known == name) {
                 Some((_, setting)) => self.set(*setting, name, value)?,
-                None if name == INTERCEPTION_MODE && value != "REDIRECT" => {
-                    return Err(AnnotationError::Mode { mode: value.clone() });
+                None if name == INTERCEPTION_MODE => {
+                    let mode =
+                        value.parse::<InterceptionMode>().map_err(|_| AnnotationError::Mode { mode: value.clone() })?;
+                    // The sidecar does not read annotations, so rules that its configuration needs must stay.
+                    self.client_addresses |= mode == InterceptionMode::Tproxy;
                 }
                 None if name.starts_with(PREFIX) => {
                     let names: Vec<&str> = KNOWN.iter().filter_map(|(known, _)| known.strip_prefix(PREFIX)).collect();
@@ -131,7 +136,8 @@ mod tests {
         let expected = vec!["10.0.0.0/8".parse().unwrap(), "fd00::/8".parse().unwrap()];
         assert_eq!(ranges.include_outbound_ranges, IncludeList::Only(expected));
         assert!(annotated("prometheus.io/scrape", "anything").is_ok());
-        assert!(annotated(INTERCEPTION_MODE, "REDIRECT").is_ok());
+        assert!(!annotated(INTERCEPTION_MODE, "REDIRECT").unwrap().client_addresses);
+        assert!(annotated(INTERCEPTION_MODE, "TPROXY").unwrap().client_addresses);
     }
 
     #[test]
@@ -146,7 +152,7 @@ mod tests {
             ("traffic.sidecar.istio.io/excludeInterfaces", "eth0\" accept; #", "is no interface"),
             ("traffic.sidecar.istio.io/kubevirtInterfaces", "averyveryverylongname", "is no interface"),
             ("traffic.sidecar.istio.io/excludeOutboundPort", "22", "excludeOutboundPorts"),
-            (INTERCEPTION_MODE, "TPROXY", "\"TPROXY\" is not supported"),
+            (INTERCEPTION_MODE, "NONE", "\"NONE\" is not supported"),
         ];
         for (name, value, expected) in cases {
             let error = annotated(name, value).unwrap_err().to_string();

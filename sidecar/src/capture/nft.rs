@@ -1,7 +1,9 @@
-//! Passes rulesets to the kernel, through `nft`, and the route of captured datagrams, through `ip`.
+//! Passes rulesets to the kernel, through `nft`, and the routes that they need, through `ip`.
 
 use std::io::{self, Write as _};
 use std::process::{Command, Stdio};
+
+use dial::PLACEHOLDER_V6;
 
 use super::options::Options;
 use super::ruleset::{UDP_MARK, removal, ruleset};
@@ -17,15 +19,15 @@ pub enum NftError {
     Io(#[source] io::Error),
     /// The kernel or `nft` refused; nothing was changed.
     #[error(
-        "nft refused the ruleset, nothing was changed: {output}\nhint: CAP_NET_ADMIN in this network namespace is needed, and nf_tables with NAT (for datagrams: TPROXY) in the kernel"
+        "nft refused the ruleset, nothing was changed: {output}\nhint: CAP_NET_ADMIN in this network namespace is needed, and nf_tables with NAT (for datagrams: TPROXY; for interceptionMode TPROXY: fib and conntrack zones) in the kernel"
     )]
     Refused {
         /// The output of `nft`.
         output: String,
     },
-    /// Captured datagrams cannot be routed to the sidecar.
+    /// Marked packets cannot be routed to the sidecar.
     #[error(
-        "no route for captured datagrams, nothing was changed: {output}\nhint: `ip` of iproute2 and CAP_NET_ADMIN in this network namespace are needed; without `capture.udp: true` datagrams are not captured"
+        "no route to the sidecar for marked packets, nothing was changed: {output}\nhint: `ip` of iproute2 and CAP_NET_ADMIN in this network namespace are needed; only `capture.udp: true` and interceptionMode TPROXY need this route"
     )]
     Route {
         /// The output of `ip`, or why it could not be run.
@@ -33,21 +35,27 @@ pub enum NftError {
     },
 }
 
-/// Applies the ruleset in the current network namespace, in one transaction. The route of captured datagrams to the
+/// Applies the ruleset in the current network namespace, in one transaction. The route of marked packets to the
 /// sidecar comes first: it has no effect before the ruleset marks them.
 pub fn apply(options: &Options) -> Result<(), NftError> {
-    if options.udp {
-        route_marked_datagrams("-4").map_err(|output| NftError::Route { output })?;
-        if let Err(output) = route_marked_datagrams("-6") {
-            tracing::warn!(output, "datagrams of IPv6 are not captured");
+    if options.udp || options.client_addresses {
+        route_marked_packets("-4").map_err(|output| NftError::Route { output })?;
+        if let Err(output) = route_marked_packets("-6") {
+            tracing::warn!(output, "marked IPv6 packets are not routed to the sidecar");
         }
     }
-    nft(&ruleset(options))
+    nft(&ruleset(options))?;
+    if let Err(output) = placeholder_route("replace") {
+        tracing::warn!(output, "the application sees its own address for IPv6 clients, and not {PLACEHOLDER_V6}");
+    }
+    Ok(())
 }
 
 /// Removes it from the current network namespace, if it is there.
 pub fn remove() -> Result<(), NftError> {
     nft(&removal())?;
+    // Fails if there is no route.
+    let _ = placeholder_route("delete");
     for family in ["-4", "-6"] {
         // Fails if there is no rule, or no `ip`: without `ip` none was made.
         let mark = UDP_MARK.to_string();
@@ -57,8 +65,14 @@ pub fn remove() -> Result<(), NftError> {
     Ok(())
 }
 
+/// Changes the route for responses to the sidecar's IPv6 source address. Istio assigns that address to the loopback interface,
+/// where applications find it among their own addresses: PostgreSQL's `samehost` then matches every client.
+fn placeholder_route(verb: &str) -> Result<(), String> {
+    ip(&["-6", "route", verb, "local", &PLACEHOLDER_V6.to_string(), "dev", "lo"])
+}
+
 /// Routes marked packets of a family to the loopback interface, whatever their destination.
-fn route_marked_datagrams(family: &str) -> Result<(), String> {
+fn route_marked_packets(family: &str) -> Result<(), String> {
     let mark = UDP_MARK.to_string();
     ip(&[family, "route", "replace", "local", "default", "dev", "lo", "table", &mark])?;
     match ip(&[family, "rule", "add", "fwmark", &mark, "lookup", &mark]) {

@@ -67,6 +67,8 @@ pub struct Options {
     pub virtual_interfaces: BTreeSet<Interface>,
     /// Whether the application's datagrams are captured too.
     pub udp: bool,
+    /// Whether the sidecar may connect to the application from the addresses of clients (`interceptionMode: TPROXY`).
+    pub client_addresses: bool,
     /// The cluster's DNS shim: datagrams to its port 53 are never captured.
     pub resolver: Option<IpAddr>,
     /// Whether a process without privileges can find out that the ruleset is in force ([`super::wait_until_applied`]).
@@ -92,6 +94,7 @@ impl Options {
             exclude_interfaces: BTreeSet::new(),
             virtual_interfaces: BTreeSet::new(),
             udp: false,
+            client_addresses: false,
             resolver: None,
             validation: false,
         }

@@ -23,8 +23,13 @@ pub fn ruleset(options: &Options) -> String {
         chain("outbound", &nat("output"), &outbound(options)),
         chain("inbound", &nat("prerouting"), &inbound(options)),
     ];
+    let mangle = |kind: &str, hook: &str| format!("type {kind} hook {hook} priority {MARK_PRIORITY}");
+    if options.client_addresses {
+        let raw = format!("type filter hook output priority {RAW_PRIORITY}");
+        chains.push(chain("from_client_address", &raw, &[from_client_address()]));
+        chains.push(chain("to_client_address", &mangle("route", "output"), &[to_client_address()]));
+    }
     if options.udp {
-        let mangle = |kind: &str, hook: &str| format!("type {kind} hook {hook} priority {UDP_PRIORITY}");
         chains.push(chain("outbound_udp", &mangle("route", "output"), &outbound_udp(options)));
         chains.push(chain("captured_udp", &mangle("filter", "prerouting"), &captured_udp(options)));
     }
@@ -41,10 +46,15 @@ pub fn removal() -> String {
 /// Where destination addresses are rewritten (`NF_IP_PRI_NAT_DST`; by number, as older versions of nft know no name at `output`).
 const PRIORITY: i32 = -100;
 /// Where packets are marked (`NF_IP_PRI_MANGLE`): after connection tracking.
-const UDP_PRIORITY: i32 = -150;
+const MARK_PRIORITY: i32 = -150;
+/// Before connection tracking (`NF_IP_PRI_RAW`).
+const RAW_PRIORITY: i32 = -300;
+/// The connection tracking zone of the sidecar's connections from the addresses of clients.
+const CLIENT_ZONE: u16 = 1338;
 /// Leads to the outbound port whatever is excluded, and without the ruleset nowhere.
 pub(super) const VALIDATION_ADDRESS: SocketAddrV4 = SocketAddrV4::new(Ipv4Addr::new(127, 0, 0, 6), 15007);
-/// The mark of captured datagrams, and the number of their routing table.
+/// The mark of packets that are routed to the loopback interface, and the number of their routing table: captured
+/// datagrams, and the application's responses to the addresses of clients.
 pub const UDP_MARK: u32 = 1338;
 
 fn chain(name: &str, hook: &str, rules: &[String]) -> String {
@@ -81,6 +91,18 @@ fn outbound(options: &Options) -> Vec<String> {
     rules.extend(set("tcp dport", &options.include_outbound_ports, &redirect));
     rules.extend(included(options, &redirect));
     rules
+}
+
+/// The sidecar's connections to the application from the address of a client. That client's own connection may have the same
+/// addresses and ports, and without a zone the kernel would take both for one connection. Its responses come from the inbound
+/// port, so only the original direction needs the zone.
+fn from_client_address() -> String {
+    format!("oifname \"lo\" meta l4proto tcp fib saddr type != local ct original zone set {CLIENT_ZONE}")
+}
+
+/// The application's responses on those connections must reach the sidecar, and not the client.
+fn to_client_address() -> String {
+    format!("ct direction reply ct original zone {CLIENT_ZONE} meta mark set {UDP_MARK:#x}")
 }
 
 /// Datagrams that the application sends, except responses.

@@ -10,6 +10,7 @@ use mesh::model::{
     AddressEntry, ClusterName, Endpoint, Labels, MeshId, MeshInfo, MtlsMode, Namespace, OutboundPolicy, Pod, Protocol,
     Service, ServicePort, SpiffeId, TrustDomain, UnknownHosts, View, Workload, WorkloadConfig, WorkloadPort,
 };
+use proxy::inbound::InterceptionMode;
 
 /// The pod that only connects.
 pub(crate) struct Client {
@@ -26,6 +27,7 @@ pub(crate) struct Server {
 pub(crate) struct SidecarSetup {
     pub(crate) credentials: Credentials,
     pub(crate) view: View,
+    pub(crate) interception: InterceptionMode,
 }
 
 pub(crate) trait PodKind {
@@ -94,7 +96,11 @@ impl Authority {
         let svid =
             self.ca.issue_with_new_key(&id(kind.account()), Duration::from_secs(3600), SystemTime::now()).unwrap();
         let bundles = TrustBundles::from(self.ca.bundle(1).unwrap());
-        SidecarSetup { credentials: Credentials::fixed(svid, bundles), view: view(kind.workload()) }
+        SidecarSetup {
+            credentials: Credentials::fixed(svid, bundles),
+            view: view(kind.workload()),
+            interception: InterceptionMode::Redirect,
+        }
     }
 }
 

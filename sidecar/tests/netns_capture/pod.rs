@@ -30,6 +30,10 @@ enum AppBehaviour {
     Request,
     /// Sends one line first, and closes.
     Banner,
+    /// Responds to each request with the address of its client.
+    ClientAddress,
+    /// Sends the address of its client as a line, and closes.
+    ClientAddressLine,
     /// A fixed response.
     Fixed(&'static str),
     /// A proxy that responds to CONNECT and then acts as the server.
@@ -52,6 +56,8 @@ impl Apps {
             (7778, request),
             (3306, banner),
             (7000, banner),
+            (7100, AppBehaviour::ClientAddress),
+            (7101, AppBehaviour::ClientAddressLine),
             (15020, AppBehaviour::Fixed("admin")),
         ])
     }
@@ -156,7 +162,11 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
         life: life.clone(),
         limits: ListenerLimits::default(),
         ports: Vec::new(),
-        application: Some(Application { address, reserved: [15001, 15006, 15008, 15020, 15021].into() }),
+        application: Some(Application {
+            address,
+            reserved: [15001, 15006, 15008, 15020, 15021].into(),
+            mode: setup.interception,
+        }),
         policy_enforcer: PolicyEnforcer::new(outbound.clone()),
         dialer,
     });
@@ -208,6 +218,14 @@ async fn answer(mut stream: TcpStream, behaviour: AppBehaviour) -> std::io::Resu
             }
             respond(&mut stream, &head).await?;
         },
+        AppBehaviour::ClientAddress => {
+            let client = stream.peer_addr()?.ip().to_string();
+            while head(&mut stream).await?.is_some() {
+                respond(&mut stream, &client).await?;
+            }
+            Ok(())
+        }
+        AppBehaviour::ClientAddressLine => stream.write_all(format!("{}\n", stream.peer_addr()?.ip()).as_bytes()).await,
         AppBehaviour::Fixed(text) => {
             head(&mut stream).await?;
             respond(&mut stream, text).await

@@ -41,7 +41,7 @@ impl Engine {
                 return self.record_refused(record, denial, flag::NONE);
             }
         };
-        let app = admitted.app;
+        let app = admitted.app.address;
         let mut connection = InboundConnection { caller, admitted, record, view };
         let permit = match self.enforce_policy(&mut connection).await {
             Ok(pass) => pass,

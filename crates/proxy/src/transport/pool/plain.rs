@@ -4,7 +4,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
-use dial::Dialer;
+use dial::{Dialer, Source};
 use http::uri::Authority;
 use http::{Request, Response};
 use identity::Credentials;
@@ -32,6 +32,21 @@ pub enum UpstreamProtocol {
     Negotiated,
 }
 
+/// An application, and the client address that it sees. Only requests with the same client address share a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash)]
+pub struct AppTarget {
+    /// Where the application listens.
+    pub address: SocketAddr,
+    /// The client address.
+    pub source: Source,
+}
+
+impl std::fmt::Display for AppTarget {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        self.address.fmt(f)
+    }
+}
+
 /// Keeps a connection until the response's body has ended.
 pub enum ConnectionLease {
     /// Returns to the pool on drop.
@@ -44,8 +59,8 @@ pub enum ConnectionLease {
 
 /// Connections in plain text.
 pub struct PlainPool {
-    http1: Http1Pool<SocketAddr>,
-    http2: Pool<SocketAddr, HttpConnection>,
+    http1: Http1Pool<AppTarget>,
+    http2: Pool<AppTarget, HttpConnection>,
     /// The defaults: the application has no limits for single connections.
     limits: ConnectionPool,
     credentials: Credentials,
@@ -66,7 +81,7 @@ impl PlainPool {
     pub async fn send(
         &self,
         mut request: Request<Body>,
-        address: SocketAddr,
+        address: AppTarget,
         authority: &Authority,
         protocol: UpstreamProtocol,
     ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
@@ -92,17 +107,19 @@ impl PlainPool {
         }
     }
 
-    async fn dial(&self, address: SocketAddr) -> Result<HttpConnection, UpstreamError> {
+    async fn dial(&self, address: AppTarget) -> Result<HttpConnection, UpstreamError> {
         HttpConnection::handshake(ConnectionParts::from(self.open(address).await?), &self.credentials).await
     }
 
-    async fn open(&self, address: SocketAddr) -> Result<TcpStream, UpstreamError> {
+    async fn open(&self, address: AppTarget) -> Result<TcpStream, UpstreamError> {
         self.connect(address).await.map_err(|error| UpstreamError::connect(format!("{address}: {error}")))
     }
 
     /// A connection outside the pool.
-    pub async fn connect(&self, address: SocketAddr) -> io::Result<TcpStream> {
-        let connect = async |address| tokio::time::timeout(self.connect_timeout, self.dialer.connect(address)).await?;
+    pub async fn connect(&self, AppTarget { address, source }: AppTarget) -> io::Result<TcpStream> {
+        let connect = async |address| {
+            tokio::time::timeout(self.connect_timeout, self.dialer.connect_from(source, address)).await?
+        };
         let stream = match (connect(address).await, self.pod.and_then(|pod| in_other_family(address, pod))) {
             (Err(error), Some(other)) if error.kind() == io::ErrorKind::ConnectionRefused => connect(other).await?,
             (connected, _) => connected?,
