@@ -117,6 +117,7 @@ impl Edge {
             listener: "edge",
             header_timeout: HEAD_TIMEOUT,
             max_connections_per_source: PER_SOURCE,
+            http2_websockets: true,
             ..ListenerLimits::default()
         };
         let guard = PolicyEnforcer::new(outbound.clone());

@@ -1,15 +1,16 @@
 //! Edge gateways over real sockets, with certificates made here and a configuration as the agent sends it.
 
 mod proof;
+mod websocket;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use mesh::model::{Labels, MtlsMode, Namespace, OriginateTls, Secret, TlsMaterial, View, Workload, WorkloadConfig};
 use proxy::io::listen::Lifecycle;
-use proxy::records::access::Recorder;
+use proxy::records::access::{Record, Recorder};
 use proxy::records::metrics::Metrics;
 use proxy::tls::TlsOriginator;
 use proxy::transport::hbone::H2Io;
@@ -23,7 +24,7 @@ use tokio::sync::watch;
 use tokio_rustls::client::TlsStream;
 
 use super::{Edge, EdgeComponents};
-use crate::tests::world::{Trust, connect_hbone, own_address};
+use crate::tests::world::{Trust, connect_hbone, own_address, service, west_view};
 
 const PATIENCE: Duration = Duration::from_secs(10);
 
@@ -77,6 +78,42 @@ fn view(listeners: &[Value], secrets: &[Secret]) -> View {
     View { revision: 7, workload: Some(Arc::new(workload)), secrets, ..View::default() }
 }
 
+fn configured(mut view: View, change: impl FnOnce(&mut WorkloadConfig)) -> View {
+    change(Arc::make_mut(&mut Arc::make_mut(view.workload.as_mut().unwrap()).config));
+    view
+}
+
+/// Adds the service `reviews`, whose one server is at `at` and has no sidecar.
+fn with_reviews(view: View, at: SocketAddr) -> View {
+    let mut view = View { workload: view.workload, ..west_view() };
+    let endpoint = &mut Arc::make_mut(view.services.get_mut(&service("reviews")).unwrap()).endpoints[0];
+    (endpoint.address, endpoint.ports, endpoint.identity) = (at.ip(), [(9080, at.port())].into(), None);
+    view
+}
+
+fn reviews() -> mesh::model::Destination {
+    mesh::model::Destination { host: mesh::model::Host::Cluster(service("reviews")), subset: None, port: Some(9080) }
+}
+
+/// An AuthorizationPolicy with one rule, for these sources or any.
+fn policy(action: Value, from: Value) -> Arc<mesh::model::AuthorizationRules> {
+    let object = json!({"kind": "AuthorizationPolicy", "namespace": "istio-system", "name": "edge"});
+    let rule = json!({"origin": {"object": object, "path": "spec.rules[0]"}, "from": from});
+    serde_json::from_value(json!({"origin": object, "action": action, "rules": [rule]})).unwrap()
+}
+
+/// The next connection of a server that the test plays, and the head of its request.
+async fn accept_request(server: &TcpListener) -> (TcpStream, String) {
+    let accept = async {
+        let (mut stream, mut head) = (server.accept().await.unwrap().0, String::new());
+        while !head.ends_with("\r\n\r\n") {
+            head.push(stream.read_u8().await.unwrap().into());
+        }
+        (stream, head)
+    };
+    tokio::time::timeout(PATIENCE, accept).await.unwrap()
+}
+
 /// A certificate authority outside the mesh.
 struct Ca(CertifiedIssuer<'static, KeyPair>);
 
@@ -107,6 +144,7 @@ struct World {
     trust: Trust,
     readiness: Readiness,
     registry: Registry,
+    records: Arc<Mutex<Vec<Record>>>,
     /// The client's certificate, `client`, and its trusted CA: the same one.
     client: View,
 }
@@ -116,12 +154,14 @@ impl World {
         let trust = Trust::new();
         let (views, watched) = watch::channel(Arc::new(first));
         let (readiness, registry) = (Readiness::new(), Registry::new("gateway"));
+        let records = Arc::new(Mutex::new(Vec::new()));
+        let sink = records.clone();
         let edge = Edge::start(EdgeComponents {
             directory: Arc::new(watched.clone()),
             views: watched,
             credentials: trust.credentials(&trust.east, "spiffe://east.demo/ns/istio-system/sa/edge"),
             resolver: Arc::new(SystemResolver),
-            recorder: Recorder::new(Metrics::default(), |_| {}),
+            recorder: Recorder::new(Metrics::default(), move |record| sink.lock().unwrap().push(record.clone())),
             life: Lifecycle::default(),
             namespace: Namespace::new("istio-system").unwrap(),
             bind: "127.0.0.1".parse().unwrap(),
@@ -129,12 +169,25 @@ impl World {
             readiness: readiness.clone(),
             registry: registry.clone(),
         });
-        Self { edge, views, trust, readiness, registry, client: view(&[], &[ca.secret("ns/client", "client")]) }
+        Self {
+            edge,
+            views,
+            trust,
+            readiness,
+            registry,
+            records,
+            client: view(&[], &[ca.secret("ns/client", "client")]),
+        }
     }
 
     /// Where a port of the configuration is bound, once it is.
     async fn at(&self, port: u16) -> SocketAddr {
         until(|| self.edge.address(port)).await
+    }
+
+    /// The record with this index, once it exists.
+    async fn record(&self, index: usize) -> Record {
+        until(|| self.records.lock().unwrap().get(index).cloned()).await
     }
 
     /// TLS to a port with this SNI, with or without a certificate of the client.

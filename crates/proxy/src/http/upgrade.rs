@@ -13,11 +13,12 @@ use mesh::request::{HeadRefusal, is_tunnel_response};
 
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
+use crate::http::extended_connect::ClientTunnel;
 use crate::http::headers;
 use crate::http::reply;
 use crate::http::unpooled;
-use crate::io::copy::copy_reporting;
-use crate::io::stream::BoxedIo;
+use crate::io::copy::{ChunkStream, copy_reporting};
+use crate::io::stream::{BoxFuture, BoxedIo};
 use crate::policy::open_flow::{TunnelWatch, UntilDenied};
 use crate::records::access::OpenRecord;
 
@@ -48,7 +49,8 @@ fn requested_protocol<B>(request: &Request<B>) -> Option<HeaderValue> {
     let named = request.headers().get_all(CONNECTION).iter().any(|value| {
         value.to_str().is_ok_and(|value| value.split(',').any(|name| name.trim().eq_ignore_ascii_case("upgrade")))
     });
-    (named && request.version() == Version::HTTP_11 && !may_be_http(protocol)).then(|| protocol.clone())
+    let can_switch = request.version() == Version::HTTP_11 || request.extensions().get::<ClientTunnel>().is_some();
+    (named && can_switch && !may_be_http(protocol)).then(|| protocol.clone())
 }
 
 fn may_be_http(protocol: &HeaderValue) -> bool {
@@ -79,7 +81,7 @@ pub(crate) async fn forward_upgrade(
     upgrade: Upgrade,
 ) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
     let Upgrade { mut request, switch, authority, mut record, hold } = upgrade;
-    let (client, denied) = (hyper::upgrade::on(&mut request), TunnelWatch::detach(&mut request));
+    let (client, denied) = (client_stream(&mut request), TunnelWatch::detach(&mut request));
     headers::to_http1(&mut request, &authority);
     if let Switch::Protocol(protocol) = &switch {
         set_upgrade_headers(request.headers_mut(), protocol.clone());
@@ -136,22 +138,30 @@ fn set_upgrade_headers(headers: &mut http::HeaderMap, protocol: HeaderValue) {
     headers.insert(UPGRADE, protocol);
 }
 
-async fn join(
-    client: hyper::upgrade::OnUpgrade,
-    server: hyper::upgrade::OnUpgrade,
-    record: OpenRecord,
-    denied: UntilDenied,
-) {
-    let (client, server) = match tokio::try_join!(client, server) {
+/// The client's stream once the response has been sent, or why there is none.
+type ClientStream = BoxFuture<'static, Result<Box<dyn ChunkStream>, String>>;
+
+fn client_stream(request: &mut Request<Body>) -> ClientStream {
+    let (http2, http1) = (ClientTunnel::detach(request), hyper::upgrade::on(request));
+    Box::pin(async move {
+        let stream: Box<dyn ChunkStream> = match http2 {
+            Some(tunnel) => Box::new(tunnel.await.map_err(|_| "the client left before the WebSocket was open")?),
+            None => Box::new(TokioIo::new(http1.await.map_err(|error| chain(&error))?)),
+        };
+        Ok(stream)
+    })
+}
+
+async fn join(client: ClientStream, server: hyper::upgrade::OnUpgrade, record: OpenRecord, denied: UntilDenied) {
+    let server = async { server.await.map_err(|error| chain(&error)) };
+    let (mut client, server) = match tokio::try_join!(client, server) {
         Ok(both) => both,
         Err(error) => {
-            let outcome = BodyOutcome::Broken(chain(&error));
-            return record.finish(&BodyEnd { bytes: 0, outcome, grpc_status: None });
+            return record.finish(&BodyEnd { bytes: 0, outcome: BodyOutcome::Broken(error), grpc_status: None });
         }
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
-    let (copied, denied) =
-        copy_reporting(&mut TokioIo::new(client), &mut TokioIo::new(server), None, drop, denied).await;
+    let (copied, denied) = copy_reporting(&mut *client, &mut TokioIo::new(server), None, drop, denied).await;
     let mut record = record;
     record.count_received(move || copied.a_to_b);
     let error = copied.error.filter(|_| denied.is_none());

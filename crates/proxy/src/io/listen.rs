@@ -44,6 +44,8 @@ pub struct ListenerLimits {
     /// How long a connection may go without a request, or an opaque one in plain text without a byte
     /// (Envoy's and Istio's default: one hour).
     pub idle_timeout: Duration,
+    /// Whether HTTP/2 clients may open WebSockets (RFC 8441).
+    pub http2_websockets: bool,
 }
 
 impl Default for ListenerLimits {
@@ -58,6 +60,7 @@ impl Default for ListenerLimits {
             header_timeout: Duration::from_secs(10),
             max_concurrent_streams: 1024,
             idle_timeout: Duration::from_secs(3600),
+            http2_websockets: false,
         }
     }
 }

@@ -17,7 +17,8 @@ use tokio_util::io::InspectReader;
 use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
 use super::handler::Handler;
-use crate::http::body::Body;
+use crate::http::body::{self, Body};
+use crate::http::extended_connect::{self, PendingWebSocket};
 use crate::http::h2body::{self, H2Body};
 use crate::http::interim::InterimRelay;
 use crate::io::listen::ListenerLimits;
@@ -39,6 +40,9 @@ fn builder(limits: &ListenerLimits) -> Builder {
         .max_send_buffer_size(HTTP2_BOUNDS.send_buffer)
         .initial_window_size(STREAM_WINDOW)
         .initial_connection_window_size(CONNECTION_WINDOW);
+    if limits.http2_websockets {
+        builder.enable_connect_protocol();
+    }
     builder
 }
 
@@ -93,8 +97,11 @@ fn spawn_stream(
     handle: &Handler,
     mut active: ActiveRequest,
 ) {
-    let (head, received) = request.into_parts();
-    let body = H2Body::wrap(received, &head.headers);
+    let (mut head, received) = request.into_parts();
+    let (body, websocket) = match extended_connect::is_websocket(&head) {
+        true => (body::empty(), Some(PendingWebSocket::translate(&mut head, received))),
+        false => (H2Body::wrap(received, &head.headers), None),
+    };
     let request = Request::from_parts(head, body);
     let relay = InterimRelay::of(&request);
     let mut handler = handle(request);
@@ -102,6 +109,10 @@ fn spawn_stream(
         let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut()).await else { return };
         drop(handler);
         active.mark_answered();
+        if let Some(websocket) = websocket {
+            let Some(declined) = websocket.complete(&mut respond, response) else { return };
+            response = declined;
+        }
         complete_head(&mut response);
         if let Some((stream, body)) = h2body::send_head(&mut respond, response) {
             h2body::send_response_body(stream, body).await;

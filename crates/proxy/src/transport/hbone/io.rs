@@ -11,7 +11,7 @@ use h2::{Reason, RecvStream, SendStream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
 
-use super::keep_alive::StreamGuard;
+use super::keep_alive::{StreamCounter, StreamGuard};
 use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::stream::AbortableStream;
 
@@ -31,6 +31,11 @@ impl H2Io {
     /// Joins the two directions of one stream.
     pub fn join(reader: H2Reader, writer: H2Writer) -> Self {
         Self { reader, writer }
+    }
+
+    /// An accepted stream of a connection that is not HBONE.
+    pub(crate) fn of_stream(received: RecvStream, sent: SendStream<Bytes>) -> Self {
+        Self::join(H2Reader::open(received, Arc::new(StreamCounter::default().enter())), H2Writer::new(sent))
     }
 
     /// Sends the first bytes of a new flow ahead of time. Its user still writes them, and then they are skipped.
