@@ -14,7 +14,7 @@ use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use super::stream_counter::StreamGuard;
+use super::stream_counter::{StreamCounter, StreamGuard};
 use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::stream::AbortableStream;
 use crate::transport::http2::Receiver;
@@ -37,6 +37,11 @@ impl H2Io {
     /// Joins the two directions of one stream.
     pub fn join(reader: H2Reader, writer: H2Writer) -> Self {
         Self { reader, writer }
+    }
+
+    /// An accepted stream of a connection that is not HBONE.
+    pub(crate) fn of_stream(received: RecvStream, sent: SendStream<Bytes>) -> Self {
+        Self::join(H2Reader::open(received, Arc::new(StreamCounter::default().enter())), H2Writer::new(sent))
     }
 
     /// Sends the first bytes of a new flow ahead of time. Its user still writes them, and then they are skipped.
