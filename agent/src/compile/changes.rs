@@ -54,9 +54,8 @@ impl Changes {
             changed_keys(&before.registrations, &after.registrations),
         ];
         self.workloads.extend(workloads.into_iter().flatten().cloned());
-        let has_sidecar = |local: &LocalCluster, key| local.pods.get(key).is_some_and(|pod| pod.has_sidecar);
         let pods = changed_shared_keys(&old.pods, &new.pods).into_iter();
-        self.workloads.extend(pods.filter(|key| has_sidecar(old, *key) != has_sidecar(new, *key)).cloned());
+        self.workloads.extend(pods.filter(|key| proxy_of(old, key) != proxy_of(new, key)).cloned());
         Some(())
     }
 
@@ -91,4 +90,9 @@ fn memberships(endpoints: &[Endpoint]) -> BTreeMap<&str, Vec<Endpoint>> {
 /// What of an export the compiled configuration depends on.
 fn as_configured<'a>((name, export): (&'a ServiceName, &'a api::trust::Export)) -> (&'a ServiceName, u64, &'a str) {
     (name, export.created_at, &export.traffic_distribution)
+}
+
+/// What a workload's configuration takes from its pod directly: whether it has a sidecar, and the settings of its proxy.
+fn proxy_of<'a>(local: &'a LocalCluster, key: &str) -> (bool, Option<&'a str>) {
+    local.pods.get(key).map_or((false, None), |pod| (pod.has_sidecar, pod.proxy_config.as_deref()))
 }

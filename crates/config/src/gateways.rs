@@ -3,6 +3,7 @@
 mod bind;
 mod context;
 mod listeners;
+mod proxy_protocol;
 mod secrets;
 mod servers;
 mod tls;
@@ -26,8 +27,11 @@ pub(crate) fn compile(resolved: &Resolved<'_>, bound: &[BoundRoutes], compiled: 
         }
         let mine: Vec<_> = resolved.gateways.run_by(key).map(|it| SelectedGateway::new(it.gateway)).collect();
         if !mine.is_empty() {
-            let listeners = listeners::build(&Context { resolved, key, workload, bound }, &mine, compiled);
-            compiled.workloads.entry(key.clone()).or_default().gateway = Some(GatewayConfig { listeners });
+            let context = Context { resolved, key, workload, bound };
+            let listeners = listeners::build(&context, &mine, compiled);
+            let proxy_protocol = proxy_protocol::is_enabled(&context, &mine, compiled);
+            compiled.workloads.entry(key.clone()).or_default().gateway =
+                Some(GatewayConfig { listeners, proxy_protocol });
         }
     }
 }

@@ -12,6 +12,9 @@ use mesh::model::{Labels, MtlsMode};
 
 pub use lost::{LostObject, Outline};
 
+/// Istio's annotation with the settings of one pod's proxy.
+pub(crate) const PROXY_CONFIG_ANNOTATION: &str = "proxy.istio.io/config";
+
 /// The objects of one cluster. A directory of manifests and the Kubernetes API both come down to it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Inventory {
@@ -46,6 +49,8 @@ pub struct Pod {
     pub mtls: MtlsMode,
     /// `region/zone/subzone` of its node; empty if unknown.
     pub locality: String,
+    /// The annotation `proxy.istio.io/config` of an ingress or egress gateway. Only Kubernetes tells.
+    pub proxy_config: Option<String>,
 }
 
 impl Inventory {
@@ -78,6 +83,7 @@ impl Default for Pod {
             has_sidecar: false,
             mtls: MtlsMode::Permissive,
             locality: String::new(),
+            proxy_config: None,
         }
     }
 }

@@ -5,6 +5,7 @@ pub mod copy;
 pub(crate) mod delegate;
 pub mod detect;
 pub mod listen;
+pub mod proxy_protocol;
 pub mod sni;
 pub mod stream;
 pub mod when_woken;

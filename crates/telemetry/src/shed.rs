@@ -15,7 +15,8 @@ pub(crate) struct ShedLabels {
     listener: &'static str,
     /// `connections` and `per-source`: too many, in all or from one source. `handshake`: TLS failed or took too long.
     /// `slow-head`, `head-too-large`, `malformed-request`: the request. `resets`: too many cancelled requests. `protocol`:
-    /// HTTP/2 was violated. At `edge` also the reasons of `isthmus_gateway_tls_refused_total`.
+    /// HTTP/2 was violated. At `edge` also `proxy-protocol`, a missing or invalid PROXY header, and the reasons of
+    /// `isthmus_gateway_tls_refused_total`.
     reason: &'static str,
 }
 
@@ -27,7 +28,7 @@ pub(crate) fn family() -> &'static Family<ShedLabels, Counter> {
 
 /// Counts a connection that a listener closed, or did not take, to protect the process: `isthmus_listener_shed_total`.
 /// `reason` is one of `connections`, `per-source`, `handshake`, `slow-head`, `malformed-request`, `head-too-large`, `resets`,
-/// `protocol`.
+/// `protocol`, `proxy-protocol`.
 pub fn record_shed_connection(listener: &'static str, reason: &'static str) {
     family().get_or_create(&ShedLabels { listener, reason }).inc();
 }

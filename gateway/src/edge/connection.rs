@@ -4,11 +4,13 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use bytes::Bytes;
 use http::HeaderValue;
 use identity::{PeerIdentity, peer_identity};
 use mesh::model::{HostPattern, Listener, Server, ServerProtocol, ServerTlsMode, View};
 use proxy::io::detect::Rewind;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
+use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
 use proxy::io::stream::BoxedStream;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::{ConnectionAdmission, DownstreamInfo, FlowContent, OpenFlow};
@@ -26,7 +28,10 @@ const EXPIRED_GRACE: Duration = Duration::from_secs(3);
 pub(super) struct ConnectionInfo {
     /// The port, as in Gateways.
     pub(super) port: u16,
+    /// The client: the peer, or the address that the peer reported with the PROXY protocol.
     pub(super) source: SocketAddr,
+    /// The peer, if it reported the client.
+    pub(super) load_balancer: Option<SocketAddr>,
     pub(super) destination_ip: Option<IpAddr>,
     pub(super) sni: Option<Arc<str>>,
     pub(super) scheme: &'static str,
@@ -63,8 +68,9 @@ impl ConnectionInfo {
         DownstreamInfo {
             peer: self.peer.clone(),
             port: self.port,
-            source: Some(self.source),
-            remote_ip,
+            // As in Istio, `ipBlocks` match the peer and `remoteIpBlocks` the client that it reports.
+            source: Some(self.load_balancer.unwrap_or(self.source)),
+            remote_ip: remote_ip.or(self.load_balancer.map(|_| self.source.ip())),
             destination_ip: self.destination_ip,
             sni: self.sni.clone(),
             scheme: self.scheme,
@@ -77,13 +83,18 @@ pub(super) fn listener(view: &View, port: u16) -> Option<&Listener> {
     view.workload.as_ref()?.config.gateway.as_ref()?.listener(port)
 }
 
+fn expects_proxy_protocol(view: &View) -> bool {
+    view.workload.as_ref().and_then(|workload| workload.config.gateway.as_ref()).is_some_and(|it| it.proxy_protocol)
+}
+
 impl Edge {
     /// Serves a connection of a listener until it ends.
     pub(super) async fn serve_connection(self: Arc<Self>, accepted: AcceptedConnection, port: u16, life: Lifecycle) {
-        let AcceptedConnection { stream, peer: source, permit } = accepted;
-        let connection = ConnectionInfo {
+        let AcceptedConnection { stream, peer: source, mut permit } = accepted;
+        let mut connection = ConnectionInfo {
             port,
             source,
+            load_balancer: None,
             destination_ip: stream.local_addr().ok().map(|address| address.ip().to_canonical()),
             sni: None,
             scheme: "http",
@@ -91,8 +102,41 @@ impl Edge {
             certificate: None,
             server: None,
         };
-        Box::pin(self.serve_stream(Box::new(stream), connection, &life)).await;
+        let mut io: BoxedStream = Box::new(stream);
+        if expects_proxy_protocol(&self.view()) {
+            let Some((reported, rest)) = self.read_proxy_header(&mut io, &connection).await else { return };
+            io = Box::new(Rewind::new(rest, io));
+            if let Some(ReportedAddresses { source: client, destination }) = reported {
+                let Some(of_client) = permit.for_client(client.ip(), &self.limits) else { return };
+                permit = of_client;
+                (connection.source, connection.load_balancer) = (client, Some(source));
+                connection.destination_ip = Some(destination.ip());
+            }
+        }
+        Box::pin(self.serve_stream(io, connection, &life)).await;
         drop(permit);
+    }
+
+    /// Reads the header of the PROXY protocol, and returns the bytes after it too. `None`: the connection must be closed.
+    async fn read_proxy_header(
+        &self,
+        io: &mut BoxedStream,
+        connection: &ConnectionInfo,
+    ) -> Option<(Option<ReportedAddresses>, Bytes)> {
+        // Some load balancers send it only with the client's first bytes.
+        let error = match tokio::time::timeout(self.limits.header_timeout, proxy_protocol::read(io)).await {
+            Ok(Ok(read)) => return Some(read),
+            Ok(Err(HeaderError::Unused)) => return None,
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "the PROXY protocol header took too long".to_owned(),
+        };
+        tracing::info!(
+            port = connection.port,
+            peer = %connection.source,
+            "{error}; hint: enable the PROXY protocol on the load balancer, or remove gatewayTopology.proxyProtocol"
+        );
+        telemetry::record_shed_connection(self.limits.listener, "proxy-protocol");
+        None
     }
 
     /// Serves a stream with the protocol of the port, TLS included.

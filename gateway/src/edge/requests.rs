@@ -237,6 +237,7 @@ impl MeshConnection {
         Some(ConnectionInfo {
             port,
             source,
+            load_balancer: None,
             destination_ip,
             sni: None,
             scheme: "http",

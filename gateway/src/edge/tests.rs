@@ -1,6 +1,7 @@
 //! Edge gateways over real sockets, with certificates made here and a configuration as the agent sends it.
 
 mod proof;
+mod proxy_protocol;
 mod websocket;
 
 use std::collections::BTreeMap;

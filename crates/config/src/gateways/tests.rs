@@ -363,3 +363,41 @@ fn versions_ciphers_and_hashes_are_compiled() {
     assert_eq!(tls.certificate_hashes, ["ab".repeat(32)]);
     assert_eq!(codes(&compiled), [("ISM0001", "spec.servers[0].tls.cipherSuites[1]")]);
 }
+
+#[test]
+fn the_proxy_protocol_is_enabled_by_mesh_config_or_by_the_annotation_of_the_pod() {
+    let objects = gateway("public", &format!("[{}]", http(80, "a.example")));
+    assert!(!ingress(&compile(&objects)).proxy_protocol);
+    let mesh_config = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\n\
+                       data: {mesh: 'defaultConfig: {gatewayTopology: {proxyProtocol: {}}}'}\n";
+    assert!(ingress(&compile(&format!("{mesh_config}{objects}"))).proxy_protocol);
+
+    let manifests = federation_crds::parse_manifests(&format!("{CLUSTER}{objects}"), "test.yaml").unwrap();
+    for (annotation, is_enabled, problem) in [
+        (r#"{"gatewayTopology": {"proxyProtocol": {}}}"#, true, None),
+        ("gatewayTopology:\n  proxyProtocol: {}\nconcurrency: 2\n", true, None),
+        ("gatewayTopology: {numTrustedProxies: 1}", false, None),
+        ("", false, None),
+        ("gatewayTopology: {proxyProtocol: true}", false, Some("gatewayTopology.proxyProtocol")),
+        ("{", false, Some("proxy.istio.io/config")),
+    ] {
+        let metadata = serde_json::json!({
+            "labels": {"isthmus.dev/meshed": "true"},
+            "annotations": {"proxy.istio.io/config": annotation},
+        });
+        let pod = serde_json::from_value(serde_json::json!({"metadata": metadata})).unwrap();
+        let mut inventory = crate::Inventory::from_manifests(manifests.clone());
+        inventory.pods[INGRESS].proxy_config = crate::Pod::of_kubernetes(&pod, false).proxy_config;
+        let mesh = mesh_info();
+        let local = local::build(&inventory, &mesh.trust_domain);
+        let compiled =
+            crate::compile(&Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() });
+        assert_eq!(ingress(&compiled).proxy_protocol, is_enabled, "{annotation}");
+        let message = compiled.findings.first().map(|finding| &finding.message);
+        assert_eq!(
+            message.map(|it| problem.is_some_and(|part| it.contains(part))),
+            problem.map(|_| true),
+            "{message:?}"
+        );
+    }
+}

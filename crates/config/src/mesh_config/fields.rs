@@ -204,7 +204,12 @@ fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
             let path = format!("{path}.{name}");
             match name.as_str() {
                 "numTrustedProxies" => config.trusted_hops = reader.typed(&path, member).unwrap_or(Number(0)).0,
-                _ => reader.without_effect(&path, "only numTrustedProxies is implemented"),
+                "proxyProtocol" if member.is_object() || member.is_null() => config.proxy_protocol = member.is_object(),
+                "proxyProtocol" => {
+                    let message = format!("invalid value {member}: expected an object");
+                    reader.invalid(&path, &message, "write proxyProtocol: {} to enable it, or remove the field");
+                }
+                _ => reader.without_effect(&path, "only numTrustedProxies and proxyProtocol are implemented"),
             }
         }
     }

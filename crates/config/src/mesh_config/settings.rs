@@ -29,6 +29,8 @@ pub struct MeshConfig {
     pub locality: Option<LocalitySetting>,
     /// `defaultConfig.gatewayTopology.numTrustedProxies`: trusted hops in front of gateways.
     pub trusted_hops: u32,
+    /// `defaultConfig.gatewayTopology.proxyProtocol` is set: all gateways expect the PROXY protocol.
+    pub proxy_protocol: bool,
     /// `pathNormalization.normalization`.
     pub paths: PathNormalization,
     /// `isthmus.unmeshedClients`: allowed where no ClusterTrafficPolicy says.
@@ -59,6 +61,7 @@ impl Default for MeshConfig {
             auto_mtls: true,
             locality: None,
             trusted_hops: 0,
+            proxy_protocol: false,
             paths: PathNormalization::default(),
             unmeshed_clients: false,
             unmeshed_servers: false,

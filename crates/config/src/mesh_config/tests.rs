@@ -105,6 +105,11 @@ fn every_other_field_is_found() {
             "ISM0007",
         ),
         (
+            "defaultConfig: {gatewayTopology: {proxyProtocol: true}}",
+            "data.mesh.defaultConfig.gatewayTopology.proxyProtocol",
+            "ISM0007",
+        ),
+        (
             "defaultConfig: {gatewayTopology: {numTrustedProxies: two}}",
             "data.mesh.defaultConfig.gatewayTopology.numTrustedProxies",
             "ISM0007",

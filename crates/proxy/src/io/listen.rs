@@ -5,7 +5,7 @@
 
 use std::future::Future;
 use std::io;
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -176,6 +176,30 @@ impl AcceptedConnection {
 pub struct ConnectionPermit {
     _connection: OwnedSemaphorePermit,
     _source: SourceConnectionPermit,
+    sources: SourceConnectionCap,
+}
+
+impl ConnectionPermit {
+    /// Counts the connection for the client that a load balancer reports, so that all clients together are not limited
+    /// like one. `None`: that client has too many connections.
+    pub fn for_client(self, client: IpAddr, limits: &ListenerLimits) -> Option<Self> {
+        let Self { _connection: connection, _source: load_balancer, sources } = self;
+        drop(load_balancer);
+        Some(Self { _connection: connection, _source: admit_source(&sources, client, limits)?, sources })
+    }
+}
+
+fn admit_source(
+    sources: &SourceConnectionCap,
+    peer: IpAddr,
+    limits: &ListenerLimits,
+) -> Option<SourceConnectionPermit> {
+    let permit = sources.try_acquire(peer, limits.max_connections_per_source);
+    if permit.is_none() {
+        tracing::debug!(%peer, "too many connections of one address");
+        telemetry::record_shed_connection(limits.listener, "per-source");
+    }
+    permit
 }
 
 /// Accepts until draining; every connection runs `handle` in a task of its own.
@@ -197,14 +221,10 @@ where
             let (stream, peer) = listener.accept().await?;
             // A listener of both families reports IPv4 addresses as IPv4-mapped IPv6.
             let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
-            let Some(source) = sources.try_acquire(peer.ip(), limits.max_connections_per_source) else {
-                tracing::debug!(%peer, "too many connections of one address");
-                telemetry::record_shed_connection(limits.listener, "per-source");
-                return Ok(None);
-            };
+            let Some(source) = admit_source(&sources, peer.ip(), limits) else { return Ok(None) };
             // Fails if the client has closed already, which is no reason to pause.
             let _ = stream.set_nodelay(true);
-            let permit = ConnectionPermit { _connection: connection, _source: source };
+            let permit = ConnectionPermit { _connection: connection, _source: source, sources: sources.clone() };
             Ok::<_, io::Error>(Some(AcceptedConnection { stream, peer, permit }))
         };
         tokio::select! {
@@ -232,6 +252,22 @@ mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     use super::*;
+
+    #[test]
+    fn connections_of_a_load_balancer_count_for_its_clients() {
+        let limits = ListenerLimits { max_connections_per_source: 1, ..ListenerLimits::default() };
+        let (connections, sources) = (Arc::new(Semaphore::new(8)), SourceConnectionCap::default());
+        let connect = |client: [u8; 4]| {
+            let permit = ConnectionPermit {
+                _connection: connections.clone().try_acquire_owned().unwrap(),
+                _source: admit_source(&sources, [10, 0, 0, 1].into(), &limits).unwrap(),
+                sources: sources.clone(),
+            };
+            permit.for_client(client.into(), &limits)
+        };
+        let open = [[192, 0, 2, 1], [192, 0, 2, 2], [192, 0, 2, 1]].map(connect);
+        assert_eq!(open.each_ref().map(Option::is_some), [true, true, false]);
+    }
 
     #[tokio::test]
     async fn connections_are_spread_over_the_workers_and_draining_waits_for_them() {

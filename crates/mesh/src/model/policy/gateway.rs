@@ -12,6 +12,9 @@ use crate::model::Namespace;
 pub struct GatewayConfig {
     /// By port; each port occurs once.
     pub listeners: Vec<Listener>,
+    /// Every connection to a listener begins with a header of the PROXY protocol (`gatewayTopology.proxyProtocol`).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub proxy_protocol: bool,
 }
 
 impl GatewayConfig {

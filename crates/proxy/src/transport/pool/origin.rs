@@ -2,7 +2,7 @@
 //! TLS that the proxy originates, and tunnels through HTTP proxies.
 
 use std::io;
-use std::net::{IpAddr, SocketAddr};
+use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
 use std::task::{Context, Poll};
@@ -16,6 +16,7 @@ use tokio_rustls::client::TlsStream;
 
 use crate::error::UpstreamError;
 use crate::io::copy::{ChunkStream, abort_tcp};
+use crate::io::proxy_protocol;
 use crate::io::stream::AbortableStream;
 use crate::tls::{TlsClose, TlsOriginator};
 
@@ -100,7 +101,7 @@ pub async fn connect(
         }
         if let Some(version) = target.policy.proxy_protocol {
             let source = target.source.map_or_else(|| stream.local_addr(), Ok).map_err(failed)?;
-            let header = proxy_header(version, source, target.dialled.unwrap_or(target.address));
+            let header = proxy_protocol::header(version, source, target.dialled.unwrap_or(target.address));
             stream.write_all(&header).await.map_err(failed)?;
         }
         match &target.policy.tls {
@@ -164,34 +165,6 @@ pub(super) fn set_keep_alive(stream: &TcpStream, settings: &TcpKeepAlive) -> io:
     socket2::SockRef::from(stream).set_tcp_keepalive(&options)
 }
 
-/// HAProxy, "The PROXY protocol", §2.1 and §2.2.
-fn proxy_header(version: u8, source: SocketAddr, destination: SocketAddr) -> Vec<u8> {
-    // A header has one family.
-    let (from, to): (IpAddr, IpAddr) = match (source.ip().to_canonical(), destination.ip().to_canonical()) {
-        (IpAddr::V4(from), to @ IpAddr::V6(_)) => (from.to_ipv6_mapped().into(), to),
-        (from @ IpAddr::V6(_), IpAddr::V4(to)) => (from, to.to_ipv6_mapped().into()),
-        same => same,
-    };
-    if version == 1 {
-        let family = if from.is_ipv4() { "TCP4" } else { "TCP6" };
-        return format!("PROXY {family} {from} {to} {} {}\r\n", source.port(), destination.port()).into_bytes();
-    }
-    let mut header = b"\r\n\r\n\0\r\nQUIT\n\x21".to_vec();
-    header.push(if from.is_ipv4() { 0x11 } else { 0x21 });
-    let mut addresses = Vec::new();
-    for address in [from, to] {
-        match address {
-            IpAddr::V4(address) => addresses.extend(address.octets()),
-            IpAddr::V6(address) => addresses.extend(address.octets()),
-        }
-    }
-    addresses.extend_from_slice(&source.port().to_be_bytes());
-    addresses.extend_from_slice(&destination.port().to_be_bytes());
-    header.extend_from_slice(&u16::try_from(addresses.len()).unwrap_or(0).to_be_bytes());
-    header.extend_from_slice(&addresses);
-    header
-}
-
 impl AsyncRead for OriginIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         match &mut *self {
@@ -227,20 +200,6 @@ impl AsyncWrite for OriginIo {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn proxy_headers_are_haproxys() {
-        let (source, destination) = ("192.0.2.1:56324".parse().unwrap(), "198.51.100.7:443".parse().unwrap());
-        assert_eq!(proxy_header(1, source, destination), b"PROXY TCP4 192.0.2.1 198.51.100.7 56324 443\r\n");
-        let two = proxy_header(2, source, destination);
-        assert_eq!(&two[..16], b"\r\n\r\n\0\r\nQUIT\n\x21\x11\0\x0c");
-        assert_eq!(&two[16..], [192, 0, 2, 1, 198, 51, 100, 7, 0xdc, 0x04, 0x01, 0xbb]);
-        let six = proxy_header(2, "[::1]:1".parse().unwrap(), destination);
-        assert_eq!((six[13], six.len()), (0x21, 52));
-        let from = |source: &str| proxy_header(1, source.parse().unwrap(), destination);
-        assert_eq!(from("[::1]:1"), b"PROXY TCP6 ::1 ::ffff:198.51.100.7 1 443\r\n");
-        assert_eq!(from("[::ffff:192.0.2.1]:1"), b"PROXY TCP4 192.0.2.1 198.51.100.7 1 443\r\n");
-    }
 
     #[tokio::test]
     async fn a_tunnel_is_requested_and_its_first_bytes_are_kept() {
