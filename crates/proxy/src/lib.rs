@@ -14,7 +14,7 @@
 //! client's. **Invariant:** nothing here grows with the size of the mesh, only with what the workload connects to;
 //! every pool, buffer and label set has a bound.
 //!
-//! The engines use [`policy`], [`records`] and [`transport`]; those use [`mod@http`], [`udp`] and [`tls`]; and all of
+//! The engines use [`request`], [`policy`], [`records`] and [`transport`]; those use [`mod@http`], [`udp`] and [`tls`]; and all of
 //! them use [`io`]. Start reading at [`outbound`].
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
@@ -26,6 +26,7 @@ pub mod io;
 pub mod outbound;
 pub mod policy;
 pub mod records;
+pub mod request;
 pub mod tls;
 pub mod transport;
 pub mod udp;

@@ -7,7 +7,7 @@ use identity::PeerIdentity;
 use mesh::model::{Denial, Listener, Reason, ServerProtocol, ServerTlsMode, View};
 use mesh::request::{HeadRules, HttpRequest, InboundPeer, PortScope};
 use proxy::error::flag;
-use proxy::http::body::{self, Body, TrackedBody};
+use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
 use proxy::http::headers;
 use proxy::http::reply;
@@ -18,6 +18,7 @@ use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
 use proxy::records::access::{ClosedBy, Record, Reporter, WorkloadMetadata};
+use proxy::request::{self, Entry, Sender, StartedRequest};
 use proxy::transport::hbone::Incoming;
 use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
@@ -43,7 +44,6 @@ impl Edge {
         });
         if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
-            record.set_downstream_address(Some(of_connection.source), None);
             record.error = (why == serve::Http1ParseError::Malformed).then(|| {
                 format!(
                     "port {} of the Gateway expects HTTP, but the client did not send a valid HTTP request; \
@@ -55,31 +55,35 @@ impl Edge {
         }
     }
 
+    /// Opens the record of a request, or rejects its head.
+    fn start_request(
+        &self,
+        request: Request<Body>,
+        view: &View,
+        connection: &ConnectionInfo,
+    ) -> Result<StartedRequest, Box<Response<Body>>> {
+        let (rules, sender) = match connection.peer {
+            Some(_) => (HeadRules::for_proxies(view.paths()), Sender::Workload),
+            None => (HeadRules::for_clients(view.paths()), Sender::Outside),
+        };
+        let entry = Entry { reporter: Reporter::Source, rules, sender };
+        let describe = |record: &mut Record| self.describe(record, view, connection);
+        request::start(request, entry, &self.recorder, || connection.dialled_host(), describe)
+    }
+
     /// Sets the headers of a request, applies policies, forwards it.
-    async fn handle_request(&self, mut request: Request<Body>, connection: &ConnectionInfo) -> Response<Body> {
+    async fn handle_request(&self, request: Request<Body>, connection: &ConnectionInfo) -> Response<Body> {
         let view = self.view();
+        let StartedRequest { mut request, authority, mut record } = match self.start_request(request, &view, connection)
+        {
+            Ok(started) => started,
+            Err(rejection) => return *rejection,
+        };
         let Some(workload) = &view.workload else {
-            return reply::text(StatusCode::SERVICE_UNAVAILABLE, "the gateway has no view of its mesh yet");
+            return record
+                .local_reply(reply::text(StatusCode::SERVICE_UNAVAILABLE, "the gateway has no view of its mesh yet"));
         };
         let policy = &workload.config.inbound;
-        headers::default_host(&mut request, || connection.dialled_host());
-        // Before any header is trusted or added: `connection` must not name headers that the gateway sets.
-        let rules = if connection.peer.is_some() { HeadRules::for_proxies } else { HeadRules::for_clients };
-        let rules = rules(view.paths());
-        let authority = match headers::admit(&mut request, rules) {
-            Ok(authority) => authority.to_string(),
-            Err(refusal) => {
-                let mut record = self.begin("http", String::new(), &view, connection);
-                record.set_request(&request);
-                record.set_downstream_address(Some(connection.source), None);
-                return self.recorder.refused_head(record, &request, refusal);
-            }
-        };
-        if connection.peer.is_none() {
-            headers::strip_envoy_headers(request.headers_mut());
-            // An id from outside could be another request's.
-            request.headers_mut().remove(headers::REQUEST_ID);
-        }
         let client = forwarded::set_forwarded_headers(
             request.headers_mut(),
             connection.source,
@@ -87,8 +91,10 @@ impl Edge {
             hops(connection, policy.trusted_hops),
         );
         let remote_ip = Some(client);
-        headers::strip_trusted_headers(request.headers_mut());
-        headers::ensure_request_id(request.headers_mut());
+        record.update(|record| {
+            record.set_request(&request);
+            record.set_downstream_address(Some(connection.source), remote_ip);
+        });
         let own = self.credentials.svid();
         match (&connection.peer, &connection.certificate) {
             (Some(peer), _) => headers::rewrite_xfcc(request.headers_mut(), own.as_ref().map(|svid| svid.id()), peer),
@@ -97,15 +103,13 @@ impl Edge {
             }
             (None, None) => {}
         }
-        let mut record = self.begin("http", authority.clone(), &view, connection);
-        record.set_request(&request);
-        record.set_downstream_address(Some(connection.source), remote_ip);
+        let host = host(authority.as_str());
         let authenticated = listener(&view, connection.port)
-            .is_none_or(|listener| client_auth::satisfies_client_auth(connection, listener, &host(&authority)));
+            .is_none_or(|listener| client_auth::satisfies_client_auth(connection, listener, &host));
         if !authenticated {
-            return self.refuse(misdirected(reply::is_grpc(request.headers())), record);
+            return misdirected(reply::is_grpc(request.headers())).respond(record);
         }
-        let translates = |listener: &Listener| listener.translates_grpc_web(&host(&authority));
+        let translates = |listener: &Listener| listener.translates_grpc_web(&host);
         let grpc_web =
             GrpcWeb::of(request.headers()).filter(|_| listener(&view, connection.port).is_some_and(translates));
         if let Some(grpc_web) = &grpc_web {
@@ -123,11 +127,12 @@ impl Edge {
                     claims: admission.claims,
                     ..connection.request_context(remote_ip, policy_verdict)
                 };
-                let mut response = self.outbound.gateway_request(request, request_context).await;
+                let started = StartedRequest { request, authority, record };
+                let mut response = self.outbound.gateway_request(started, request_context).await;
                 admission.response_headers.apply(response.headers_mut());
                 response
             }
-            Err(refusal) => self.refuse(*refusal, record),
+            Err(refusal) => refusal.respond(record),
         };
         match grpc_web {
             Some(grpc_web) => grpc_web.response(response),
@@ -135,25 +140,10 @@ impl Edge {
         }
     }
 
-    /// Records a refusal by policy.
-    fn refuse(&self, refusal: Refusal, mut record: Record) -> Response<Body> {
-        record.status = refusal.response.status().as_u16();
-        record.grpc_status = body::grpc_status(refusal.response.headers());
-        record.flags = refusal.flag;
-        record.response_code_details = refusal.details;
-        record.reasons = refusal.reasons;
-        record.audit = refusal.audit;
-        record.error = Some(refusal.denial.to_string());
-        record.closed_by = ClosedBy::Us;
-        let open = self.recorder.open(record);
-        refusal.response.map(|body| TrackedBody::wrap(body, move |ending| open.finish(&ending)))
-    }
-
     pub(super) fn record_refused_connection(&self, connection: &ConnectionInfo, refusal: &ConnectionRefusal) {
         let authority = connection.sni.as_deref().map(str::to_owned);
         let authority = authority.or_else(|| connection.destination_ip.map(|ip| ip.to_string())).unwrap_or_default();
         let mut record = self.begin("tcp", format!("{authority}:{}", connection.port), &self.view(), connection);
-        record.set_downstream_address(Some(connection.source), None);
         record.flags = refusal.flag;
         record.reasons.clone_from(&refusal.reasons);
         record.audit = refusal.audit;
@@ -165,6 +155,12 @@ impl Edge {
 
     fn begin(&self, protocol: &'static str, authority: String, view: &View, connection: &ConnectionInfo) -> Record {
         let mut record = Record::begin(Reporter::Source, protocol, authority);
+        self.describe(&mut record, view, connection);
+        record
+    }
+
+    /// Adds the client's end of a connection to a record.
+    fn describe(&self, record: &mut Record, view: &View, connection: &ConnectionInfo) {
         let own = self.credentials.svid();
         record.source = match &connection.peer {
             Some(peer) => WorkloadMetadata::of_identity(&peer.id),
@@ -175,7 +171,7 @@ impl Edge {
         .into();
         record.mutual_tls = connection.peer.is_some();
         record.revision = view.revision;
-        record
+        record.set_downstream_address(Some(connection.source), None);
     }
 
     /// Serves mesh mTLS until draining.
@@ -203,6 +199,14 @@ fn misdirected(grpc: bool) -> Refusal {
     let response = reply::denied(StatusCode::MISDIRECTED_REQUEST, denial, text, grpc);
     let (details, reasons) = ("misdirected".into(), vec![Reason::Denied { denial }]);
     Refusal { response, denial, flag: flag::NONE, details, reasons, audit: false }
+}
+
+/// For a mesh peer that names a port which the gateway does not serve, or not to the peer's cluster.
+fn unknown_port(grpc: bool) -> Refusal {
+    let denial = Denial::UnknownPort;
+    let response = reply::denied(StatusCode::FORBIDDEN, denial, "the gateway has no such port", grpc);
+    let (details, reasons) = (denial.as_str().into(), vec![Reason::Denied { denial }]);
+    Refusal { response, denial, flag: flag::NO_ROUTE, details, reasons, audit: false }
 }
 
 /// The number of trusted hops in front of the gateway: a mesh peer is none of them.
@@ -233,18 +237,21 @@ impl MeshConnection {
             tracing::info!(peer = %peer.id, port, "a peer of another cluster requests a port not exported to it");
             return None;
         }
-        let (source, destination_ip) = (self.source, self.destination_ip);
-        Some(ConnectionInfo {
+        Some(self.at_port(port, peer))
+    }
+
+    fn at_port(&self, port: u16, peer: Arc<PeerIdentity>) -> ConnectionInfo {
+        ConnectionInfo {
             port,
-            source,
+            source: self.source,
             load_balancer: None,
-            destination_ip,
+            destination_ip: self.destination_ip,
             sni: None,
             scheme: "http",
             peer: Some(peer),
             certificate: None,
             server: None,
-        })
+        }
     }
 
     /// Peers of other clusters reach exported ports only, as at every workload.
@@ -267,13 +274,13 @@ impl PeerHandler for MeshConnection {
             proxy::http::target::read_headers(&mut request);
             let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
-            match port.and_then(|port| self.connection_info(&self.edge.view(), port, peer)) {
-                Some(connection) => self.edge.handle_request(request, &connection).await,
-                None => {
-                    let grpc = reply::is_grpc(request.headers());
-                    let denial = Denial::UnknownPort;
-                    reply::denied(StatusCode::FORBIDDEN, denial, "the gateway has no such port", grpc)
-                }
+            let view = self.edge.view();
+            if let Some(connection) = port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
+                return self.edge.handle_request(request, &connection).await;
+            }
+            match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
+                Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
+                Err(rejection) => *rejection,
             }
         })
     }

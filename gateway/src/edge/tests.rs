@@ -2,6 +2,7 @@
 
 mod proof;
 mod proxy_protocol;
+mod records;
 mod websocket;
 
 use std::collections::BTreeMap;

@@ -15,7 +15,6 @@ use crate::error::UpstreamError;
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
 use crate::http::extended_connect::ClientTunnel;
 use crate::http::headers;
-use crate::http::reply;
 use crate::http::unpooled;
 use crate::io::copy::{ChunkStream, copy_reporting};
 use crate::io::stream::{BoxFuture, BoxedIo};
@@ -124,13 +123,9 @@ pub(crate) async fn forward_upgrade(
 }
 
 fn refuse_tunnel(mut record: OpenRecord) -> Response<Body> {
-    let refusal = HeadRefusal::Connect;
-    record.update(|record| {
-        record.set_protocol_error(refusal.status().as_u16(), refusal.as_str());
-        record.error = Some("the response is not that of a proxy; hint: if it is one, name its port http-proxy".into());
-    });
-    reply::for_refused_head(refusal, Version::HTTP_11, false)
-        .map(|body| TrackedBody::wrap(body, move |ending| record.finish(&ending)))
+    let hint = "the response is not that of a proxy; hint: if it is one, name its port http-proxy";
+    record.update(|record| record.error = Some(hint.into()));
+    record.refuse_head(HeadRefusal::Connect, Version::HTTP_11, false)
 }
 
 fn set_upgrade_headers(headers: &mut http::HeaderMap, protocol: HeaderValue) {

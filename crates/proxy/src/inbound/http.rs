@@ -22,7 +22,8 @@ use crate::io::stream::BoxFuture;
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
 use crate::policy::open_flow::TunnelWatch;
-use crate::records::access::{ClosedBy, OpenRecord, Record, Reporter};
+use crate::records::access::{OpenRecord, Record, Reporter};
+use crate::request::{self, Entry, Sender, StartedRequest};
 use crate::transport::pool::plain::UpstreamProtocol;
 
 /// Ports whose name begins so belong to a forward proxy.
@@ -42,46 +43,41 @@ impl Engine {
     ) -> BoxFuture<'static, Response<Body>> {
         let view = self.config.directory.view();
         let ends = self.ends(&view, caller);
-        headers::default_host(&mut request, || {
-            Some(SocketAddr::new(caller.destination_ip?, listener_port?).to_string())
-        });
-        target::keep_absolute_form(&mut request);
-        let rules = if listener_port.is_some() { HeadRules::for_clients } else { HeadRules::for_proxies };
-        let rules = HeadRules { connect: true, ..rules(view.paths()) };
-        let admitted = headers::admit(&mut request, rules);
-        let mut record = Record::begin_request(Reporter::Destination, admitted.as_ref().map_or("", Authority::as_str));
-        self.record_ends(&mut record, &ends, &view, caller);
-        record.set_request(&request);
-        let authority = match admitted {
-            Ok(authority) => authority,
-            Err(refusal) => return Box::pin(ready(self.config.recorder.refused_head(*record, &request, refusal))),
-        };
         let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
+        target::keep_absolute_form(&mut request);
+        // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
+        // workloads. The bytes of a flow may come from the workload itself.
+        let (rules, sender) = match listener_port {
+            Some(_) => (HeadRules::for_clients(view.paths()), Sender::Workload),
+            None if ends.is_same_trust_domain => (HeadRules::for_proxies(view.paths()), Sender::TrustedProxy),
+            None => (HeadRules::for_proxies(view.paths()), Sender::Workload),
+        };
+        let entry = Entry { reporter: Reporter::Destination, rules: HeadRules { connect: true, ..rules }, sender };
+        let dialled = || Some(SocketAddr::new(caller.destination_ip?, listener_port?).to_string());
+        let describe = |record: &mut Record| self.record_ends(record, &ends, &view, caller);
+        let StartedRequest { mut request, authority, mut record } =
+            match request::start(request, entry, &self.config.recorder, dialled, describe) {
+                Ok(started) => started,
+                Err(rejection) => return Box::pin(ready(*rejection)),
+            };
         let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
-            return Box::pin(ready(reply::text(StatusCode::BAD_REQUEST, "the request names no port")));
+            return Box::pin(ready(
+                record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request names no port")),
+            ));
         };
         let (decision, admitted) = caller.port.get(&view, &port, || {
             let (decision, admitted) = self.authorize_port(&view, caller, port, false);
             (Arc::new(decision), admitted.map(Arc::new))
         });
-        Self::apply_decision(&mut record, &decision);
+        record.update(|record| Self::apply_decision(record, &decision));
         let is_proxy = admitted.as_ref().is_ok_and(|admitted| admitted.port.name.starts_with(FORWARD_PROXY_PORT));
         let switch = Switch::of(&request, is_proxy);
         headers::strip_hop_by_hop(request.headers_mut());
-        // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
-        // workloads. The bytes of a flow may come from the workload itself.
-        if listener_port.is_none() && ends.is_same_trust_domain {
-            headers::strip_internal(request.headers_mut());
-        } else {
-            headers::strip_trusted_headers(request.headers_mut());
-        }
         headers::set_forwarded_proto(request.headers_mut());
-        record.request_id.push_str(headers::ensure_request_id(request.headers_mut()));
         if let Some(element) = &ends.xfcc {
             headers::append_xfcc(request.headers_mut(), element);
         }
         let grpc = reply::is_grpc(request.headers());
-        let mut record = self.config.recorder.open(record);
         let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
@@ -123,7 +119,7 @@ impl Engine {
                 });
                 (response_headers, permit)
             }
-            Err(refusal) => return refusal_response(*refusal, record),
+            Err(refusal) => return refusal.respond(record),
         };
         if let Some(switch) = switch {
             let upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(permit) };
@@ -230,23 +226,6 @@ fn overflow_refusal(reasons: Vec<Reason>, audit: bool, grpc: bool) -> Refusal {
     Refusal { response, denial, flag: flag::UPSTREAM_OVERFLOW, details: "overflow".into(), reasons, audit }
 }
 
-/// Returns the policy enforcer's response to the client.
-fn refusal_response(refusal: Refusal, mut record: OpenRecord) -> Response<Body> {
-    let Refusal { response, denial, flag, details, reasons, audit } = refusal;
-    record.update(|record| {
-        record.status = response.status().as_u16();
-        record.grpc_status = body::grpc_status(response.headers());
-        record.flags = flag;
-        record.response_code_details = details;
-        record.error = Some(denial.to_string());
-        record.closed_by = ClosedBy::Us;
-        record.retriable = denial.is_retriable();
-        record.reasons.extend(reasons);
-        record.audit = audit;
-    });
-    response.map(|body| TrackedBody::wrap(body, move |ending| record.finish(&ending)))
-}
-
 fn denied_response(denial: Denial, mut record: OpenRecord, grpc: bool) -> Response<Body> {
     let error = UpstreamError::denied(denial, format!("the server's sidecar denied it: {denial}"));
     record.update(|record| record.retriable = denial.is_retriable());
@@ -266,16 +245,12 @@ fn upstream_error_response(error: &UpstreamError, mut record: OpenRecord, grpc: 
 }
 
 fn error_response(error: &UpstreamError, mut record: OpenRecord, grpc: bool) -> Response<Body> {
-    let response = reply::for_error_redacted(error, grpc);
     record.update(|record| {
-        record.status = response.status().as_u16();
-        record.grpc_status = body::grpc_status(response.headers());
         record.flags = error.flag;
         if let Some(denial) = error.denial {
             record.response_code_details = denial.as_str().into();
         }
         record.error = Some(error.message.clone());
-        record.closed_by = ClosedBy::Us;
     });
-    response.map(|body| TrackedBody::wrap(body, move |ending| record.finish(&ending)))
+    record.local_reply(reply::for_error_redacted(error, grpc))
 }

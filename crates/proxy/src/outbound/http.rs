@@ -26,8 +26,9 @@ use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
-use crate::records::access::{ClosedBy, OpenRecord, Record, Reporter, host_of};
+use crate::records::access::{OpenRecord, Record, Reporter, host_of};
 use crate::records::metrics::MetricEvent;
+use crate::request::{Entry, Sender, StartedRequest};
 
 /// A request whose head may be forwarded, and its context.
 struct AdmittedRequest {
@@ -46,51 +47,72 @@ impl Outbound {
         self.proxy_request(request, IngressKind::ExplicitHost(Some(source)))
     }
 
-    /// Proxies one request that arrived at a gateway. Failures become responses.
-    pub async fn gateway_request(&self, request: Request<Body>, context: RequestContext) -> Response<Body> {
-        self.proxy_request(request, IngressKind::Gateway(Arc::new(context))).await
+    /// Proxies one request that a gateway has started and its policies have allowed. Failures become responses.
+    pub fn gateway_request(
+        &self,
+        mut started: StartedRequest,
+        context: RequestContext,
+    ) -> BoxFuture<'static, Response<Body>> {
+        let (view, ingress) = (self.0.view(), IngressKind::Gateway(Arc::new(context)));
+        let StartedRequest { request, record, .. } = &mut started;
+        // Authorizers and token rules may have edited the head, the host included.
+        let authority = match headers::admit(request, HeadRules::for_proxies(view.paths())) {
+            Ok(authority) => authority,
+            Err(refusal) => {
+                let (version, grpc) = (request.version(), reply::is_grpc(request.headers()));
+                return Box::pin(ready(started.record.refuse_head(refusal, version, grpc)));
+            }
+        };
+        headers::strip_internal(request.headers_mut());
+        record.update(|record| {
+            authority.as_str().clone_into(&mut record.authority);
+            headers::ensure_request_id(request.headers_mut()).clone_into(&mut record.request_id);
+            record.source = self.0.source(&view, &ingress);
+            // From here on it describes the connection to the server.
+            record.mutual_tls = false;
+        });
+        self.forward_started(StartedRequest { authority, ..started }, view, ingress)
+    }
+
+    /// Proxies one request of the workload.
+    pub(super) fn proxy_request(
+        &self,
+        request: Request<Body>,
+        ingress: IngressKind,
+    ) -> BoxFuture<'static, Response<Body>> {
+        let (view, original) = (self.0.view(), ingress.original_destination());
+        let rules = HeadRules { connect: original.is_some(), ..HeadRules::for_clients(view.paths()) };
+        let entry = Entry { reporter: Reporter::Source, rules, sender: Sender::Workload };
+        let dialled = || original.map(|original| authority_of(&original.host, original.port));
+        let describe = |record: &mut Record| {
+            record.source = self.0.source(&view, &ingress);
+            record.set_downstream_address(ingress.source(), None);
+        };
+        match crate::request::start(request, entry, &self.0.config.recorder, dialled, describe) {
+            Ok(started) => self.forward_started(started, view, ingress),
+            Err(rejection) => Box::pin(ready(*rejection)),
+        }
     }
 
     /// The synchronous part, up to the first wait, is not in the future: its locals would take room there, which is
     /// allocated and copied for every request.
-    pub(super) fn proxy_request(
+    fn forward_started(
         &self,
-        mut request: Request<Body>,
+        StartedRequest { mut request, authority, record }: StartedRequest,
+        view: Arc<View>,
         ingress: IngressKind,
     ) -> BoxFuture<'static, Response<Body>> {
-        let view = self.0.view();
-        let dialled = ingress.original_destination();
-        headers::default_host(&mut request, || dialled.map(|dialled| authority_of(&dialled.host, dialled.port)));
-        let rules =
-            if matches!(ingress, IngressKind::Gateway(_)) { HeadRules::for_proxies } else { HeadRules::for_clients };
-        let rules = HeadRules { connect: dialled.is_some(), ..rules(view.paths()) };
-        let admitted = headers::admit(&mut request, rules);
-        let mut record = Record::begin_request(Reporter::Source, admitted.as_ref().map_or("", Authority::as_str));
-        record.set_request(&request);
-        record.source = self.0.source(&view, &ingress);
-        record.set_downstream_address(ingress.source(), ingress.remote_ip());
-        let authority = match admitted {
-            Ok(authority) => authority,
-            Err(refusal) => return Box::pin(ready(self.0.config.recorder.refused_head(*record, &request, refusal))),
-        };
         // Whether a tunnel may be opened is for the server's side to check.
         let switch = Switch::of(&request, true);
-        if dialled.is_some() {
+        if ingress.original_destination().is_some() {
             target::keep_absolute_form(&mut request);
         } else if ingress.peer().is_none() {
             // The client has chosen this proxy, so the credentials are for no other.
             request.headers_mut().remove(http::header::PROXY_AUTHORIZATION);
         }
         headers::strip_hop_by_hop(request.headers_mut());
-        match ingress {
-            // The gateway has already replaced the client's identity headers by verified ones.
-            IngressKind::Gateway(_) => headers::strip_internal(request.headers_mut()),
-            _ => headers::strip_trusted_headers(request.headers_mut()),
-        }
         headers::set_forwarded_scheme(request.headers_mut(), ingress.scheme());
-        record.request_id.push_str(headers::ensure_request_id(request.headers_mut()));
         let (head, body) = request.into_parts();
-        let record = self.0.config.recorder.open(record);
         Box::pin(self.clone().route_request(AdmittedRequest { view, ingress, head, body, authority, switch, record }))
     }
 
@@ -267,27 +289,17 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
 
 /// The local reply to a request whose head was within the limit until rules edited it.
 fn refuse_edited_head(head: &request::Parts, mut record: OpenRecord) -> Response<Body> {
-    let refusal = HeadRefusal::TooLarge;
-    record.update(|record| {
-        record.response_code_details = refusal.as_str().into();
-        record.error =
-            Some("the edited request headers are too large; hint: check the header rules of the route".into());
-    });
-    let response = reply::for_refused_head(refusal, head.version, reply::is_grpc(&head.headers));
-    local_reply(response, record, flag::DOWNSTREAM_PROTOCOL_ERROR)
+    let error = "the edited request headers are too large; hint: check the header rules of the route";
+    record.update(|record| record.error = Some(error.into()));
+    record.refuse_head(HeadRefusal::TooLarge, head.version, reply::is_grpc(&head.headers))
 }
 
-/// Records a local reply.
+/// Records a local reply with its flag.
 fn local_reply(response: Response<Body>, mut record: OpenRecord, flag: &'static str) -> Response<Body> {
-    record.update(|record| {
-        record.status = response.status().as_u16();
-        record.grpc_status = body::grpc_status(response.headers());
-        if flag != flag::NONE {
-            record.set_response_flag(flag);
-        }
-        record.closed_by = ClosedBy::Us;
-    });
-    response.map(|body| TrackedBody::wrap(body, move |ending| record.finish(&ending)))
+    if flag != flag::NONE {
+        record.update(|record| record.set_response_flag(flag));
+    }
+    record.local_reply(response)
 }
 
 /// RFC 9110 §9.2.2.

@@ -32,6 +32,7 @@ use crate::error::flag;
 use crate::http::body::Body;
 use crate::http::headers;
 use crate::outbound::Outbound;
+use crate::records::access::OpenRecord;
 
 use authorizer::{BodyPrefix, HeaderEdit, Verdict};
 use refusal_reason::RefusalReason;
@@ -94,6 +95,22 @@ pub struct Refusal {
     pub reasons: Vec<Reason>,
     /// An AUDIT policy matched.
     pub audit: bool,
+}
+
+impl Refusal {
+    /// Records the refusal and returns its response.
+    pub fn respond(self, mut record: OpenRecord) -> Response<Body> {
+        let Self { response, denial, flag, details, reasons, audit } = self;
+        record.update(|record| {
+            record.flags = flag;
+            record.response_code_details = details;
+            record.error = Some(denial.to_string());
+            record.retriable = denial.is_retriable();
+            record.reasons.extend(reasons);
+            record.audit = audit;
+        });
+        record.local_reply(response)
+    }
 }
 
 /// A connection that is allowed.

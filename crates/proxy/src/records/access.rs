@@ -12,8 +12,6 @@ use std::borrow::Cow;
 use std::sync::Arc;
 
 use crate::error::flag;
-use crate::http::body::{self, Body, TrackedBody};
-use crate::http::reply;
 use crate::http::serve::Http1ParseError;
 use crate::io::copy::CopyProgress;
 use crate::records::metrics::Metrics;
@@ -55,20 +53,6 @@ impl Recorder {
     /// Tracks a request until it ends; see [`OpenRecord`].
     pub fn open(&self, record: impl Into<Box<Record>>) -> OpenRecord {
         OpenRecord::new(record.into(), self.clone())
-    }
-
-    /// Responds to a request whose head is rejected, and logs the reason.
-    pub fn refused_head<B>(
-        &self,
-        mut record: Record,
-        request: &http::Request<B>,
-        refusal: mesh::request::HeadRefusal,
-    ) -> http::Response<Body> {
-        let response = reply::for_refused_head(refusal, request.version(), reply::is_grpc(request.headers()));
-        record.set_protocol_error(response.status().as_u16(), refusal.as_str());
-        record.grpc_status = body::grpc_status(response.headers());
-        let open = self.open(record);
-        response.map(|body| TrackedBody::wrap(body, move |ending| open.finish(&ending)))
     }
 
     /// Records bytes that are not a request; whoever read them has responded.

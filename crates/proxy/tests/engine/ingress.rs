@@ -10,6 +10,8 @@ use mesh::model::*;
 use mesh::request::*;
 use proxy::http::body::{self, Body};
 use proxy::outbound::{PolicyVerdict, RequestContext};
+use proxy::records::access::Reporter;
+use proxy::request::{Entry, Sender};
 use serde_json::json;
 
 use crate::policy::{routed, rule, with_policy};
@@ -61,6 +63,14 @@ fn ingress() -> RequestContext {
     }
 }
 
+/// Passes a request to the outbound engine as an edge gateway does after its policies.
+async fn through(gateway: &Client, request: Request<Body>, context: RequestContext) -> Response<Body> {
+    let rules = HeadRules::for_clients(PathNormalization::default());
+    let entry = Entry { reporter: Reporter::Source, rules, sender: Sender::TrustedProxy };
+    let started = proxy::request::start(request, entry, &recorder().0, || None, |_| ()).unwrap();
+    gateway.outbound.gateway_request(started, context).await
+}
+
 async fn whole(response: Response<Body>) -> Response<bytes::Bytes> {
     let (head, body) = response.into_parts();
     Response::from_parts(head, body.collect().await.unwrap().to_bytes())
@@ -75,13 +85,13 @@ async fn the_xfcc_of_an_edge_gateway_reaches_the_application_before_the_sidecars
     let request = || Request::get("http://shop.example/").header("x-isthmus-port", "22");
     let forwarded = "Hash=01;Subject=\"CN=a,O=b\";URI=spiffe://outside/x";
     let stamped = request().header(XFCC, forwarded).body(body::empty()).unwrap();
-    let seen = json(&whole(gateway.outbound.gateway_request(stamped, ingress()).await).await);
+    let seen = json(&whole(through(&gateway, stamped, ingress()).await).await);
     let xfcc = seen["headers"][XFCC].as_str().unwrap();
     let own = xfcc.strip_prefix(&format!("{forwarded},By=spiffe://east.demo/ns/default/sa/reviews;Hash=")).unwrap();
     assert!(own.ends_with(";URI=spiffe://east.demo/ns/default/sa/edge"), "{xfcc}");
     // The edge asserts no client: the header has only the gateway itself.
     let bare = request().body(body::empty()).unwrap();
-    let seen = json(&whole(gateway.outbound.gateway_request(bare, ingress()).await).await);
+    let seen = json(&whole(through(&gateway, bare, ingress()).await).await);
     assert!(seen["headers"][XFCC].as_str().unwrap().starts_with("By="), "{seen}");
 }
 
@@ -100,13 +110,13 @@ async fn claims_of_a_verified_token_select_the_route_and_outside_clients_cannot_
     for (claims, status) in [(json!({"group": ["dev", "admin"]}), 200), (json!({"group": "dev"}), 404)] {
         let claims = Some(Arc::new(Claims { all: claims.as_object().unwrap().clone() }));
         let ingress = RequestContext { claims, ..ingress() };
-        let response = whole(gateway.outbound.gateway_request(request(), ingress).await).await;
+        let response = whole(through(&gateway, request(), ingress).await).await;
         assert_eq!(response.status(), status);
         if status == 200 {
             assert!(json(&response)["headers"].get("x-envoy-upstream-rq-timeout-ms").is_none(), "{response:?}");
         }
     }
-    assert_eq!(gateway.outbound.gateway_request(request(), ingress()).await.status(), 404, "there is no token");
+    assert_eq!(through(&gateway, request(), ingress()).await.status(), 404, "there is no token");
 }
 
 #[tokio::test]
@@ -124,7 +134,7 @@ async fn rules_of_a_gateway_match_the_path_that_the_application_gets() {
         ("/public/%2e%2E/admin", None),
     ] {
         let request = Request::get(format!("http://shop.example{path}")).body(body::empty()).unwrap();
-        let response = whole(gateway.outbound.gateway_request(request, ingress()).await).await;
+        let response = whole(through(&gateway, request, ingress()).await).await;
         let seen = (response.status() == 200).then(|| json(&response)["uri"].as_str().unwrap().to_owned());
         assert_eq!(seen.as_deref(), expected, "{path}");
     }
@@ -207,7 +217,7 @@ async fn a_gateway_speaks_http1_to_a_port_without_a_protocol_unless_told_otherwi
         let gateway = Client::start_with_view(world.credentials("east", &id("east", "edge")), edge(view, rule()));
         let request = Request::get("https://shop.example/").version(http::Version::HTTP_2);
         let request = request.header("content-type", content_type).body(body::empty()).unwrap();
-        let seen = json(&whole(gateway.outbound.gateway_request(request, ingress()).await).await);
+        let seen = json(&whole(through(&gateway, request, ingress()).await).await);
         assert_eq!(seen["version"], expected, "{content_type}");
     }
 }

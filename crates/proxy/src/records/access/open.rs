@@ -1,9 +1,13 @@
 //! The record of a request in flight.
 
+use http::{Response, Version};
+use mesh::request::HeadRefusal;
+
 use super::grpc_messages::MessageCount;
 use super::{ClosedBy, Record, Recorder};
 use crate::error::flag;
-use crate::http::body::{Body, BodyEnd, BodyOutcome};
+use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody};
+use crate::http::reply;
 
 type Received = Box<dyn Fn() -> u64 + Send>;
 
@@ -57,6 +61,22 @@ impl OpenRecord {
                 count.report_to(series);
             }
         }
+    }
+
+    /// Records a response that this proxy made itself. The record is finished when the response has been sent.
+    pub fn local_reply(mut self, response: Response<Body>) -> Response<Body> {
+        self.update(|record| {
+            record.status = response.status().as_u16();
+            record.grpc_status = body::grpc_status(response.headers());
+            record.closed_by = ClosedBy::Us;
+        });
+        response.map(|body| TrackedBody::wrap(body, move |ending| self.finish(&ending)))
+    }
+
+    /// Responds to a request whose head is rejected, and records the reason.
+    pub(crate) fn refuse_head(mut self, refusal: HeadRefusal, version: Version, grpc: bool) -> Response<Body> {
+        self.update(|record| record.set_protocol_error(refusal.status().as_u16(), refusal.as_str()));
+        self.local_reply(reply::for_refused_head(refusal, version, grpc))
     }
 
     /// The response was forwarded completely, or failed.
