@@ -1,5 +1,6 @@
 //! Byte streams: listening, detecting a protocol, relaying, and the threads that do it.
 
+pub(crate) mod abort;
 pub mod batch;
 pub mod copy;
 pub(crate) mod delegate;

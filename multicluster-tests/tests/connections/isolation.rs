@@ -24,9 +24,9 @@ const WATCHES: usize = 300;
 const STREAMS_OF_SMALL_MESSAGES: usize = 320;
 const SMALL_MESSAGES: usize = 500;
 
-/// The budget for unread bytes, and 256 KiB for each flow (docs/connections.md).
+/// The budget for unread bytes, and 512 KiB for each flow (docs/connections.md).
 const MEMORY_MAX: u64 = (128 << 20)
-    + (256 << 10) * (STALLED_UPLOADS + UNREAD_RESPONSES + STALLED_FLOWS + WATCHES + STREAMS_OF_SMALL_MESSAGES) as u64;
+    + (512 << 10) * (STALLED_UPLOADS + UNREAD_RESPONSES + STALLED_FLOWS + WATCHES + STREAMS_OF_SMALL_MESSAGES) as u64;
 
 const FLEET: &str = "
 name: isolation

@@ -10,14 +10,17 @@ use http::uri::Authority;
 use http::{Method, Request, Response, StatusCode, Version};
 use hyper_util::rt::TokioIo;
 use mesh::request::{HeadRefusal, is_tunnel_response};
+use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, chain};
 use crate::http::extended_connect::ClientTunnel;
 use crate::http::headers;
+use crate::http::serve::upgraded_stream;
 use crate::http::unpooled;
-use crate::io::copy::{ChunkStream, copy_reporting};
-use crate::io::stream::{BoxFuture, BoxedIo};
+use crate::io::abort::abortable;
+use crate::io::copy::copy_reporting;
+use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::policy::open_flow::{TunnelWatch, UntilDenied};
 use crate::records::access::OpenRecord;
 
@@ -76,7 +79,7 @@ pub(crate) struct Upgrade {
 
 /// Sends the request over `io` and returns the response; if the server agrees, both streams are joined.
 pub(crate) async fn forward_upgrade(
-    io: BoxedIo,
+    io: BoxedStream,
     upgrade: Upgrade,
 ) -> Result<Response<Body>, (UpstreamError, OpenRecord)> {
     let Upgrade { mut request, switch, authority, mut record, hold } = upgrade;
@@ -85,6 +88,8 @@ pub(crate) async fn forward_upgrade(
     if let Switch::Protocol(protocol) = &switch {
         set_upgrade_headers(request.headers_mut(), protocol.clone());
     }
+    let abort_server = CancellationToken::new();
+    let io = abortable(io, abort_server.clone());
     let mut response = match Box::pin(unpooled::send(io, request, authority.as_str())).await {
         Ok(response) => response,
         Err(error) => return Err((error, record)),
@@ -113,7 +118,7 @@ pub(crate) async fn forward_upgrade(
     }
     let server = hyper::upgrade::on(&mut response);
     tokio::spawn(async move {
-        join(client, server, record, denied).await;
+        join(client, (server, abort_server), record, denied).await;
         drop(hold);
     });
     if let Some(agreed) = agreed {
@@ -134,20 +139,25 @@ fn set_upgrade_headers(headers: &mut http::HeaderMap, protocol: HeaderValue) {
 }
 
 /// The client's stream once the response has been sent, or why there is none.
-type ClientStream = BoxFuture<'static, Result<Box<dyn ChunkStream>, String>>;
+type ClientStream = BoxFuture<'static, Result<BoxedStream, String>>;
 
 fn client_stream(request: &mut Request<Body>) -> ClientStream {
     let (http2, http1) = (ClientTunnel::detach(request), hyper::upgrade::on(request));
     Box::pin(async move {
-        let stream: Box<dyn ChunkStream> = match http2 {
+        let stream: BoxedStream = match http2 {
             Some(tunnel) => Box::new(tunnel.await.map_err(|_| "the client left before the WebSocket was open")?),
-            None => Box::new(TokioIo::new(http1.await.map_err(|error| chain(&error))?)),
+            None => upgraded_stream(http1.await.map_err(|error| chain(&error))?).ok_or("the client has no stream")?,
         };
         Ok(stream)
     })
 }
 
-async fn join(client: ClientStream, server: hyper::upgrade::OnUpgrade, record: OpenRecord, denied: UntilDenied) {
+async fn join(
+    client: ClientStream,
+    (server, abort_server): (hyper::upgrade::OnUpgrade, CancellationToken),
+    record: OpenRecord,
+    denied: UntilDenied,
+) {
     let server = async { server.await.map_err(|error| chain(&error)) };
     let (mut client, server) = match tokio::try_join!(client, server) {
         Ok(both) => both,
@@ -156,7 +166,13 @@ async fn join(client: ClientStream, server: hyper::upgrade::OnUpgrade, record: O
         }
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
-    let (copied, denied) = copy_reporting(&mut *client, &mut TokioIo::new(server), None, drop, denied).await;
+    let mut server = TokioIo::new(server);
+    let (copied, denied) = copy_reporting(&mut *client, &mut server, None, drop, denied).await;
+    if copied.error.is_some() {
+        client.abort();
+        abort_server.cancel();
+    }
+    drop((client, server));
     let mut record = record;
     record.count_received(move || copied.a_to_b);
     let error = copied.error.filter(|_| denied.is_none());

@@ -13,6 +13,7 @@ pub mod http1;
 pub(crate) mod meter;
 pub mod origin;
 pub mod plain;
+mod pod_usage;
 mod policy;
 pub(crate) mod preconnect;
 mod spread;
@@ -31,8 +32,11 @@ use tokio::sync::Notify;
 use crate::error::UpstreamError;
 use crate::io::workers;
 
+use pod_usage::PodUsage;
 pub use policy::{Policy, Preconnect};
-use spread::PodUsage;
+
+/// The part of a connection's life after which it should be replaced.
+const YOUNG: f64 = 0.75;
 
 /// A connection for several requests or flows at once.
 pub trait Pooled: Send + Sync + 'static {
@@ -301,7 +305,7 @@ impl<C: Pooled> Slot<C> {
             active: AtomicUsize::new(0),
             total_requests: AtomicUsize::new(0),
             retires_at: lifetime.map(|lifetime| now + lifetime),
-            replace_from: lifetime.map(|lifetime| now + lifetime.mul_f64(preconnect::YOUNG)),
+            replace_from: lifetime.map(|lifetime| now + lifetime.mul_f64(YOUNG)),
             last_used: Mutex::new(now),
             idle: policy.idle,
         });

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
 
-use super::Liveness;
+use super::keep_alive::Liveness;
 use crate::io::stream::BoxedIo;
 
 /// Reports signs of life, and closes without a loss: its shutdown waits for the peer's. A socket or tunnel that is dropped

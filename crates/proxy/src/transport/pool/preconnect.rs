@@ -12,8 +12,6 @@ use tokio_util::sync::CancellationToken;
 use super::{DialGuard, Lease, Policy, Pool, Pooled, PooledConnection, Preconnect, Slot, SlotState, lock, spread};
 use crate::error::UpstreamError;
 
-/// The part of a connection's life after which it should be replaced.
-pub(super) const YOUNG: f64 = 0.75;
 /// How long nothing is preconnected after a dial that failed.
 const DIAL_BACKOFF: Duration = Duration::from_secs(1);
 
@@ -215,6 +213,7 @@ impl PoolSnapshot {
 
 #[cfg(test)]
 mod tests {
+    use std::collections::BTreeMap;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
     use super::*;
@@ -234,8 +233,8 @@ mod tests {
     impl SlowDialer {
         async fn get(&self, pool: &Pool<u8, Fake>, short_request: bool) -> Result<Lease<Fake>, UpstreamError> {
             let ended = CancellationToken::new();
-            let request = PoolRequest { policy: Policy::REMOTE, short_request, ended: &ended };
-            let dial = || {
+            let request = PoolRequest { policy: Policy::REMOTE, short_request, pods: 1, ended: &ended };
+            let dial = |_| {
                 let dialer = self.clone();
                 async move {
                     dialer.0.fetch_add(1, Ordering::Relaxed);
@@ -253,6 +252,49 @@ mod tests {
 
     fn pool() -> Arc<Pool<u8, Fake>> {
         Arc::new(Pool::new(Policy::REMOTE))
+    }
+
+    struct ToPod(String);
+
+    impl Pooled for ToPod {
+        fn is_usable(&self) -> bool {
+            true
+        }
+
+        fn pod(&self) -> &str {
+            &self.0
+        }
+    }
+
+    /// The pods of the last 48 of 100 requests in a row, and the dials, when a gateway picks by `pick`.
+    async fn spread(pods: usize, pick: fn(&[String]) -> usize) -> (BTreeMap<String, usize>, usize) {
+        let (pool, dials, ended) = (Pool::new(Policy::REMOTE), AtomicUsize::new(0), CancellationToken::new());
+        let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods, ended: &ended };
+        let dial = |avoided: Vec<String>| {
+            dials.fetch_add(1, Ordering::Relaxed);
+            std::future::ready(Ok(ToPod(pick(&avoided).to_string())))
+        };
+        let mut requests = BTreeMap::new();
+        for number in 0..100 {
+            let lease = pool.get_preconnected(&1, &request, dial).await.unwrap();
+            *requests.entry(lease.0.clone()).or_default() += usize::from(number >= 52);
+            tokio::time::sleep(Duration::from_millis(1)).await;
+        }
+        (requests, dials.into_inner())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn requests_in_a_row_take_turns_among_a_limited_number_of_pods() {
+        for (pods, used) in [(1, 1), (3, 3), (1000, 16)] {
+            let (requests, dials) = spread(pods, <[String]>::len).await;
+            assert_eq!(Vec::from_iter(requests.into_values()), vec![48 / used; used]);
+            assert_eq!(dials, used.max(2));
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_gateway_that_always_picks_one_pod_is_not_asked_with_each_request() {
+        assert_eq!(spread(10, |_| 0).await.1, 2);
     }
 
     #[tokio::test(start_paused = true)]
@@ -294,8 +336,8 @@ mod tests {
         let also_held = dialer.get(&pool, false).await.unwrap();
         tokio::time::sleep(Duration::from_millis(500)).await;
         let ended = CancellationToken::new();
-        let request = PoolRequest { policy: Policy::REMOTE, short_request: false, ended: &ended };
-        let refused = || async { Err(UpstreamError::connect("refused")) };
+        let request = PoolRequest { policy: Policy::REMOTE, short_request: false, pods: 1, ended: &ended };
+        let refused = |_| async { Err(UpstreamError::connect("refused")) };
         let (third, fourth) =
             (pool.get_preconnected(&1, &request, refused), pool.get_preconnected(&1, &request, refused));
         // The third takes the preconnected one.
@@ -335,8 +377,8 @@ mod tests {
             let (pool, dials) = (pool.clone(), dials.clone());
             tokio::spawn(async move {
                 let ended = CancellationToken::new();
-                let request = PoolRequest { policy: Policy::REMOTE, short_request: true, ended: &ended };
-                let dial = || {
+                let request = PoolRequest { policy: Policy::REMOTE, short_request: true, pods: 1, ended: &ended };
+                let dial = |_| {
                     dials.fetch_add(1, Ordering::Relaxed);
                     async {
                         tokio::time::sleep(Duration::from_millis(100)).await;

@@ -3,7 +3,6 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::time::{Duration, Instant};
 
 use super::{Pooled, PooledConnection, SlotState};
@@ -13,30 +12,9 @@ const PODS_MAX: usize = 16;
 /// How long no further pod is looked for after a gateway has picked a known one: it may have no other.
 const SEARCH_BACKOFF: Duration = Duration::from_secs(2);
 
-/// The requests of one pool to one pod.
-#[derive(Debug, Default)]
-pub(super) struct PodUsage {
-    active: AtomicUsize,
-    last_turn: AtomicU64,
-}
-
-impl PodUsage {
-    pub(super) fn begin_request(&self) {
-        static TURN: AtomicU64 = AtomicU64::new(1);
-        self.active.fetch_add(1, Ordering::Relaxed);
-        self.last_turn.store(TURN.fetch_add(1, Ordering::Relaxed), Ordering::Relaxed);
-    }
-
-    pub(super) fn end_request(&self) {
-        self.active.fetch_sub(1, Ordering::Relaxed);
-    }
-}
-
-/// Puts the connections to the pod with the fewest requests first, and among equals to the one that has waited longest.
+/// Puts the connections to the pod whose turn it is first.
 pub(super) fn sort_by_turn<C>(connections: &mut [Arc<PooledConnection<C>>]) {
-    connections.sort_by_cached_key(|member| {
-        member.pod.as_ref().map(|pod| (pod.active.load(Ordering::Relaxed), pod.last_turn.load(Ordering::Relaxed)))
-    });
+    connections.sort_by_cached_key(|member| member.pod.as_ref().map(|pod| pod.rank()));
 }
 
 /// The pods that have a connection which is not due for replacement, if they are fewer than wanted of the `healthy` ones.
