@@ -160,3 +160,18 @@ async fn a_request_that_header_rules_make_too_large_is_rejected_before_it_is_sen
     let record = client.records.lock().unwrap()[1].clone();
     assert_eq!((record.attempts, &*record.response_code_details), (0, "head-too-large"));
 }
+
+#[tokio::test]
+async fn a_response_that_header_rules_make_too_large_is_not_sent_over_http2() {
+    let (client, view, _servers) = pair("east", Protocol::Http, http_app("one").await).await;
+    let mut copying = rule();
+    let set = (0..40).map(|copy| (format!("x-copy-{copy}"), "%REQ(X-LARGE)%".to_owned())).collect();
+    copying.headers.response = HeaderEdits { set, ..HeaderEdits::default() };
+    client.view.send_replace(routed(view, copying).0.into());
+    let mut connection = http2(client.capture("reviews").await).await;
+    for (length, expected) in [(30_000, 503), (10, 200)] {
+        let mut request = with_field(value(b'a', length));
+        *request.uri_mut() = http::Uri::from_static("http://reviews/");
+        assert_eq!(connection.send_request(request).await.unwrap().status(), expected);
+    }
+}
