@@ -29,7 +29,8 @@ const REQUESTS: &str = "\
 ## Requests and connections
 
 Written by sidecars, by ingress and egress gateways, and by east-west gateways for [unmeshed workloads](unmeshed.md). A request between two sidecars has
-a line at each. *Optional* fields are left out if they are empty or do not apply.
+a line at each. The duration of a request includes the time for policies, such as external authorization, and a request whose client leaves during
+that time is logged with the flag `DC`. *Optional* fields are left out if they are empty or do not apply.
 
 ";
 const FLOWS: &str = "\

@@ -189,14 +189,15 @@ async fn draining_refuses_new_flows_and_finishes_open_ones() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_unresponsive_peer_fails_the_connection() {
+async fn a_silent_peer_gets_no_new_flows_and_loses_its_open_ones_much_later() {
     let (client, server) = pipe();
     let hbone = HboneConnection::handshake(client, &Settings::default()).await.unwrap();
     let mut io = hbone.connect("a:1", Vec::new()).await.unwrap().io;
     let begun = tokio::time::Instant::now();
+    hbone.silent().await;
+    assert_eq!((begun.elapsed().as_secs(), hbone.is_usable(), hbone.is_closed()), (7, false, false));
     assert!(io.read_u8().await.is_err());
-    assert!(begun.elapsed() <= Duration::from_secs(8), "{:?}", begun.elapsed());
-    assert!(!hbone.is_usable());
+    assert_eq!(begun.elapsed().as_secs(), 122);
     drop(server);
 }
 
