@@ -11,7 +11,9 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use mesh::transport::{DecayingByteCount, FlowClass, StalledFlow, Transport, stalled_to_reset};
+use mesh::transport::{
+    DecayingByteCount, FlowClass, STALL_MIN, STALL_URGENT, StalledFlow, Transport, stalled_to_reset,
+};
 use proxy::io::copy::ChunkStream;
 use proxy::transport::hbone::H2Io;
 use quinn::{RecvStream, SendStream, VarInt};
@@ -220,6 +222,7 @@ impl FlowMeter {
     fn mark_stalled(&self) {
         let ms = u64::try_from(self.flows.0.begun.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
         self.state.stalled.store(ms + 1, Ordering::Relaxed);
+        self.flows.0.last_read.store(ms, Ordering::Relaxed);
     }
 
     /// Counts bytes; the new priority, if it has changed.
@@ -251,6 +254,8 @@ pub(crate) struct ConnectionFlows(Arc<ConnectionFlowsInner>);
 #[derive(Debug)]
 struct ConnectionFlowsInner {
     begun: Instant,
+    /// When any stream last returned bytes, in milliseconds since `begun`.
+    last_read: AtomicU64,
     bulk: AtomicUsize,
     next: AtomicU64,
     /// Never held across an await.
@@ -271,8 +276,8 @@ impl ConnectionFlows {
     }
 
     fn new_inner(datagrams: Option<Arc<DatagramDemux>>) -> Self {
-        let (bulk, next) = (AtomicUsize::new(0), AtomicU64::new(0));
-        Self(Arc::new(ConnectionFlowsInner { begun: Instant::now(), bulk, next, open: Mutex::default(), datagrams }))
+        let (last_read, bulk, next, open) = Default::default();
+        Self(Arc::new(ConnectionFlowsInner { begun: Instant::now(), last_read, bulk, next, open, datagrams }))
     }
 
     /// The number of bulk streams.
@@ -287,7 +292,13 @@ impl ConnectionFlows {
             0 => None,
             ms => Some(StalledFlow { id: *id, since: self.0.begun + Duration::from_millis(ms - 1) }),
         });
-        let to_reset = stalled_to_reset(stalled.collect(), now, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
+        let mut stalled: Vec<_> = stalled.collect();
+        // While bytes arrive the window is not used up, and a flow that waits briefly may only have a busy sidecar.
+        let last_read = self.0.begun + Duration::from_millis(self.0.last_read.load(Ordering::Relaxed));
+        if now.saturating_duration_since(last_read) < STALL_URGENT {
+            stalled.retain(|flow| now.saturating_duration_since(flow.since) >= STALL_MIN);
+        }
+        let to_reset = stalled_to_reset(stalled, now, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
         to_reset.iter().filter_map(|id| open.get(id)).for_each(|state| state.reset.cancel());
         to_reset.len()
     }
