@@ -1,4 +1,5 @@
 //! Clients that misbehave in every way at once, beside a client of the same sidecars that must see no failure.
+//! `ISTHMUS_SCALE=10` has ten times as many, and needs about 4 GiB of memory.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -16,17 +17,23 @@ use tokio_util::sync::CancellationToken;
 
 use crate::support::{Dial, PATIENCE, read_head, replace_application};
 
-const STALLED_UPLOADS: usize = 480;
-const UNREAD_RESPONSES: usize = 480;
-const STALLED_FLOWS: usize = 40;
-const CANCELLED_CALLS: usize = 600;
-const WATCHES: usize = 300;
-const STREAMS_OF_SMALL_MESSAGES: usize = 320;
+const STALLED_UPLOADS: usize = 48;
+const UNREAD_RESPONSES: usize = 48;
+const STALLED_FLOWS: usize = 4;
+const CANCELLED_CALLS: usize = 60;
+const WATCHES: usize = 30;
+const STREAMS_OF_SMALL_MESSAGES: usize = 32;
 const SMALL_MESSAGES: usize = 500;
 
-/// The budget for unread bytes, and 512 KiB for each flow (docs/connections.md).
+/// The budget for unread bytes, and 512 KiB for each flow at a scale of 10 (docs/connections.md).
 const MEMORY_MAX: u64 = (128 << 20)
-    + (512 << 10) * (STALLED_UPLOADS + UNREAD_RESPONSES + STALLED_FLOWS + WATCHES + STREAMS_OF_SMALL_MESSAGES) as u64;
+    + (512 << 10)
+        * 10
+        * (STALLED_UPLOADS + UNREAD_RESPONSES + STALLED_FLOWS + WATCHES + STREAMS_OF_SMALL_MESSAGES) as u64;
+
+fn scaled(count: usize) -> usize {
+    count * std::env::var("ISTHMUS_SCALE").map_or(1, |scale| scale.parse().unwrap())
+}
 
 const FLEET: &str = "
 name: isolation
@@ -177,11 +184,12 @@ async fn misbehave(target: &Target) -> impl Sized {
     let upload =
         async |_| fill(target.http.connect().await, head("POST /unread") + "content-length: 9000000000\r\n\r\n").await;
     let flow = async |dial: &Dial| fill(dial.connect().await, "stall".to_owned()).await;
-    let downloads = async { Http2Client::connect(&target.http).await.begin("/endless", false, UNREAD_RESPONSES).await };
-    let watches = async { Http2Client::connect(&target.grpc).await.begin("/grpc/watch", false, WATCHES).await };
+    let downloads =
+        async { Http2Client::connect(&target.http).await.begin("/endless", false, scaled(UNREAD_RESPONSES)).await };
+    let watches = async { Http2Client::connect(&target.grpc).await.begin("/grpc/watch", false, scaled(WATCHES)).await };
     let small_messages = async {
         let client = Http2Client::connect(&target.grpc).await;
-        let mut streams = client.begin("/grpc/log", true, STREAMS_OF_SMALL_MESSAGES).await;
+        let mut streams = client.begin("/grpc/log", true, scaled(STREAMS_OF_SMALL_MESSAGES)).await;
         for size in std::iter::once(64_000).chain([20; SMALL_MESSAGES]) {
             streams.iter_mut().for_each(|(_, request)| request.send_data(vec![0; size].into(), false).unwrap());
             sleep(Duration::from_millis(10)).await;
@@ -197,8 +205,8 @@ async fn misbehave(target: &Target) -> impl Sized {
         }
     };
     tokio::join!(
-        join_all((0..STALLED_UPLOADS).map(upload)),
-        join_all(target.tcp.iter().cycle().take(STALLED_FLOWS).map(flow)),
+        join_all((0..scaled(STALLED_UPLOADS)).map(upload)),
+        join_all(target.tcp.iter().cycle().take(scaled(STALLED_FLOWS)).map(flow)),
         downloads,
         watches,
         small_messages,
@@ -212,7 +220,7 @@ async fn cancel_calls(target: &Target) {
     let client = Http2Client::connect(&target.http).await;
     let (mut ticks, _request) = client.begin("/ticks", false, 1).await.remove(0);
     for deadline in [0, 200] {
-        let mut calls: Vec<_> = (0..CANCELLED_CALLS).map(|_| client.open("/slow", false)).collect();
+        let mut calls: Vec<_> = (0..scaled(CANCELLED_CALLS)).map(|_| client.open("/slow", false)).collect();
         sleep(Duration::from_millis(deadline)).await;
         calls.iter_mut().for_each(|(_, request)| request.send_reset(h2::Reason::CANCEL));
     }
@@ -224,7 +232,7 @@ async fn cancel_calls(target: &Target) {
 async fn time_out_during_a_pause(scenario: &Scenario, target: &Target, sidecar: &str) {
     let client = Http2Client::connect(&target.http).await;
     scenario.ok(&["fleet", "kill", sidecar, "--signal", "STOP"]).await;
-    let calls: Vec<_> = (0..CANCELLED_CALLS).map(|_| client.open("/slow", false)).collect();
+    let calls: Vec<_> = (0..scaled(CANCELLED_CALLS)).map(|_| client.open("/slow", false)).collect();
     sleep(Duration::from_secs(1)).await;
     drop(calls);
     sleep(Duration::from_millis(500)).await;

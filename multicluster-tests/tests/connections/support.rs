@@ -27,10 +27,13 @@ pub(crate) fn listen(address: SocketAddr) -> TcpListener {
     socket.listen(4096).unwrap()
 }
 
+/// The kernel sizes the buffers of a proxy's socket by the segments and the rate of its peer. With those of loopback, a thousand
+/// stalled flows use up the machine's memory for TCP, and then all of its connections stall.
 fn small_socket() -> TcpSocket {
     let socket = TcpSocket::new_v4().unwrap();
-    socket.set_recv_buffer_size(128 << 10).unwrap();
-    socket.set_send_buffer_size(128 << 10).unwrap();
+    socket2::SockRef::from(&socket).set_tcp_mss(1400).unwrap();
+    socket.set_recv_buffer_size(16 << 10).unwrap();
+    socket.set_send_buffer_size(16 << 10).unwrap();
     socket.set_nodelay(true).unwrap();
     socket
 }
