@@ -25,7 +25,7 @@ const WATCHES: usize = 30;
 const STREAMS_OF_SMALL_MESSAGES: usize = 32;
 const SMALL_MESSAGES: usize = 500;
 
-/// The budget for unread bytes, and 512 KiB for each flow at a scale of 10 (docs/connections.md).
+/// The budget for unread bytes, and 512 KiB for each flow at a scale of 10.
 const MEMORY_MAX: u64 = (128 << 20)
     + (512 << 10)
         * 10
