@@ -10,7 +10,7 @@ hubctl fleet up -f "$tmp/fleet.yaml" --dir "$tmp/fleet" >"$tmp/log" 2>&1 || stop
 address() { awk -F'"' '/^bind/ {print $2}' "$tmp/fleet/${1%/*}/workloads/${1#*/}/sidecar.yaml"; }
 get() { for _ in $(seq 8); do got=$(hubctl fleet exec "$1" -- curl -s -m 5 -w ' %{http_code}' "${@:2}" | tr -d '\n'); [ "${got##* }" = 200 ] && return; sleep 1; done; false; }
 url=http://$(address east/server-1):9080/
-get east/web "$url" && grep -q spiffe:// <<<"$got" || stop "no mTLS before the change: $got"
+{ get east/web "$url" && grep -q spiffe:// <<<"$got"; } || stop "no mTLS before the change: $got"
 sed "s/ADDRESS/$(address east/server-1)/" "$here/objects.yaml" | hubctl fleet apply east -f - >"$tmp/log" 2>&1 || stop "not applied: $(head -1 "$tmp/log")"
 get east/later "$url" || stop "no answer after the change: $got"
 grep -q spiffe:// <<<"$got" && { echo "right: the server still sees the client's identity"; exit 0; }
