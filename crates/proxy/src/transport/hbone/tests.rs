@@ -1,7 +1,5 @@
 //! Flows over an in-memory connection: data before the response, ends, resets, drain, limits.
 
-use std::time::Duration;
-
 use http::StatusCode;
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream, duplex};
 use tokio_util::sync::CancellationToken;
