@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes all files of a release (docs/release.md). The output directory appears complete, or not at all.
+# Makes all files of a release (docs/development/release.md). The output directory appears complete, or not at all.
 set -euo pipefail
 umask 022
 export LC_ALL=C TZ=UTC

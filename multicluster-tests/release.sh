@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a release of built programs, checks its files, and runs docs/packages.md on machines with systemd:
+# Makes a release of built programs, checks its files, and runs docs/install/packages.md on machines with systemd:
 # multicluster-tests/release.sh DIRECTORY-OF-PROGRAMS
 #
 # Needs what deploy/release.sh needs. The machines are privileged containers of $ISTHMUS_KIND_NODE_IMAGE: a node image of kind,
@@ -73,11 +73,11 @@ refuses() {
   [[ $output =~ error:\ .*$1.*hint:\  ]] || fail "${*:2} printed: $output"
 }
 
-# manual MACHINE HEADING [VARIABLE=VALUE...]: runs the shell blocks of that section of docs/packages.md.
+# manual MACHINE HEADING [VARIABLE=VALUE...]: runs the shell blocks of that section of docs/install/packages.md.
 manual() {
   local commands
-  commands=$(awk -v heading="## $2" '/^## / { here = $0 == heading } /^```$/ { block = 0 } here && block; /^```sh$/ { block = 1 }' docs/packages.md)
-  [ -n "$commands" ] || fail "docs/packages.md has no commands below \"$2\""
+  commands=$(awk -v heading="## $2" '/^## / { here = $0 == heading } /^```$/ { block = 0 } here && block; /^```sh$/ { block = 1 }' docs/install/packages.md)
+  [ -n "$commands" ] || fail "docs/install/packages.md has no commands below \"$2\""
   on "$1" env "address=${address[$1]}" "${@:3}" bash -euo pipefail -c "umask 022; $commands"
 }
 
@@ -195,7 +195,7 @@ complaints=$(on east sh -c 'systemd-analyze verify /usr/lib/systemd/system/isthm
 if grep isthmus <<<"$complaints"; then fail "systemd complains about the units"; fi
 refuses 'hub.json' on east hubctl register default/web-1 --service-account web --agent localhost
 
-step "docs/packages.md"
+step "docs/install/packages.md"
 manual east "The hub"
 eventually prints '^HTTP/1.1 200' get east "${address[east]}" 15020 /readyz
 for pair in east:web west:reviews; do

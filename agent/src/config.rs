@@ -127,7 +127,7 @@ struct RawConfig {
     #[serde(default = "default_group_labels")]
     group_labels: Vec<String>,
     /// Resources of the sidecars that the webhook adds, where the pod has no annotation for them. Without it those of
-    /// docs/injection.md.
+    /// docs/install/injection.md.
     sidecar_resources: Option<RawResources>,
     /// Whether the CNI plugin sets up the capture of pods that get a sidecar, instead of an init container with `NET_ADMIN`.
     #[serde(default)]

@@ -92,7 +92,7 @@ impl SocketBuffers {
     }
 }
 
-/// How tunnels are run; see docs/tunnels.md.
+/// How tunnels are run; see docs/concepts/tunnels.md.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TunnelSettings {
     /// QUIC connections to each remote gateway, 1 to 8; as many over TCP while UDP is blocked.
@@ -135,7 +135,7 @@ impl Default for TunnelSettings {
     }
 }
 
-/// A congestion controller: ours, or one of quinn's (docs/tunnels.md, ADR 8).
+/// A congestion controller: ours, or one of quinn's (docs/concepts/tunnels.md, ADR 8).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Congestion {

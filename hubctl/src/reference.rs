@@ -1,4 +1,4 @@
-//! docs/hubctl.md, made from the command line itself.
+//! docs/reference/hubctl.md, made from the command line itself.
 
 use clap::Command;
 

@@ -119,7 +119,7 @@ fn snapshot(file: &str, actual: &str) {
 
 #[test]
 fn the_reference_is_that_of_the_command_line() {
-    snapshot("docs/hubctl.md", &hubctl::reference());
+    snapshot("docs/reference/hubctl.md", &hubctl::reference());
 }
 
 #[test]

@@ -30,7 +30,7 @@ fn generated(page: &str, expected: &str) {
 
 #[test]
 fn the_configuration_page_is_that_of_the_code() {
-    generated("configuration.md", &configuration::page());
+    generated("reference/configuration.md", &configuration::page());
 }
 
 #[test]
@@ -39,10 +39,10 @@ fn the_metrics_page_is_that_of_the_code() {
     for name in metrics::registered_names() {
         assert!(page.contains(&name), "{name} is not in the page: add its file to `SECTIONS`");
     }
-    generated("metrics.md", &page);
+    generated("reference/metrics.md", &page);
 }
 
 #[test]
 fn the_access_log_page_is_that_of_the_code() {
-    generated("access-log.md", &access_log::page());
+    generated("reference/access-log.md", &access_log::page());
 }

@@ -187,7 +187,7 @@ fn released_configuration_keys_are_accepted() {
 /// Also covers the commands that need Kubernetes. The test `command_line` of `hubctl` keeps the reference page current.
 #[test]
 fn released_commands_keep_their_flags() {
-    let page = include_str!("../../docs/hubctl.md");
+    let page = include_str!("../../docs/reference/hubctl.md");
     let flags = |help: &str| {
         let options = help.lines().map(str::trim_start).filter(|line| line.starts_with('-'));
         let words = options.flat_map(|line| line.split([' ', ',']).filter(|it| !it.is_empty()).take(2));

@@ -121,7 +121,7 @@ fn the_table_of_codes_is_that_of_the_code() {
         };
         text.push_str(&format!("| {} | {} | {severity} | {} |\n", info.code, info.name, info.meaning));
     }
-    generated("analysis.md", &text);
+    generated("reference/analysis.md", &text);
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! Random faults against real hub processes, while clients record what they see. `docs/hub-testing.md` describes the
+//! Random faults against real hub processes, while clients record what they see. `docs/development/hub-testing.md` describes the
 //! faults, the checks and the environment variables. Start reading at `mixes`.
 
 #![expect(clippy::unwrap_used, clippy::panic, reason = "a test ends where it fails, helpers too")]

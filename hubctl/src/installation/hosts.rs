@@ -60,7 +60,7 @@ enum Role {
 pub(super) async fn clusters(path: &Path) -> Result<(Vec<Cluster>, Directories)> {
     let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
     let file: File = serde_saphyr::from_str(&text).map_err(|error| {
-        Hint::error(format!("{}: {}", path.display(), error.without_snippet()), "docs/hub.md has an example")
+        Hint::error(format!("{}: {}", path.display(), error.without_snippet()), "docs/operations/hub.md has an example")
     })?;
     let beside = path.parent().unwrap_or(path);
     let directory = |entry: &ClusterEntry| Some((entry.name.to_string(), beside.join(entry.manifests.as_ref()?)));

@@ -1,4 +1,4 @@
-//! `docs/access-log.md`.
+//! `docs/reference/access-log.md`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

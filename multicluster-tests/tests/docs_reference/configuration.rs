@@ -1,4 +1,4 @@
-//! `docs/configuration.md`.
+//! `docs/reference/configuration.md`.
 
 use std::fmt::{Display, Write as _};
 use std::path::Path;

@@ -1,4 +1,4 @@
-//! `docs/metrics.md`.
+//! `docs/reference/metrics.md`.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;

@@ -1,4 +1,4 @@
-//! The runbook of the hub, docs/hub-operations.md, with real processes.
+//! The runbook of the hub, docs/operations/hub-nodes.md, with real processes.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 

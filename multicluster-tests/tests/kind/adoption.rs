@@ -1,4 +1,4 @@
-//! docs/adoption.md, beside a real Istio with Envoy.
+//! docs/migrate/namespaces.md, beside a real Istio with Envoy.
 
 use fleet::kind::{KindOptions, run};
 use fleet::load::LoadProcess;
@@ -6,7 +6,7 @@ use multicluster_tests::{KindScenario, step};
 
 use crate::support::{RATE, assert_none_failed, assert_nothing_is_left, shell_blocks, until_rolled_out};
 
-const PAGE: &str = include_str!("../../../docs/adoption.md");
+const PAGE: &str = include_str!("../../../docs/migrate/namespaces.md");
 const URL: &str = "http://reviews.back:9080/";
 const STRICT: &str =
     "{apiVersion: security.istio.io/v1, kind: PeerAuthentication, metadata: {name: all, namespace: back},

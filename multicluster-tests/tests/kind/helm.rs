@@ -1,11 +1,11 @@
-//! The commands of docs/helm.md, typed as they stand there.
+//! The commands of docs/install/helm.md, typed as they stand there.
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
 
 use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, curl, deploy_samples, shell_blocks};
 
-const PAGE: &str = include_str!("../../../docs/helm.md");
+const PAGE: &str = include_str!("../../../docs/install/helm.md");
 
 /// A script in the directory of the values.
 fn typed(script: &str) -> String {

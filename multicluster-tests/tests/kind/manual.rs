@@ -1,4 +1,4 @@
-//! The commands of docs/kubernetes.md, typed as they stand there, on clusters with equal address ranges.
+//! The commands of docs/install/kubernetes.md, typed as they stand there, on clusters with equal address ranges.
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};

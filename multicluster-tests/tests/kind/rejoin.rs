@@ -1,4 +1,4 @@
-//! West is deleted and joins again, by the commands of docs/kubernetes.md.
+//! West is deleted and joins again, by the commands of docs/install/kubernetes.md.
 
 use fleet::kind::{create_cluster, deploy, isolate};
 use multicluster_tests::{KindScenario, step};

@@ -1,10 +1,10 @@
-//! docs/restricted-clusters.md: Pod Security with the CNI plugin, and NetworkPolicies that deny all else.
+//! docs/install/restricted-clusters.md: Pod Security with the CNI plugin, and NetworkPolicies that deny all else.
 
 use multicluster_tests::{KindScenario, step};
 
 use crate::support::{FROM_WEST, SMALL, curl, exported_service, shell_blocks, until_rolled_out};
 
-const PAGE: &str = include_str!("../../../docs/restricted-clusters.md");
+const PAGE: &str = include_str!("../../../docs/install/restricted-clusters.md");
 const CNI_LOG: &str = "east -n isthmus-cni logs daemonset/cni";
 const DENY_ALL: &str =
     "{apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {name: deny, namespace: NAMESPACE},

@@ -49,9 +49,9 @@ pub(crate) async fn assert_nothing_is_left(scenario: &KindScenario, cluster: &st
     assert!(!corefile.contains("clusterset"), "CoreDNS of {cluster} is as it was");
 }
 
-/// The shell blocks of a section of docs/kubernetes.md.
+/// The shell blocks of a section of docs/install/kubernetes.md.
 pub(crate) fn manual(heading: &str) -> Vec<&'static str> {
-    shell_blocks(include_str!("../../../docs/kubernetes.md"), heading)
+    shell_blocks(include_str!("../../../docs/install/kubernetes.md"), heading)
 }
 
 /// Those of a section of any page.

@@ -1,4 +1,4 @@
-//! docs/upgrades.md: from an earlier build and back, and revisions, under load.
+//! docs/operations/upgrades.md: from an earlier build and back, and revisions, under load.
 
 use fleet::kind::{KindOptions, base_image, deploy};
 use multicluster_tests::every_ground::load;
@@ -113,7 +113,7 @@ async fn replace(scenario: &KindScenario, part: Part<'_>, Build { hubctl, image 
 #[tokio::test]
 async fn a_namespace_moves_to_a_revision_and_back_without_a_failed_request() {
     let scenario = KindScenario::up(SMALL, KindOptions::default()).await;
-    let blocks = shell_blocks(include_str!("../../../docs/upgrades.md"), "Revisions");
+    let blocks = shell_blocks(include_str!("../../../docs/operations/upgrades.md"), "Revisions");
     scenario.sh(&format!("docker tag {CURRENT_IMAGE} isthmus:canary")).await;
     scenario.cluster("west").load_images(&["isthmus:canary"]).await.expect("it is loaded");
     let sidecar = r"west get pods -o 'jsonpath={..initContainers[1].image} {..labels.isthmus\.dev/revision}'";

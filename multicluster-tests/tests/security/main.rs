@@ -1,4 +1,4 @@
-//! Revocation, SPIFFE federation, and what docs/security.md says of compromised parts, on fleets.
+//! Revocation, SPIFFE federation, and what docs/concepts/security.md says of compromised parts, on fleets.
 
 #![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 

@@ -1,4 +1,4 @@
-//! docs/security.md names a test for everything that a part cannot do.
+//! docs/concepts/security.md names a test for everything that a part cannot do.
 
 use std::fs::read_to_string;
 use std::path::Path;
@@ -8,7 +8,7 @@ use regex::Regex;
 #[test]
 fn every_cannot_names_tests_that_exist() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs");
-    let page = read_to_string(docs.join("security.md")).unwrap();
+    let page = read_to_string(docs.join("concepts/security.md")).unwrap();
     let link = Regex::new(r"\[`(\w+)`\]\((\S+\.rs)\)").unwrap();
     let test = Regex::new(r"#\[(?:tokio::)?test.*\]\s+(?:async )?fn (\w+)").unwrap();
     let tables: Vec<_> = page.split("\n\n").filter(|block| block.starts_with("| cannot |")).collect();
@@ -18,9 +18,9 @@ fn every_cannot_names_tests_that_exist() {
         assert!(link.is_match(row), "no test is named: {row}");
     }
     let exists = |named: &regex::Captures<'_>| {
-        let source = read_to_string(docs.join(&named[2])).unwrap_or_default();
+        let source = read_to_string(docs.join("concepts").join(&named[2])).unwrap_or_default();
         test.captures_iter(&source).any(|found| found[1] == named[1])
     };
     let missing: Vec<_> = link.captures_iter(&page).filter(|named| !exists(named)).map(|it| it[0].to_owned()).collect();
-    assert!(missing.is_empty(), "docs/security.md names tests that do not exist: {missing:#?}");
+    assert!(missing.is_empty(), "docs/concepts/security.md names tests that do not exist: {missing:#?}");
 }

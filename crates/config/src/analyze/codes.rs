@@ -1,4 +1,4 @@
-//! The codes of findings. Codes are stable, because scripts filter by them. docs/analysis.md is generated from this table.
+//! The codes of findings. Codes are stable, because scripts filter by them. docs/reference/analysis.md is generated from this table.
 
 use crate::finding::{Code, Severity};
 

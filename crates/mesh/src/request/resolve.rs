@@ -1,7 +1,7 @@
 //! `resolve()`: what the DNS shim answers (KEP-1645, DNS specification; Kubernetes DNS-Based Service Discovery 1.1.0).
 //!
 //! Names are compared in lower case and written without the trailing dot. Where the specifications leave a choice, or
-//! CoreDNS does otherwise, docs/dns.md says what is done here and why.
+//! CoreDNS does otherwise, docs/concepts/dns.md says what is done here and why.
 
 mod cluster;
 mod clusterset;

@@ -142,7 +142,7 @@ fn files<T: JsonSchema + Serialize>(
     let description = json!({"apiVersion": "v2", "name": chart, "description": about, "type": "application",
         "version": version, "appVersion": version, "kubeVersion": ">=1.29.0-0"});
     let readme = format!(
-        "# {chart}\n\n{about}. [Helm](../../../docs/helm.md) says how to install it.\n\n{}\nMade from the schema; `{COMMAND}` writes it anew.\n",
+        "# {chart}\n\n{about}. [Helm](../../../docs/install/helm.md) says how to install it.\n\n{}\nMade from the schema; `{COMMAND}` writes it anew.\n",
         settings::table(&keys)
     );
     vec![

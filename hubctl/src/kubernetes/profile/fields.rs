@@ -33,7 +33,7 @@ impl Fields {
 
     /// Kubernetes' types pass over fields that they do not know, so what is read is compared with what was written.
     pub(super) fn parse<T: DeserializeOwned + Serialize>(&self) -> Result<Option<T>> {
-        let hint = "docs/install.md lists the fields";
+        let hint = "docs/install/profiles.md lists the fields";
         let typed: Option<T> = serde_json::from_value(self.value.clone()).map_err(|error| self.refuse(error, hint))?;
         let read = BTreeSet::from_iter(Self { path: self.path.clone(), value: serde_json::to_value(&typed)? }.leaves());
         match self.leaves().into_iter().find(|leaf| !read.contains(leaf)) {

@@ -96,7 +96,7 @@ fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
 fn with_hint(path: String) -> (String, String) {
     let hint =
         HINTS.iter().find(|(part, _)| path.starts_with(part) || (path.ends_with(part) && path.contains(".ports[")));
-    (path, hint.map_or("docs/install.md lists the fields that are in force", |(_, hint)| hint).to_owned())
+    (path, hint.map_or("docs/install/profiles.md lists the fields that are in force", |(_, hint)| hint).to_owned())
 }
 
 fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
