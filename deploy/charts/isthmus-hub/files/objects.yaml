@@ -128,7 +128,7 @@ StatefulSet hub:
                 fieldPath: status.podIP
           - name: ISTHMUS_CLUSTER_PROFILES
             value: isthmus-hub
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           livenessProbe:
             failureThreshold: 6
             httpGet:

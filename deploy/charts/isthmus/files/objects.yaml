@@ -681,7 +681,7 @@ Deployment agent:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           lifecycle:
             preStop:
               exec:
@@ -894,7 +894,7 @@ StatefulSet gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           lifecycle:
             preStop:
               exec:
@@ -1060,7 +1060,7 @@ Deployment dns:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           lifecycle:
             preStop:
               exec:
@@ -1274,7 +1274,7 @@ DaemonSet cni:
             valueFrom:
               fieldRef:
                 fieldPath: spec.nodeName
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           livenessProbe:
             failureThreshold: 6
             httpGet:
@@ -1503,7 +1503,7 @@ Deployment the-gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.1.0
+          image: isthmus:0.2.0
           lifecycle:
             preStop:
               exec:
