@@ -2,9 +2,10 @@
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     println!("cargo:rerun-if-changed=proto");
-    let files = ["trust", "hub", "hub_backup", "hub_certificates", "tunnel", "agent", "discovery", "standby"]
+    let own = ["trust", "hub", "hub_backup", "hub_certificates", "tunnel", "agent", "discovery", "standby"]
         .map(|name| format!("isthmus/{name}.proto"));
-    let descriptors = protox::compile(files, ["proto"])?;
+    let envoy = ["discovery", "authorization"].map(|name| format!("envoy/{name}.proto"));
+    let descriptors = protox::compile(own.iter().chain(&envoy), ["proto"])?;
     tonic_prost_build::configure().btree_map(".").compile_fds(descriptors)?;
     Ok(())
 }

@@ -46,12 +46,20 @@ mod generated {
             tonic::include_proto!("isthmus.standby.v1");
         }
     }
+    pub mod xds {
+        tonic::include_proto!("envoy.service.discovery.v3");
+    }
+    pub mod ext_authz {
+        tonic::include_proto!("envoy.service.auth.v3");
+    }
 }
 
 /// The agent's certificate authority.
 pub use generated::agent::v1 as agent;
 /// The resources of discovery.
 pub use generated::discovery::v1 as discovery;
+/// Envoy's external authorization API.
+pub use generated::ext_authz;
 /// The hub's services and resources.
 pub use generated::hub::v1 as hub;
 /// The copy of all Services and addresses that proxies use while their agent is unavailable.
@@ -60,6 +68,8 @@ pub use generated::standby::v1 as standby;
 pub use generated::trust::v1 as trust;
 /// The tunnel header and its reply.
 pub use generated::tunnel::v1 as tunnel;
+/// The delta xDS envelope that carries the resources of discovery.
+pub use generated::xds;
 
 /// The lowest protocol version that this build supports.
 pub const PROTOCOL_MIN: u32 = 1;

@@ -7,8 +7,7 @@ use std::mem::take;
 use std::sync::Arc;
 
 use api::discovery::Endpoints;
-use envoy_types::pb::envoy::service::discovery::v3::Resource;
-use envoy_types::pb::google::protobuf::Any;
+use api::xds::{Any, Resource};
 use mesh::model::{ServiceName, View};
 use prost::Message;
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use envoy_types::pb::envoy::service::discovery::v3::DeltaDiscoveryResponse;
+use api::xds::DeltaDiscoveryResponse;
 use prost::Message;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;

@@ -5,10 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use envoy_types::pb::envoy::config::core::v3::Node;
-use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse, Resource};
-use envoy_types::pb::google::protobuf::Any;
-use envoy_types::pb::google::rpc::Status;
+use api::xds::{Any, DeltaDiscoveryRequest, DeltaDiscoveryResponse, Node, Resource, Status};
 use imbl::{OrdMap, OrdSet};
 use mesh::model::View;
 
@@ -283,7 +280,7 @@ impl Session {
         };
         let held = self.received.get(&kind).into_iter().flat_map(|received| &received.by_name);
         DeltaDiscoveryRequest {
-            node: Some(Node { id: self.node.to_string(), ..Node::default() }),
+            node: Some(Node { id: self.node.to_string() }),
             type_url: kind.type_url().to_owned(),
             resource_names_subscribe: names,
             initial_resource_versions: held.map(|(name, held)| (name.clone(), held.version.clone())).collect(),
@@ -377,5 +374,5 @@ impl Session {
 
 fn status(code: i32, resources: impl Iterator<Item: ToString>) -> Status {
     let texts: Vec<String> = resources.take(NAMED_MAX).map(|resource| resource.to_string()).collect();
-    Status { code, message: texts.join("; "), details: Vec::new() }
+    Status { code, message: texts.join("; ") }
 }

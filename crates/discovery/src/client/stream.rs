@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use api::xds::aggregated_discovery_service_client::AggregatedDiscoveryServiceClient;
+use api::xds::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 use backoff::Backoff;
-use envoy_types::pb::envoy::service::discovery::v3::aggregated_discovery_service_client::AggregatedDiscoveryServiceClient;
-use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 use identity::{Credentials, PeerPolicy, Svid, TrustBundles};
 use mesh::model::View;
 use tokio::sync::{Notify, mpsc, watch};

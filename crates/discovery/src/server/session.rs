@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
+use api::xds::{DeltaDiscoveryRequest, DeltaDiscoveryResponse};
 
 use super::changes::Changes;
 use super::snapshot::{Peer, Snapshot};

@@ -2,8 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use envoy_types::pb::envoy::service::discovery::v3::{DeltaDiscoveryResponse, Resource};
-use envoy_types::pb::google::protobuf::Any;
+use api::xds::{Any, DeltaDiscoveryResponse, Resource};
 
 use super::changes::Changes;
 use super::snapshot::{Peer, Snapshot};

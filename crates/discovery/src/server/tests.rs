@@ -8,7 +8,7 @@ mod versions;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
-use envoy_types::pb::envoy::service::discovery::v3::DeltaDiscoveryRequest;
+use api::xds::DeltaDiscoveryRequest;
 use mesh::model::{Namespace, SpiffeId, TrustDomain, View};
 use proptest::prelude::*;
 

@@ -1,20 +1,15 @@
 //! `envoy.service.auth.v3.Authorization/Check`.
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::time::{SystemTime, UNIX_EPOCH};
 
+use api::ext_authz::check_response::HttpResponse;
+use api::ext_authz::{
+    Address, AttributeContext, CheckRequest, CheckResponse, HeaderAppendAction, HeaderValueOption, HttpRequest, Peer,
+    RequestAttributes, SocketAddress, Timestamp, TlsSession,
+};
 use bytes::{Buf, BufMut, Bytes, BytesMut};
-use envoy_types::pb::envoy::config::core::v3::socket_address::PortSpecifier;
-use envoy_types::pb::envoy::config::core::v3::{
-    Address, HeaderValueOption, SocketAddress, address, header_value_option::HeaderAppendAction,
-};
-use envoy_types::pb::envoy::service::auth::v3::attribute_context::{
-    HttpRequest, Peer, Request as RequestAttributes, TlsSession,
-};
-use envoy_types::pb::envoy::service::auth::v3::check_response::HttpResponse;
-use envoy_types::pb::envoy::service::auth::v3::{AttributeContext, CheckRequest, CheckResponse};
-use envoy_types::pb::google::protobuf::Timestamp;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, Uri};
 use mesh::model::ExternalAuthorizer;
 use prost::Message;
@@ -82,7 +77,7 @@ fn grpc_request(
 
 fn attributes(downstream: &DownstreamInfo, request: Option<(&Request<()>, &BodyPrefix)>) -> AttributeContext {
     let principal = downstream.peer.as_ref().map(|peer| peer.id.to_string()).unwrap_or_default();
-    let source = Peer { address: downstream.source.map(socket_address), principal, ..Peer::default() };
+    let source = Peer { address: downstream.source.map(socket_address), principal };
     let dialled = downstream.destination_ip.map(|ip| SocketAddr::new(ip, downstream.port));
     let destination = Peer { address: dialled.map(socket_address), ..Peer::default() };
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
@@ -97,7 +92,6 @@ fn attributes(downstream: &DownstreamInfo, request: Option<(&Request<()>, &BodyP
         destination: Some(destination),
         request: Some(RequestAttributes { time: Some(time), http }),
         tls_session,
-        ..AttributeContext::default()
     }
 }
 
@@ -128,12 +122,11 @@ fn http_request(downstream: &DownstreamInfo, request: &Request<()>, body_prefix:
         size: length.unwrap_or(-1),
         protocol: format!("{:?}", request.version()).replace("HTTP/2.0", "HTTP/2"),
         body,
-        ..HttpRequest::default()
     }
 }
 
-fn header_texts(headers: &HeaderMap) -> HashMap<String, String> {
-    let mut texts: HashMap<String, String> = HashMap::new();
+fn header_texts(headers: &HeaderMap) -> BTreeMap<String, String> {
+    let mut texts: BTreeMap<String, String> = BTreeMap::new();
     for (name, value) in headers {
         let value = String::from_utf8_lossy(value.as_bytes());
         let text = texts.entry(name.as_str().to_owned()).or_default();
@@ -147,9 +140,7 @@ fn header_texts(headers: &HeaderMap) -> HashMap<String, String> {
 
 fn socket_address(address: SocketAddr) -> Address {
     let ip: IpAddr = address.ip().to_canonical();
-    let port_specifier = Some(PortSpecifier::PortValue(address.port().into()));
-    let socket = SocketAddress { address: ip.to_string(), port_specifier, ..SocketAddress::default() };
-    Address { address: Some(address::Address::SocketAddress(socket)) }
+    Address { socket_address: Some(SocketAddress { address: ip.to_string(), port_value: Some(address.port().into()) }) }
 }
 
 /// Reads the single message of the response.
@@ -205,7 +196,6 @@ fn edit(option: &HeaderValueOption) -> Option<HeaderEdit> {
     let name: HeaderName = header.key.parse().ok()?;
     let bytes = if header.raw_value.is_empty() { header.value.as_bytes() } else { &header.raw_value };
     let value = HeaderValue::from_bytes(bytes).ok()?;
-    #[expect(deprecated, reason = "authorizers in use set the field that newer ones have replaced")]
     let append = option.append.as_ref().map(|append| append.value);
     let action = match (append, HeaderAppendAction::try_from(option.append_action)) {
         (Some(true), _) => AppendAction::Append,
