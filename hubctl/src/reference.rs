@@ -8,7 +8,7 @@ use crate::cli::Cli;
 pub fn reference() -> String {
     let mut text = String::from(
         "# hubctl\n\nMade from the command line itself; a test fails when this page is out of date \
-         (`ISTHMUS_WRITE_DOCS=1 cargo test -p hubctl --test command_line` writes it anew).\n\n\
+         (`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test hubctl` writes it anew).\n\n\
          Standard output is data only: tables, or one document with `-o json` and the same with `-o yaml`. Progress, errors \
          (`error: …`) and hints go to standard error.\nExit code 0: done; 1: failed; 2: wrong usage. \
          `source <(hubctl completions bash)` completes commands and options in a shell.\n\n\

@@ -166,7 +166,7 @@ fn closing(text: &str) -> Option<usize> {
 pub fn document() -> Result<String, Vec<String>> {
     let mut text = String::from(
         "# What becomes of each field\n\nMade from `crates/config/src/support` and the schemas; a test fails when a field is missing here or when this page \
-         is out of date\n(`ISTHMUS_WRITE_DOCS=1 cargo test -p isthmus-config --test docs` writes it anew). A field that is not listed does not \
+         is out of date\n(`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config` writes it anew). A field that is not listed does not \
          exist: an object with it is refused.\n\n`[]` is each element of a list, `{}` each key of a map. Texts that are compared (`exact`, `prefix`, \
          `regex`) are one field.\n",
     );

@@ -9,6 +9,7 @@ mod cluster_limits;
 mod joining;
 mod leases;
 mod members;
+mod process;
 mod recovery;
 mod serving;
 mod support;

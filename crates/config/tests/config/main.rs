@@ -1,0 +1,11 @@
+//! Tests of the configuration compiler against the manual and against documents of newer agents.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "helpers of a test fail the test by panicking"
+)]
+
+mod docs;
+mod newer_documents;

@@ -1,0 +1,8 @@
+//! Tests of fleet files, plans, networks and processes.
+
+#![expect(clippy::expect_used, clippy::panic, reason = "helpers of a test fail the test by panicking")]
+
+mod fleet_file;
+mod network;
+mod plan;
+mod processes;

@@ -1,0 +1,87 @@
+//! What the golden files are made of. Every action is accepted, and together they write every kind of row.
+
+use hub_state::{
+    Action, Compare, FactContent, FeatureLevel, Key, NodeChange, Operation, QuotaOverrides, Refusal, Role, SignedFact,
+    Statement,
+};
+
+use crate::commands::support::*;
+
+pub(super) fn actions(level: FeatureLevel) -> Vec<Action> {
+    let mut actions = vec![token("a", "east", "east.demo"), Action::Join(join("a", "east"))];
+    if level >= FeatureLevel::VERSIONED {
+        actions.push(raise());
+    }
+    actions.extend(initial_actions());
+    actions.extend(departure("east"));
+    if level >= FeatureLevel::VERSIONED {
+        actions.extend(versioned_actions());
+    }
+    actions
+}
+
+fn initial_actions() -> Vec<Action> {
+    let content = FactContent { cluster: cluster("east"), serial: 300, statement: Statement::Gateways };
+    let gateways = Operation::Put { key: content.key(), fact: SignedFact { bytes: vec![3; 4], content } };
+    let compares = vec![
+        Compare { key: Key::Bundle(cluster("east")), revision: 2 },
+        Compare { key: Key::Lease(cluster("east")), revision: 2 },
+        Compare { key: Key::Drain(cluster("east")), revision: 0 },
+    ];
+    let operations = vec![gateways, export("east", "a/a", 7, &["west"]), export("east", "a/b", 8, &[])];
+    vec![
+        Action::Transact { request_id: "1".to_owned(), role: east(), compares, operations },
+        transact(east(), "2", vec![withdrawal("a/a")]),
+        token("b", "west", "west.demo"),
+        Action::Join(join("b", "west")),
+        Action::RevokeToken { id: "b".to_owned() },
+        transact(Role::Operator, "3", vec![Operation::Delete { key: Key::Cluster(cluster("west")) }]),
+        Action::ExpireLease { cluster: cluster("east"), epoch: 1 },
+        Action::ReviveLease { cluster: cluster("east") },
+        Action::Drain { cluster: cluster("east"), role: east(), over_ms: 60_000 },
+        Action::Undrain { cluster: cluster("east"), role: Role::Operator },
+    ]
+}
+
+fn versioned_actions() -> Vec<Action> {
+    let overrides = QuotaOverrides { exports: Some(1), bytes: Some(2), addresses: None };
+    vec![
+        Action::ChangeNode { id: 4, change: NodeChange::AddLearner },
+        Action::ChangeNode { id: 4, change: NodeChange::AddVoter },
+        Action::ChangeNode { id: 4, change: NodeChange::Remove },
+        Action::SweepAddresses { sweep: 1 },
+        reusing_name(token("c", "east", "east.demo")),
+        Action::Join(join("c", "east")),
+        Action::SetQuota { cluster: cluster("east"), overrides, reset: true },
+    ]
+}
+
+pub(super) fn refusals(level: FeatureLevel) -> Vec<Refusal> {
+    let key = || Key::Address("a/a".parse().unwrap());
+    let (east, text) = (|| cluster("east"), || "text".to_owned());
+    let mut refusals = vec![
+        Refusal::Conflict { key: key(), expected: 1, actual: 2 },
+        Refusal::Forbidden { key: key() },
+        Refusal::Serial { key: key(), stored: 2, offered: 1 },
+        Refusal::Mismatch { key: key() },
+        Refusal::Quota { cluster: east(), what: text(), limit: 2000 },
+        Refusal::NotMember { cluster: east() },
+        Refusal::AddressesExhausted,
+        Refusal::Invalid { why: text() },
+        Refusal::TokenUnknown,
+        Refusal::TokenUsed,
+        Refusal::TokenExpired,
+        Refusal::TokenRevoked,
+        Refusal::TokenForOtherCluster { cluster: east(), trust_domain: domain("east.demo") },
+        Refusal::Reserved { name: text() },
+        Refusal::AlreadyMember { cluster: east() },
+        Refusal::TrustDomainTaken { trust_domain: domain("east.demo"), cluster: east() },
+        Refusal::Leaving { cluster: east() },
+        Refusal::LastExporter { cluster: east(), services: text(), count: 5 },
+    ];
+    if level >= FeatureLevel::VERSIONED {
+        refusals.push(Refusal::FeatureLevel { needed: FeatureLevel::VERSIONED, current: FeatureLevel::INITIAL });
+        refusals.push(Refusal::FormerMember { name: text() });
+    }
+    refusals
+}

@@ -1,0 +1,7 @@
+//! What applications see of their connections through a fleet. The tests are the applications, at both ends.
+
+mod balancing;
+mod byte_streams;
+mod isolation;
+mod silence;
+mod support;

@@ -1,0 +1,7 @@
+//! The runbook of the hub, docs/operations/hub-nodes.md, with real processes.
+
+mod by_hand;
+mod machines;
+mod members;
+mod restore;
+mod support;

@@ -1,0 +1,103 @@
+//! The hub of a fleet is lost and comes back from a backup.
+
+use std::os::unix::fs::PermissionsExt as _;
+
+use api::hub::BackupRequest;
+use fleet::load::summarize;
+use fleet::plan::ProcessKind;
+use multicluster_tests::every_ground::load;
+use multicluster_tests::{REVIEWS, Released, SMALL, Scenario, eventually, step};
+
+use crate::hub_operations::support::{EXPORT, SECRET, WITHIN, assert_says, column, json, until_secret_answers};
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn running_agents_fill_a_restored_hub_and_no_request_fails() {
+    let scenario = Scenario::up(SMALL).await;
+    join(&scenario, "leaves").await;
+    let file = scenario.path().join("hub.backup").display().to_string();
+    let backup = json(&scenario, &format!("hub backup {file}")).await;
+    assert_eq!(std::fs::metadata(&file).unwrap().permissions().mode() & 0o777, 0o600);
+    assert_eq!(json(&scenario, &format!("hub verify {file}")).await, backup);
+    assert_eq!(backup["exports"], 1);
+    let agent = hub_client::member_client(&scenario.fleet.layout.agent("east")).unwrap();
+    let refused = agent.backup_from(&agent.addresses()[0], BackupRequest::default()).await.unwrap_err();
+    assert_eq!(refused.code(), Some(tonic::Code::PermissionDenied));
+
+    step("after the backup");
+    scenario.apply("west", EXPORT).await;
+    until_secret_answers(&scenario, 200).await;
+    scenario.ok(&["cluster", "leave", "leaves"]).await;
+    join(&scenario, "joins").await;
+    let loads = [load(&scenario, REVIEWS, 10).await, load(&scenario, SECRET, 10).await];
+
+    step("everything is lost");
+    assert_says(&scenario.fails(&["hub", "restore", &file]).await, "hub-1 still runs");
+    scenario.ok(&["fleet", "kill", "hub-1"]).await;
+    std::fs::remove_dir_all(scenario.fleet.layout.hub(1)).unwrap();
+    // The importer sees the restored hub before the exporter can repair it.
+    scenario.ok(&["fleet", "kill", "west/agent", "--signal", "STOP"]).await;
+    assert_eq!(column(&json(&scenario, &format!("hub restore {file} --voters 3")).await, "node"), "1 2 3");
+    until_agent_knows_all_nodes(&scenario, "east").await;
+    assert_eq!(column(&json(&scenario, "exports").await, "service"), "default/reviews");
+    scenario.ok(&["fleet", "kill", "west/agent", "--signal", "CONT"]).await;
+    eventually("the later export is back", WITHIN, async || {
+        let exports = column(&json(&scenario, "exports").await, "service");
+        if exports == "default/reviews default/secret" { Ok(()) } else { Err(exports) }
+    })
+    .await;
+    assert_ne!(json(&scenario, "hub status").await[0]["historyId"], backup["historyId"]);
+    repeat_joins_and_leaves(&scenario).await;
+    for (service, load) in [REVIEWS, SECRET].into_iter().zip(loads) {
+        let summary = summarize(&load.stop().await.unwrap());
+        assert!(summary.requests > 0 && summary.failed == 0, "{service}: {summary:?}");
+    }
+
+    step("changes arrive again");
+    scenario.delete("west", EXPORT).await;
+    until_secret_answers(&scenario, 503).await;
+}
+
+async fn until_agent_knows_all_nodes(scenario: &Scenario, cluster: &str) {
+    eventually("the agent has reached the restored hub", WITHIN, async || {
+        let known = hub_client::MemberFile::load(&scenario.fleet.layout.agent(cluster)).unwrap().hub_addresses;
+        if known.len() == 3 { Ok(()) } else { Err(known.join(" ")) }
+    })
+    .await;
+}
+
+async fn repeat_joins_and_leaves(scenario: &Scenario) {
+    step("the members are those of the backup");
+    assert_eq!(column(&json(scenario, "clusters").await, "cluster"), "east leaves west");
+    let root = || std::fs::read(scenario.path().join("joins/ca/ca.crt")).unwrap();
+    let before = root();
+    scenario.ok(&["cluster", "leave", "leaves"]).await;
+    join(scenario, "joins").await;
+    assert_eq!(column(&json(scenario, "clusters").await, "cluster"), "east joins west");
+    assert_eq!(root(), before, "it joins with the CA that the others know");
+}
+
+async fn join(scenario: &Scenario, cluster: &str) {
+    let line = scenario.ok(&["token", "create", "--cluster", cluster]).await;
+    let line = line.replace("./agent", &scenario.path().join(cluster).display().to_string());
+    scenario.ok(&line.split_whitespace().skip(1).collect::<Vec<_>>()).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_hub_of_the_first_release_is_saved_raised_and_restored() {
+    let scenario = Released::FIRST.open().await;
+    scenario.start(&[ProcessKind::Hub]).await;
+    let file = scenario.path().join("hub.backup").display().to_string();
+    assert_eq!(json(&scenario, &format!("hub backup {file}")).await["featureLevel"], 1);
+    let exports = column(&json(&scenario, "exports").await, "service");
+    let levels = json(&scenario, "hub feature-level").await;
+    assert!(levels["featureLevel"] == 1 && levels["maxFeatureLevel"] == 2, "{levels}");
+    assert_eq!(json(&scenario, "hub feature-level --raise").await["featureLevel"], 2);
+
+    for node in ["hub-1", "hub-2", "hub-3"] {
+        scenario.ok(&["fleet", "kill", node]).await;
+    }
+    json(&scenario, &format!("hub restore {file} --voters 1")).await;
+    assert_eq!(column(&json(&scenario, "hub status").await, "featureLevel"), "2");
+    assert_eq!(column(&json(&scenario, "exports").await, "service"), exports);
+    assert!(scenario.path().join("hub-1.before-restore-1/hub.yaml").exists(), "the old data is kept");
+}

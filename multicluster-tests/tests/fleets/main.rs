@@ -1,0 +1,37 @@
+//! Tests of whole meshes: fleets of real processes on loopback addresses.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "helpers of a test fail the test by panicking"
+)]
+
+mod addresses;
+mod ca_rotation;
+mod cases;
+mod churn;
+mod cluster_policy;
+mod connections;
+mod control;
+mod docs_examples;
+mod edge_hygiene;
+mod envoy_edges;
+mod failover;
+mod fairness;
+mod floods;
+mod foreign;
+mod hostile_hub;
+mod hub_certificates;
+mod hub_operations;
+mod istio;
+mod lifecycle;
+mod listeners;
+mod readme;
+mod refusals;
+mod released_data;
+mod released_surface;
+mod security;
+mod traffic;
+mod udp;
+mod unmeshed;

@@ -1,0 +1,20 @@
+//! Tests of fleets in network namespaces. They need root; run them with `cargo netns`.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "helpers of a test fail the test by panicking"
+)]
+
+mod cases;
+mod ground;
+mod names;
+mod partitions;
+mod privacy;
+mod processes;
+mod states;
+mod udp;
+mod udp_loss;
+mod unmeshed;
+mod wan;

@@ -1,0 +1,184 @@
+//! `docs/reference/access-log.md`.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use syn::{Item, ItemEnum, Type};
+
+use crate::docs_reference::source::{doc, items, name_of, serde_options, structs, text};
+
+const INTRODUCTION: &str = "\
+# Access log
+
+Sidecars and gateways write one JSON object a line to standard output when a request, a connection or a UDP flow has ended. The log is always on.
+Other messages go to standard error. In a fleet both are in `logs/` of the fleet's directory, and `hubctl fleet logs east/web` prints
+them.
+
+Lines are written together, about every 10 ms. If 2 MiB of them wait for the reader of standard output, further ones are dropped rather than
+requests delayed; `isthmus_access_log_dropped_total` counts them, and lines of more than 16 KiB.
+
+## Istio's keys
+
+With `isthmus: {accessLogKeys: istio}` in [MeshConfig](coming-from-istio.md#meshconfig), sidecars and ingress and egress gateways write the keys of
+Istio's `accessLogEncoding: JSON` in place of those below, without a restart. `path` has no query, `route_name` is `route`, and
+`upstream_transport_failure_reason` is `error`. These are always null: `connection_termination_details`, `downstream_local_address`,
+`requested_server_name`, `upstream_local_address`, `upstream_service_time`.
+
+";
+const REQUESTS: &str = "\
+## Requests and connections
+
+Written by sidecars, by ingress and egress gateways, and by east-west gateways for [unmeshed workloads](unmeshed.md). A request between two sidecars has
+a line at each. The duration of a request includes the time for policies, such as external authorization, and a request whose client leaves during
+that time is logged with the flag `DC`. *Optional* fields are left out if they are empty or do not apply.
+
+";
+const FLOWS: &str = "\
+## Flows between clusters
+
+Written by both east-west gateways of a flow. They forward mutual TLS that they cannot read, so there are no fields of requests.
+
+";
+const FLAGS: &str = "\
+## Response flags
+
+`flags` has Envoy's response flags. An injected delay is combined with the flag of the response, such as `DI,FI` or `UT,DI`. `response_code_details` says
+more, for example [why a request was invalid](hygiene.md#requests-that-are-refused).
+
+| flag | meaning |
+|---|---|
+";
+const REASONS: &str = "\
+## Reasons
+
+`reasons` explains the decision on a request or flow, as `hubctl explain` does. Each element has the name of the reason in `reason`, and its fields.
+
+| reason | fields | meaning |
+|---|---|---|
+";
+const DENIALS: &str = "\
+## Denials
+
+Why a proxy refused a request or flow: `result` of a flow, and `denial` in the reason `denied`.
+
+| denial | meaning |
+|---|---|
+";
+
+/// The files that define the log.
+const FILES: [&str; 4] = [
+    "crates/proxy/src/records/access/record.rs",
+    "crates/proxy/src/records/access/workload_metadata.rs",
+    "gateway/src/record.rs",
+    "crates/mesh/src/model/reason.rs",
+];
+
+pub(crate) fn page() -> String {
+    let all: Vec<Item> = FILES.iter().flat_map(|file| items(file)).collect();
+    let mut page = INTRODUCTION.to_owned();
+    for (introduction, name) in [(REQUESTS, "Record"), (FLOWS, "FlowRecord")] {
+        page.push_str(introduction);
+        page.push_str("| field | type or values | meaning |\n|---|---|---|\n");
+        add_fields(&all, name, "", &mut page);
+        page.push('\n');
+    }
+    page.push_str(FLAGS);
+    add_flags(&mut page);
+    page.push_str(&format!("\n{REASONS}"));
+    for variant in &enumeration(&all, "Reason").expect("the reasons").variants {
+        let fields: Vec<_> = variant.fields.iter().filter_map(|field| field.ident.as_ref()).collect();
+        let fields: Vec<_> = fields.iter().map(|name| format!("`{name}`")).collect();
+        let name = kebab(&variant.ident.to_string());
+        writeln!(page, "| `{name}` | {} | {} |", fields.join(", "), doc(&variant.attrs)).expect("written");
+    }
+    page.push_str(&format!("\n{DENIALS}"));
+    for variant in &enumeration(&all, "Denial").expect("the denials").variants {
+        writeln!(page, "| `{}` | {} |", kebab(&variant.ident.to_string()), doc(&variant.attrs)).expect("written");
+    }
+    page.push_str(&format!("\nMade from the code; {}.\n", crate::docs_reference::COMMAND));
+    page
+}
+
+/// Adds the fields that `serde` writes of a struct, and once those of the structs in it.
+fn add_fields(all: &[Item], name: &str, prefix: &str, page: &mut String) {
+    for field in &structs(all)[name].fields {
+        let options = serde_options(&field.attrs);
+        if options.contains_key("skip") {
+            continue;
+        }
+        let own = field.ident.as_ref().expect("a name").to_string();
+        let path = format!("{prefix}{}", options.get("rename").unwrap_or(&own));
+        let (mut values, mut meaning) = (values(&field.ty), doc(&field.attrs));
+        let inner = innermost(&field.ty);
+        if let Some(choices) = enumeration(all, &inner).filter(|_| values == "object") {
+            let name = |variant: &syn::Variant| format!("`{}`", kebab(&variant.ident.to_string()));
+            let described =
+                choices.variants.iter().map(|variant| format!("{}: {}", name(variant), doc(&variant.attrs)));
+            meaning = format!("{meaning}. {}", described.collect::<Vec<_>>().join("; "));
+            values = choices.variants.iter().map(name).collect::<Vec<_>>().join(", ");
+        }
+        let optional = if options.contains_key("skip_serializing_if") { "; optional" } else { "" };
+        writeln!(page, "| `{path}` | {values}{optional} | {meaning} |").expect("written");
+        // `destination` has the fields of `source`, and says so.
+        if values == "object" && path != "destination" {
+            add_fields(all, &inner, &format!("{path}."), page);
+        }
+    }
+}
+
+/// What JSON has for a type.
+fn values(wanted: &Type) -> String {
+    let (name, arguments) = name_of(wanted);
+    match name.as_str() {
+        "Option" | "Arc" | "Cow" => values(arguments[0]),
+        "str" | "String" | "ServiceName" | "Method" | "SocketAddr" | "Timestamp" => "text".to_owned(),
+        "bool" => "`true`, `false`".to_owned(),
+        "u16" | "u32" | "u64" => "number".to_owned(),
+        "Vec" => "list".to_owned(),
+        _ => "object".to_owned(),
+    }
+}
+
+fn innermost(wanted: &Type) -> String {
+    match name_of(wanted) {
+        (name, arguments) if name == "Option" || name == "Arc" => innermost(arguments[0]),
+        (name, _) if name == "Party" => "WorkloadMetadata".to_owned(),
+        (name, _) => name,
+    }
+}
+
+fn enumeration<'a>(all: &'a [Item], name: &str) -> Option<&'a ItemEnum> {
+    all.iter().find_map(|item| match item {
+        Item::Enum(item) if item.ident == name => Some(item),
+        _ => None,
+    })
+}
+
+/// The constants of the module `flag`, by value.
+fn add_flags(page: &mut String) {
+    let mut flags = BTreeMap::new();
+    for item in items("crates/proxy/src/error.rs") {
+        let Item::Mod(module) = item else { continue };
+        let (_, content) = module.content.filter(|_| module.ident == "flag").unwrap_or_default();
+        for item in content {
+            if let Item::Const(flag) = item {
+                flags.insert(text(&flag.expr).expect("a literal"), doc(&flag.attrs));
+            }
+        }
+    }
+    for (flag, meaning) in flags {
+        writeln!(page, "| `{flag}` | {meaning} |").expect("written");
+    }
+}
+
+/// As `serde` renames variants with `rename_all = "kebab-case"`.
+fn kebab(name: &str) -> String {
+    let mut text = String::new();
+    for (index, letter) in name.char_indices() {
+        if index > 0 && letter.is_ascii_uppercase() {
+            text.push('-');
+        }
+        text.push(letter.to_ascii_lowercase());
+    }
+    text
+}

@@ -1,0 +1,147 @@
+//! The workspace's dependencies point down only, and each heavy one stays where the design puts it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use multicluster_tests::cargo_metadata;
+use serde_json::Value;
+
+type Arrows = BTreeMap<String, BTreeSet<String>>;
+
+/// Normal and build dependencies of every workspace member, by package name.
+fn arrows() -> Arrows {
+    let metadata = cargo_metadata(&["--no-deps"]);
+    let packages = metadata["packages"].as_array().expect("packages");
+    packages.iter().map(|package| (text(&package["name"]), dependencies(package))).collect()
+}
+
+fn dependencies(package: &Value) -> BTreeSet<String> {
+    let all = package["dependencies"].as_array().expect("dependencies");
+    all.iter().filter(|dependency| dependency["kind"] != "dev").map(|dependency| text(&dependency["name"])).collect()
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().expect("a string").to_owned()
+}
+
+const BINARIES: [&str; 8] = [
+    "isthmus-agent",
+    "isthmus-cni",
+    "isthmus-dns",
+    "isthmus-gateway",
+    "isthmus-hub",
+    "isthmus-playground",
+    "isthmus-sidecar",
+    "hubctl",
+];
+
+#[test]
+fn binaries_never_depend_on_each_other() {
+    for (package, dependencies) in arrows() {
+        if package == "isthmus-multicluster-tests" {
+            continue;
+        }
+        for binary in BINARIES {
+            assert!(!dependencies.contains(binary), "{package} depends on the binary {binary}");
+        }
+    }
+}
+
+#[test]
+fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
+    const OF_MODEL: [&str; 11] = [
+        "http",
+        "imbl",
+        "ipnet",
+        "isthmus-mesh",
+        "postcard",
+        "regex",
+        "serde",
+        "serde_ignored",
+        "serde_json",
+        "serde_path_to_error",
+        "thiserror",
+    ];
+    const OF_INJECTION: [&str; 6] = ["json-patch", "k8s-openapi", "serde", "serde-saphyr", "serde_json", "thiserror"];
+    let allowed: [(&str, &[&str]); 3] =
+        [("isthmus-mesh", &OF_MODEL), ("isthmus-hub-state", &OF_MODEL), ("isthmus-injection", &OF_INJECTION)];
+    let arrows = arrows();
+    for (pure, allowed) in allowed {
+        let extra: Vec<_> = arrows[pure].iter().filter(|name| !allowed.contains(&name.as_str())).collect();
+        assert!(extra.is_empty(), "{pure} depends on {extra:?}");
+    }
+    assert!(!arrows["isthmus-mesh"].contains("isthmus-mesh"));
+}
+
+#[test]
+fn heavy_dependencies_stay_where_the_design_puts_them() {
+    let homes: [(&str, &[&str]); 6] = [
+        ("openraft", &["isthmus-hub"]),
+        ("redb", &["isthmus-hub"]),
+        ("sled", &["isthmus-hub"]),
+        ("quinn", &["isthmus-gateway", "isthmus-identity", "isthmus-multicluster-tests"]),
+        (
+            "kube",
+            &[
+                "isthmus-federation-crds",
+                "isthmus-apiserver",
+                "isthmus-agent",
+                "isthmus-cni",
+                "isthmus-hub",
+                "hubctl",
+                "isthmus-multicluster-tests",
+            ],
+        ),
+        ("rcgen", &["isthmus-identity"]),
+    ];
+    let arrows = arrows();
+    for (dependency, homes) in homes {
+        for (package, dependencies) in &arrows {
+            let at_home = homes.contains(&package.as_str());
+            assert!(at_home || !dependencies.contains(dependency), "{package} depends on {dependency}");
+        }
+    }
+}
+
+#[test]
+fn libraries_point_down_only() {
+    // What each shared library may use of this workspace; binaries may use any library.
+    let below: [(&str, &[&str]); 18] = [
+        ("isthmus-mesh", &[]),
+        ("isthmus-telemetry", &["isthmus-mesh"]),
+        ("isthmus-hub-state", &["isthmus-mesh"]),
+        ("isthmus-federation-crds", &[]),
+        ("isthmus-config", &["isthmus-federation-crds", "isthmus-mesh"]),
+        ("isthmus-api", &["isthmus-mesh"]),
+        ("isthmus-identity", &["isthmus-mesh"]),
+        ("isthmus-apiserver", &[]),
+        ("isthmus-backoff", &[]),
+        ("isthmus-injection", &[]),
+        ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),
+        // ADR 5: every process next to a captured workload opens sockets through one crate.
+        ("isthmus-dial", &[]),
+        ("isthmus-grpc-listener", &["isthmus-identity", "isthmus-mesh", "isthmus-telemetry"]),
+        (
+            "isthmus-discovery",
+            &[
+                "isthmus-api",
+                "isthmus-backoff",
+                "isthmus-dial",
+                "isthmus-grpc-listener",
+                "isthmus-identity",
+                "isthmus-mesh",
+                "isthmus-telemetry",
+            ],
+        ),
+        ("isthmus-proxy", &["isthmus-api", "isthmus-dial", "isthmus-identity", "isthmus-mesh", "isthmus-telemetry"]),
+        ("isthmus-settings", &[]),
+        // Usable alone.
+        ("isthmus-wan", &[]),
+        ("isthmus-wan-congestion", &[]),
+    ];
+    let arrows = arrows();
+    for (library, allowed) in below {
+        let used = arrows[library].iter().filter(|name| arrows.contains_key(*name));
+        let extra: Vec<_> = used.filter(|name| !allowed.contains(&name.as_str())).collect();
+        assert!(extra.is_empty(), "{library} depends on {extra:?}");
+    }
+}

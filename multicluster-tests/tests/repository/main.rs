@@ -1,0 +1,9 @@
+//! Checks of the repository itself: module structure, dependencies and the manual. They start no mesh.
+
+#![expect(clippy::expect_used, clippy::panic, reason = "helpers of a test fail the test by panicking")]
+
+mod cycles;
+mod docs_reference;
+mod installed_configuration;
+mod layering;
+mod unused_dependencies;
