@@ -27,7 +27,7 @@ pub struct Config {
     pub listen_dns: SocketAddr,
     /// The admin listener.
     pub listen_admin: SocketAddr,
-    /// Upstreams for names outside of the shim's zones; none = such names are refused.
+    /// Upstream servers for names outside the shim's zones. If empty, such queries get REFUSED.
     pub forward: Vec<Upstream>,
     /// The shim is the cluster's only DNS server and answers `cluster.local` and the reverse names of its addresses.
     pub serve_cluster_domain: bool,
@@ -49,20 +49,22 @@ pub enum Upstream {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawConfig {
-    /// Credential file of the shim.
+    /// Path of the shim's credential file.
     credential: PathBuf,
-    /// Writable directory for the last configuration, with which the shim starts while its agent is down.
+    /// Writable directory that caches the last configuration, so that the shim can start while its agent is
+    /// unavailable.
     cache_dir: PathBuf,
-    /// Addresses of the listeners.
+    /// Listener addresses.
     listen: RawListen,
-    /// Name servers for all other names, queried in this order: `ip`, `ip:port`, or `resolv.conf` for those in
-    /// `/etc/resolv.conf`. `[]`: other names are refused.
+    /// Upstream name servers for all other names, queried in order. Each entry is `ip`, `ip:port`, or `resolv.conf` for
+    /// the servers in `/etc/resolv.conf`. With `[]`, queries for other names get REFUSED.
     #[schemars(extend("default" = [RESOLV_CONF]))]
     forward: Option<Vec<String>>,
-    /// Whether the shim is the only DNS server of the cluster, and so answers `cluster.local` and reverse names, too.
+    /// Set this if the shim is the cluster's only DNS server. The shim then also answers `cluster.local` names and
+    /// reverse lookups.
     #[serde(default)]
     serve_cluster_domain: bool,
-    /// The cache of forwarded responses.
+    /// Cache settings for forwarded responses.
     #[serde(default)]
     cache: RawCache,
     /// Limits for clients that use TCP.
@@ -73,22 +75,22 @@ struct RawConfig {
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawCache {
-    /// Most responses in the cache. 0: no cache.
+    /// Maximum number of cached responses. 0 disables the cache.
     #[schemars(extend("default" = CacheConfig::default().entries))]
     max_entries: Option<u64>,
-    /// Most bytes of responses in the cache.
+    /// Maximum total size of cached responses, in bytes.
     #[schemars(extend("default" = CacheConfig::default().bytes))]
     max_bytes: Option<u64>,
-    /// Seconds that every response is cached at least, whatever its TTL. At most `max_ttl_seconds`.
+    /// Minimum time to cache a response, in seconds, regardless of its TTL. Must not exceed `max_ttl_seconds`.
     #[schemars(range(max = MAX_SECONDS), extend("default" = CacheConfig::default().min_ttl.as_secs()))]
     min_ttl_seconds: Option<u64>,
-    /// Seconds that a response is cached at most.
+    /// Maximum time to cache a response, in seconds.
     #[schemars(range(max = MAX_SECONDS), extend("default" = CacheConfig::default().max_ttl.as_secs()))]
     max_ttl_seconds: Option<u64>,
-    /// The same for NXDOMAIN and empty responses.
+    /// Maximum time to cache NXDOMAIN and empty responses, in seconds.
     #[schemars(range(max = MAX_SECONDS), extend("default" = CacheConfig::default().max_negative_ttl.as_secs()))]
     max_negative_ttl_seconds: Option<u64>,
-    /// Seconds for which an expired response is still used while all name servers fail. 0: never.
+    /// How long to serve an expired response while all name servers fail, in seconds. 0 disables this.
     #[schemars(range(max = MAX_SECONDS), extend("default" = CacheConfig::default().stale.as_secs()))]
     serve_stale_seconds: Option<u64>,
 }
@@ -96,10 +98,10 @@ struct RawCache {
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawTcp {
-    /// Most connections at once.
+    /// Maximum number of concurrent connections.
     #[schemars(range(min = 1), extend("default" = ConnectionCap::default().connections))]
     max_connections: Option<usize>,
-    /// Most connections at once from one address.
+    /// Maximum number of concurrent connections from one address.
     #[schemars(range(min = 1), extend("default" = ConnectionCap::default().per_client))]
     max_connections_per_client: Option<usize>,
 }
@@ -109,7 +111,7 @@ struct RawTcp {
 struct RawListen {
     /// `ip:port` for DNS over UDP and TCP.
     dns: String,
-    /// `ip:port` of health, metrics and debug pages: HTTP.
+    /// `ip:port` of the HTTP admin listener, which serves health checks, metrics and debug pages.
     admin: String,
 }
 
@@ -151,7 +153,7 @@ fn cache(raw: &RawCache) -> Result<CacheConfig, InvalidField> {
         Some(value) if value > MAX_SECONDS => Err(InvalidField::new(
             format!("cache.{field}"),
             format!("{value} s is too long"),
-            "a week, 604800, is the most",
+            "the maximum is 604800 (one week)",
         )),
         Some(value) => Ok(Duration::from_secs(value)),
         None => Ok(default),
@@ -165,8 +167,8 @@ fn cache(raw: &RawCache) -> Result<CacheConfig, InvalidField> {
         stale: seconds("serve_stale_seconds", raw.serve_stale_seconds, default.stale)?,
     };
     if limits.min_ttl > limits.max_ttl {
-        let hint = "leave it out: records say how long they live";
-        return Err(InvalidField::new("cache.min_ttl_seconds", "it is more than cache.max_ttl_seconds", hint));
+        let hint = "lower it, or remove it to use the TTL of each record";
+        return Err(InvalidField::new("cache.min_ttl_seconds", "must not be greater than cache.max_ttl_seconds", hint));
     }
     Ok(limits)
 }
@@ -176,8 +178,8 @@ fn tcp(raw: &RawTcp) -> Result<ConnectionCap, InvalidField> {
     let count = |field: &str, value: Option<usize>, default: usize| match value {
         Some(0) => Err(InvalidField::new(
             format!("tcp.{field}"),
-            "0 leaves no transport for answers that are too long for UDP",
-            "leave it out for the default",
+            "must be at least 1: answers that are too long for UDP need TCP",
+            "remove the key to use the default",
         )),
         value => Ok(value.unwrap_or(default)),
     };
@@ -194,10 +196,10 @@ fn upstream(index: usize, text: &str, own: SocketAddr) -> Result<Upstream, Inval
     }
     let with_port = || text.parse::<IpAddr>().map(|ip| SocketAddr::new(ip, 53));
     let address = text.parse().or_else(|_| with_port()).map_err(|_| {
-        wrong(format!("{text:?} is no name server"), "write ip, ip:port, or resolv.conf for those of the system")
+        wrong(format!("invalid name server {text:?}"), "use ip, ip:port, or resolv.conf for the system's name servers")
     })?;
     if address == own {
-        return Err(wrong(format!("{address} is the shim itself"), "name the server that the shim stands in front of"));
+        return Err(wrong(format!("{address} is the shim itself"), "use the address of the upstream name server"));
     }
     Ok(Upstream::Server(address))
 }
@@ -225,11 +227,11 @@ mod tests {
         assert!(parse(good, "serve_cluster_domain: true").unwrap().serve_cluster_domain);
         let cases = [
             (good, "forward: [127.1.0.2:15053]", "forward[0]: 127.1.0.2:15053 is the shim itself"),
-            (good, "forward: [dns.example]", "forward[0]: \"dns.example\" is no name server"),
+            (good, "forward: [dns.example]", "forward[0]: invalid name server \"dns.example\""),
             (good, "forwards: []", "forwards"),
-            (good, "cache: {min_ttl_seconds: 9, max_ttl_seconds: 8}", "cache.min_ttl_seconds: it is more than"),
+            (good, "cache: {min_ttl_seconds: 9, max_ttl_seconds: 8}", "cache.min_ttl_seconds: must not be greater"),
             (good, "cache: {serve_stale_seconds: 99999999}", "cache.serve_stale_seconds: 99999999 s is too long"),
-            (good, "tcp: {max_connections: 0}", "tcp.max_connections: 0 leaves"),
+            (good, "tcp: {max_connections: 0}", "tcp.max_connections: must be at least 1"),
             ("{dns: localhost, admin: 127.0.0.1:1}", "", "listen.dns: \"localhost\" is not an address"),
         ];
         for (listen, rest, expected) in cases {

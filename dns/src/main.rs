@@ -7,9 +7,13 @@ use anyhow::Context as _;
 use clap::Parser;
 
 #[derive(Debug, Parser)]
-#[command(name = "isthmus-dns", version, about = "Answers clusterset names and forwards the rest")]
+#[command(
+    name = "isthmus-dns",
+    version,
+    about = "Run the DNS shim, which answers clusterset names and forwards all other queries"
+)]
 struct Arguments {
-    /// The shim's configuration.
+    /// Path of the configuration file (YAML).
     #[arg(long)]
     config: PathBuf,
 }
@@ -25,9 +29,9 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     let config = dns::Config::load(&arguments.config)?;
     // One task reads the UDP socket. A second thread would only be woken to look for work.
     let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime cannot start")?;
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start the runtime")?;
     runtime.block_on(async {
-        let shutdown = telemetry::Shutdown::on_signals().context("signals cannot be handled")?;
+        let shutdown = telemetry::Shutdown::on_signals().context("cannot install signal handlers")?;
         dns::run(config, shutdown).await.map_err(anyhow::Error::from)
     })
 }

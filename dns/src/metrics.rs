@@ -28,7 +28,8 @@ struct ZoneLabels {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct CacheLabels {
-    /// `hit`; `miss`: name servers are queried; `stale`: expired, but they fail; `joined`: the same query is in flight.
+    /// `hit`: answered from the cache. `miss`: forwarded to a name server. `stale`: answered with an expired response
+    /// because the name servers fail. `joined`: waited for an identical query in flight.
     result: &'static str,
 }
 
@@ -36,7 +37,8 @@ struct CacheLabels {
 struct UpstreamLabels {
     /// `ip:port` of the name server.
     server: String,
-    /// `udp` or `tcp`: answered over it. `refused`: SERVFAIL, REFUSED or NOTIMP. `timeout`. `error`: any other failure.
+    /// `udp` or `tcp`: the server answered over that protocol. `refused`: it answered SERVFAIL, REFUSED or NOTIMP.
+    /// `timeout`: it did not answer in time. `error`: any other failure.
     result: &'static str,
 }
 
@@ -83,18 +85,18 @@ impl Metrics {
             queries: registry.make("isthmus_dns_queries", "Queries answered"),
             durations: registry.register(
                 "isthmus_dns_query_duration_seconds",
-                "Time from a query to its answer",
+                "Time taken to answer a query",
                 Family::new_with_constructor(constructor),
             ),
-            cache: registry.make("isthmus_dns_cache", "Forwarded queries, by what the cache had"),
-            upstream: registry.make("isthmus_dns_upstream", "Queries to name servers"),
+            cache: registry.make("isthmus_dns_cache", "Forwarded queries, by cache result"),
+            upstream: registry.make("isthmus_dns_upstream", "Queries sent to upstream name servers"),
             upstream_durations: registry.register(
                 "isthmus_dns_upstream_duration_seconds",
-                "Time from a query to a name server to its answer",
+                "Response time of upstream name servers",
                 Family::new_with_constructor(constructor),
             ),
             refused_connections: registry
-                .make("isthmus_dns_refused_connections", "TCP connections of clients beyond the limits"),
+                .make("isthmus_dns_refused_connections", "Client TCP connections that exceeded a connection limit"),
         }
     }
 

@@ -26,13 +26,15 @@ const RESOLV_CONF: &str = "/etc/resolv.conf";
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// The credential cannot be used.
-    #[error("the credential cannot be used")]
+    #[error("cannot load the credential")]
     Credential(#[source] identity::bootstrap::BootstrapError),
     /// Discovery cannot start.
     #[error("discovery cannot start")]
     Discovery(#[source] discovery::StartError),
     /// A listener cannot be bound.
-    #[error("{what} cannot listen on {address}\nhint: is another process there, and is the address local?")]
+    #[error(
+        "{what} cannot listen on {address}\nhint: check that the address is local and that no other process uses it"
+    )]
     Bind {
         /// `DNS` or `admin`.
         what: &'static str,
@@ -47,7 +49,7 @@ pub enum RunError {
 pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let registry = Registry::new("dns");
     let readiness = Readiness::new();
-    let waiting = readiness.block("no view of the mesh yet");
+    let waiting = readiness.block("waiting for configuration from the agent");
     let bind = |what, address| move |source| RunError::Bind { what, address, source };
     let address = telemetry::bind_address(config.listen_dns);
     let udp = telemetry::bind_with_retry(address, || UdpSocket::bind(address)).await;
@@ -79,7 +81,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let (admin_shutdown, admin_api) = (shutdown.clone(), admin_api(&client, zones, kept, registry, readiness));
     tokio::spawn(async move {
         if let Err(error) = admin_api.serve(admin, admin_shutdown).await {
-            tracing::error!(%error, "the admin listener broke");
+            tracing::error!(%error, "the admin listener failed");
         }
     });
     shutdown.spawn(serve(Arc::new(shim), udp, tcp, config.tcp, shutdown.draining()));
@@ -115,11 +117,11 @@ fn admin_api(client: &Client, zones: Zones, forwarder: Forwarder, registry: Regi
 /// The current response to `name=` and `type=`, and the reasons for it.
 fn explain(view: &mesh::model::View, zones: Zones, query: &telemetry::Query) -> serde_json::Value {
     let Some(name) = query.get("name") else {
-        return json!({"error": "name: is missing", "hint": "/debug/explain?name=reviews.default.svc.clusterset.local&type=A"});
+        return json!({"error": "name: the parameter is required", "hint": "/debug/explain?name=reviews.default.svc.clusterset.local&type=A"});
     };
     let query_type = query.get("type").unwrap_or("A").to_ascii_uppercase();
     let Some(kind) = QuestionKind::from_text(&query_type) else {
-        return json!({"error": format!("type: {query_type:?} is none that is explained"), "hint": "A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY"});
+        return json!({"error": format!("type: unsupported query type {query_type:?}"), "hint": "use A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY"});
     };
     let name = name.trim_end_matches('.').to_ascii_lowercase();
     let decision = mesh::request::resolve(view, zones, &Question { name: &name, kind });

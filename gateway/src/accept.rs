@@ -20,11 +20,11 @@ pub(crate) type PeerStream = Renewing<TlsStream<ReadAhead<TcpStream>>>;
 /// A listener.
 #[derive(Clone, Copy)]
 pub(crate) struct ListenerSpec {
-    /// Its name in metrics and in the log.
+    /// The listener's name in metrics and logs.
     pub(crate) name: &'static str,
     /// The accepted peers.
     pub(crate) peers: fn(&Context) -> PeerPolicy,
-    /// Their protocol (ALPN).
+    /// The ALPN protocol that peers must use.
     pub(crate) alpn: &'static [u8],
 }
 
@@ -67,7 +67,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
                 Some(Err(error)) => {
                     context.metrics.refuse(spec.name, "handshake");
                     telemetry::record_shed_connection(spec.name, "handshake");
-                    tracing::info!(listener = spec.name, error, "handshake refused");
+                    tracing::info!(listener = spec.name, error, "handshake rejected");
                 }
             }
         });

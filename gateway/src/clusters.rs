@@ -78,7 +78,7 @@ struct Gauges {
 impl Gauges {
     fn register(registry: &Registry) -> Self {
         Self {
-            state: registry.make("isthmus_cluster_state", "1 for the state that a cluster is in"),
+            state: registry.make("isthmus_cluster_state", "1 for the current state of the cluster"),
             stale: registry
                 .make("isthmus_cluster_stale_seconds", "Seconds since a cluster's lease expired; 0 while it is live"),
             share: registry.make(

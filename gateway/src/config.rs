@@ -64,33 +64,34 @@ pub enum Role {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Raw {
-    /// Name of the gateway, unique in its cluster: 1 to 63 of `a-z`, `0-9` and `-`.
+    /// Name of the gateway, unique in its cluster: 1 to 63 characters from `a-z`, `0-9` and `-`.
     name: String,
-    /// What the gateway does.
+    /// Role of the gateway.
     #[serde(default)]
     role: RawRole,
-    /// Credential file of the gateway.
+    /// Path of the gateway's credential file.
     credential: PathBuf,
-    /// Writable directory for the last configuration, with which the gateway starts while its agent is down, and for the key
-    /// of QUIC's stateless resets.
+    /// Writable directory that caches the last configuration, so that the gateway can start while its agent is
+    /// unavailable. It also holds the key for QUIC stateless resets.
     cache_dir: PathBuf,
-    /// Addresses of the listeners.
+    /// Listener addresses.
     listen: RawListen,
-    /// Ingress and egress: the IP address on which ports of Gateway objects listen, unless the object has a `bind`. Without it
-    /// that of `listen.mtls`.
+    /// Ingress and egress only: the IP address that Gateway ports listen on, unless the Gateway object sets `bind`.
+    /// Defaults to the address of `listen.mtls`.
     bind: Option<IpAddr>,
-    /// Ingress and egress: `ip:port` of the DNS shim, which resolves hosts outside the mesh. Without it the resolver of the
-    /// system does.
+    /// Ingress and egress only: `ip:port` of the DNS shim that resolves hosts outside the mesh. Defaults to the system
+    /// resolver.
     dns: Option<SocketAddr>,
-    /// Seconds that open flows may continue after SIGTERM.
+    /// How long open flows may continue after SIGTERM, in seconds.
     #[serde(default = "default_drain")]
     #[schemars(range(max = DRAIN_MAX_SECONDS))]
     drain_seconds: u64,
-    /// East-west: whether the kernel splits bulk into UDP packets (GSO). `false`: it gets single packets.
+    /// East-west only: whether to use UDP generic segmentation offload (GSO). With `false`, the gateway passes packets
+    /// to the kernel one at a time.
     #[serde(default, deserialize_with = "present")]
     #[schemars(extend("default" = TunnelSettings::default().segmentation_offload))]
     segmentation_offload: Option<bool>,
-    /// East-west: how gateways of other clusters are connected.
+    /// East-west only: settings for the tunnels to gateways in other clusters.
     #[serde(default, deserialize_with = "present")]
     tunnel: Option<RawTunnel>,
 }
@@ -98,22 +99,23 @@ struct Raw {
 #[derive(Deserialize, JsonSchema, Clone, Copy)]
 #[serde(deny_unknown_fields, default)]
 struct RawTunnel {
-    /// Connections to each gateway of other clusters.
+    /// Number of connections to each gateway in another cluster.
     #[schemars(range(min = 1, max = CONNECTIONS_MAX))]
     connections: u8,
-    /// Congestion control of QUIC connections.
+    /// Congestion controller for QUIC connections.
     congestion: Congestion,
-    /// Packets after which the peer sends an acknowledgement.
+    /// Number of packets after which the peer sends an acknowledgement.
     #[schemars(range(min = ACK_EVERY_MIN, max = ACK_EVERY_MAX))]
     ack_every: u8,
-    /// Whether TCP is used while UDP is blocked. `false`: TCP is neither dialled nor listened for.
+    /// Whether to fall back to TCP while UDP is blocked. With `false`, the gateway neither opens nor accepts TCP
+    /// tunnels.
     fallback: bool,
-    /// Whether this gateway receives UDP flows as QUIC datagrams. `false`: on streams only.
+    /// Whether this gateway receives UDP flows as QUIC datagrams. With `false`, it receives them only on streams.
     datagrams: bool,
-    /// Whether bulk of 8 to 320 Mbit/s is received in batches, which takes less CPU.
+    /// Whether to receive bulk traffic of 8 to 320 Mbit/s in batches, which uses less CPU.
     batches: bool,
-    /// Seconds without a packet after which a connection ends and its flows are reset. Over QUIC the lower value of the two
-    /// gateways applies.
+    /// How long a connection may receive no packets before it is closed and its flows are reset, in seconds. Over QUIC,
+    /// the lower value of the two gateways applies.
     #[schemars(range(min = IDLE_TIMEOUT_MIN_SECONDS, max = IDLE_TIMEOUT_MAX_SECONDS))]
     idle_timeout_seconds: u64,
 }
@@ -142,14 +144,15 @@ enum RawRole {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawListen {
-    /// East-west, required there: `ip:port` for workloads of this cluster, HBONE with mutual TLS.
+    /// Required for east-west gateways: `ip:port` that workloads in this cluster connect to, using HBONE with mutual
+    /// TLS.
     hbone: Option<SocketAddr>,
-    /// East-west, required there: `ip:port` for gateways of other clusters, QUIC on the UDP port and the fallback on the TCP
-    /// port.
+    /// Required for east-west gateways: `ip:port` that gateways in other clusters connect to. QUIC uses the UDP port
+    /// and the fallback uses the TCP port.
     quic: Option<SocketAddr>,
-    /// Ingress and egress, required there: `ip:port` for workloads of the mesh, mutual TLS.
+    /// Required for ingress and egress gateways: `ip:port` that mesh workloads connect to, using mutual TLS.
     mtls: Option<SocketAddr>,
-    /// `ip:port` of health, metrics and debug pages: HTTP.
+    /// `ip:port` of the HTTP admin listener, which serves health checks, metrics and debug pages.
     admin: SocketAddr,
 }
 
@@ -183,7 +186,7 @@ impl Config {
         check_name("name", &raw.name)?;
         if raw.drain_seconds > DRAIN_MAX_SECONDS {
             let why = format!("{} s is too long", raw.drain_seconds);
-            return Err(InvalidField::new("drain_seconds", why, "at most 3600"));
+            return Err(InvalidField::new("drain_seconds", why, "the maximum is 3600"));
         }
         let role = role(&raw)?;
         for (field, hint) in unused(&raw) {
@@ -204,19 +207,19 @@ fn check_name(field: &str, name: &str) -> Result<(), InvalidField> {
     let valid = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
     if name.is_empty() || name.len() > 63 || !name.bytes().all(valid) {
         let why = format!("{name:?} is not a valid name");
-        return Err(InvalidField::new(field, why, "1 to 63 of a-z, 0-9 and '-'"));
+        return Err(InvalidField::new(field, why, "use 1 to 63 of a-z, 0-9 and '-'"));
     }
     Ok(())
 }
 
 /// The listeners of the role; those of another role are an error.
 fn role(raw: &Raw) -> Result<Role, InvalidField> {
-    let needed = |field: &str, hint| InvalidField::new(field, "the role requires it", hint);
-    let foreign = |field: &str, hint| InvalidField::new(field, "it belongs to another role", hint);
+    let needed = |field: &str, hint| InvalidField::new(field, "required for this gateway role", hint);
+    let foreign = |field: &str, hint| InvalidField::new(field, "not allowed for this gateway role", hint);
     match raw.role {
         RawRole::EastWest => {
             if raw.listen.mtls.is_some() {
-                return Err(foreign("listen.mtls", "remove it, or write role: ingress or role: egress"));
+                return Err(foreign("listen.mtls", "remove it, or set role: ingress or role: egress"));
             }
             Ok(Role::EastWest {
                 hbone: raw.listen.hbone.ok_or_else(|| needed("listen.hbone", "for example 10.0.0.2:15008"))?,
@@ -226,7 +229,7 @@ fn role(raw: &Raw) -> Result<Role, InvalidField> {
         }
         RawRole::Ingress | RawRole::Egress => {
             if raw.listen.hbone.is_some() || raw.listen.quic.is_some() {
-                return Err(foreign("listen", "remove hbone and quic, or write role: east-west"));
+                return Err(foreign("listen", "remove hbone and quic, or set role: east-west"));
             }
             let mtls = raw.listen.mtls.ok_or_else(|| needed("listen.mtls", "for example 10.0.0.2:15008"))?;
             Ok(Role::Edge { mtls, bind: raw.bind.unwrap_or(mtls.ip()), dns: raw.dns })
@@ -239,11 +242,11 @@ fn unused(raw: &Raw) -> impl Iterator<Item = (&'static str, &'static str)> {
     let (keys, hint) = match raw.role {
         RawRole::EastWest => (
             [("bind", raw.bind.is_some()), ("dns", raw.dns.is_some())],
-            "remove it, or write role: ingress or role: egress",
+            "remove it, or set role: ingress or role: egress",
         ),
         RawRole::Ingress | RawRole::Egress => (
             [("tunnel", raw.tunnel.is_some()), ("segmentation_offload", raw.segmentation_offload.is_some())],
-            "remove it, or write role: east-west",
+            "remove it, or set role: east-west",
         ),
     };
     keys.into_iter().filter(|(_, is_there)| *is_there).map(move |(key, _)| (key, hint))
@@ -253,16 +256,20 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
     let RawTunnel { connections, congestion, ack_every, fallback, datagrams, batches, idle_timeout_seconds } =
         raw.tunnel.unwrap_or_default();
     if !(1..=CONNECTIONS_MAX).contains(&connections) {
-        let why = format!("{connections} connections to each gateway");
-        return Err(InvalidField::new("tunnel.connections", why, "1 to 8; 3 is the default"));
+        let why = format!("{connections} is out of range");
+        return Err(InvalidField::new(
+            "tunnel.connections",
+            why,
+            "use 1 to 8 connections to each gateway; the default is 3",
+        ));
     }
     if !(ACK_EVERY_MIN..=ACK_EVERY_MAX).contains(&ack_every) {
-        let why = format!("an acknowledgement every {ack_every} packets");
-        return Err(InvalidField::new("tunnel.ack_every", why, "2 to 64; 2 is the default"));
+        let why = format!("{ack_every} is out of range");
+        return Err(InvalidField::new("tunnel.ack_every", why, "use 2 to 64 packets; the default is 2"));
     }
     if !(IDLE_TIMEOUT_MIN_SECONDS..=IDLE_TIMEOUT_MAX_SECONDS).contains(&idle_timeout_seconds) {
-        let why = format!("an idle timeout of {idle_timeout_seconds} s");
-        return Err(InvalidField::new("tunnel.idle_timeout_seconds", why, "5 to 120; 90 is the default"));
+        let why = format!("{idle_timeout_seconds} is out of range");
+        return Err(InvalidField::new("tunnel.idle_timeout_seconds", why, "use 5 to 120 seconds; the default is 90"));
     }
     let idle_timeout = Duration::from_secs(idle_timeout_seconds);
     let segmentation_offload = raw.segmentation_offload.unwrap_or(TunnelSettings::default().segmentation_offload);
@@ -352,7 +359,7 @@ mod tests {
             let log = log_of(&text);
             for (line, key) in log.lines().zip(keys) {
                 assert!(line.contains("WARN") && line.contains(&format!("{key} has no effect")), "{log}");
-                assert!(line.contains(&format!("hint: remove it, or write role: {role}")), "{log}");
+                assert!(line.contains(&format!("hint: remove it, or set role: {role}")), "{log}");
             }
             assert_eq!(log.lines().count(), 2, "{log}");
         }

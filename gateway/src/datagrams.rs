@@ -129,7 +129,7 @@ enum SendOutcome {
 
 /// Relays a UDP flow.
 pub(crate) struct DatagramRelay<'a> {
-    /// Of a stream over QUIC.
+    /// The flow's datagram channel, if the stream runs over QUIC.
     pub(crate) datagrams: Option<FlowDatagrams>,
     /// The first bytes of the local side, which were sent on the stream already.
     pub(crate) already_sent: &'a [u8],

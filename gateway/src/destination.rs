@@ -83,7 +83,7 @@ fn begin_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, mut io: Tunnel
     let Some(permit) = context.cluster_streams.try_acquire(peer.id.trust_domain()) else {
         let transport = io.transport().as_str();
         context.metrics.refused_streams.get_or_create(&TransportKindLabels { transport }).inc();
-        // Its header is not even read.
+        // The flow header is not read in this case.
         let message = "the cluster has too many streams open".to_owned();
         let reply = flow::denied_reply(Denial::Overloaded, message, context.full_name());
         tokio::spawn(async move {
@@ -181,7 +181,7 @@ async fn admit(
 ) -> Result<Admitted, (Denial, String)> {
     let header = timeout(HEADER_TIMEOUT, tunnel::read_frame(io))
         .await
-        .map_err(|_| (Denial::BadHeader, "no header came".to_owned()))?
+        .map_err(|_| (Denial::BadHeader, "no flow header was received".to_owned()))?
         .map_err(|error| (Denial::BadHeader, error.to_string()))?;
     let parsed = flow::parse(header)?;
     let view = context.current_view();
@@ -190,7 +190,7 @@ async fn admit(
     let cluster = view.cluster_of(peer.id.trust_domain()).ok_or((Denial::ClusterUnknown, String::new()))?;
     record.cluster = cluster.name.to_string();
     if context.is_draining() {
-        return Err((Denial::Draining, "the gateway is going away".to_owned()));
+        return Err((Denial::Draining, "the gateway is shutting down".to_owned()));
     }
     let decision = mesh::transport::admit_destination(&view, &cluster.name, &parsed.request);
     record.revision = decision.revision;
@@ -234,10 +234,10 @@ async fn dial(context: &Context, candidates: Vec<EndpointCandidate>) -> Result<C
         let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
             Ok(Ok(stream)) => return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream }),
             Ok(Err(error)) => error.to_string(),
-            Err(_) => "it took too long".to_owned(),
+            Err(_) => "timed out".to_owned(),
         };
         context.endpoints.record_failure(candidate.address, Instant::now());
-        tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "endpoint not reached");
+        tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "cannot reach the endpoint");
         last = (Denial::EndpointUnreachable, format!("{} at {}: {why}", candidate.endpoint, candidate.address));
     }
     Err(last)
@@ -274,7 +274,7 @@ async fn forward_flow(
         outcome = copying => outcome,
         denied = when_woken(withdrawn) => aborted_outcome(denied.to_string()),
         () = too_slow.cancelled() => aborted_outcome("the server reads too slowly"),
-        () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway ended"),
+        () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };
     record.set_bytes(outcome.a_to_b, outcome.b_to_a);
     record.closed_by = match outcome.closed_by {

@@ -91,11 +91,11 @@ pub(crate) struct Edge {
 /// Labels of refused handshakes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RefusedLabels {
-    /// The port that the Gateway object names.
+    /// The port number in the Gateway object.
     port: u16,
-    /// `not_tls`: the client sent something else, or nothing. `no_server`: no server of the port has the requested name.
-    /// `no_certificate`: the server has none that can be used. `handshake`: TLS failed or took too long, or the client is not
-    /// accepted.
+    /// `not_tls`: the client sent nothing, or something other than TLS. `no_server`: no server on the port matches the
+    /// SNI. `no_certificate`: the server has no usable certificate. `handshake`: TLS failed or timed out, or the client
+    /// is not allowed.
     reason: &'static str,
 }
 
@@ -111,7 +111,7 @@ impl Edge {
             life: parts.life.clone(),
             namespace: parts.namespace,
         });
-        let help = "TLS connections that were refused at a port of a Gateway";
+        let help = "TLS connections rejected on a Gateway port";
         let refused: Family<RefusedLabels, Counter> = parts.registry.make("isthmus_gateway_tls_refused", help);
         let limits = ListenerLimits {
             listener: "edge",
@@ -156,7 +156,7 @@ impl Edge {
 pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdown: Shutdown) -> Result<(), RunError> {
     let registry = Registry::new("gateway");
     let readiness = Readiness::new();
-    let waiting = readiness.block("no certificate or no view yet");
+    let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let (mtls, admin_listener) = (bind(listen_config.mtls).await?, bind(config.admin).await?);
     let credential = Credential::load(&config.credential)?;
     let workload: ServiceName = credential.workload.parse()?;

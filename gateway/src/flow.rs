@@ -14,7 +14,7 @@ pub(crate) struct ParsedHeader {
 /// Checks the version and converts the header to the types of `mesh`.
 pub(crate) fn parse(header: Header) -> Result<ParsedHeader, (Denial, String)> {
     if !(api::PROTOCOL_MIN..=api::PROTOCOL_MAX).contains(&header.version) {
-        let message = format!("version {} is not spoken here", header.version);
+        let message = format!("protocol version {} is not supported", header.version);
         return Err((Denial::VersionUnsupported, message));
     }
     match TunnelRequest::try_from(&header) {

@@ -6,14 +6,14 @@ use std::process::ExitCode;
 use anyhow::Context;
 use clap::Parser;
 
-/// Isthmus gateway: east-west, ingress or egress.
+/// Run an east-west, ingress or egress gateway.
 #[derive(Debug, Parser)]
 #[command(version, about)]
 struct Arguments {
-    /// The configuration file (YAML).
+    /// Path of the configuration file (YAML).
     #[arg(long)]
     config: PathBuf,
-    /// The gateway's name, instead of the file's `name`: replicas that share a file need one each.
+    /// Override `name` from the configuration file. Replicas that share a file each need a unique name.
     #[arg(long)]
     name: Option<String>,
 }

@@ -14,11 +14,12 @@ use telemetry::Registry;
 pub(crate) struct StreamLabels {
     /// `outbound` at the source gateway, `inbound` at the destination gateway.
     pub(crate) direction: &'static str,
-    /// The peer's cluster; `unknown` before it is authenticated or if it has none.
+    /// The peer's cluster; `unknown` if the peer is not yet authenticated or belongs to no cluster.
     pub(crate) peer_cluster: String,
-    /// The service; `unknown` if the view has no such service, so that peers cannot make up labels.
+    /// The service; `unknown` if the gateway does not know the service, so that peers cannot create arbitrary label
+    /// values.
     pub(crate) service: String,
-    /// `accepted`, a denial such as `not-exported`, or `failed`: it ended before either.
+    /// `accepted`, a denial such as `not-exported`, or `failed` if the flow ended before it was accepted or denied.
     pub(crate) result: &'static str,
     /// `quic` or `tcp` between the gateways; `none` if the flow was not forwarded.
     pub(crate) transport: &'static str,
@@ -31,11 +32,12 @@ pub(crate) struct StreamLabels {
 pub(crate) struct ByteLabels {
     /// `outbound` at the source gateway, `inbound` at the destination gateway.
     pub(crate) direction: &'static str,
-    /// The peer's cluster; `unknown` before it is authenticated or if it has none.
+    /// The peer's cluster; `unknown` if the peer is not yet authenticated or belongs to no cluster.
     pub(crate) peer_cluster: String,
-    /// The service; `unknown` if the view has no such service, so that peers cannot make up labels.
+    /// The service; `unknown` if the gateway does not know the service, so that peers cannot create arbitrary label
+    /// values.
     pub(crate) service: String,
-    /// `request` from the client to the server, `response` back.
+    /// `request`: from client to server. `response`: from server to client.
     pub(crate) kind: &'static str,
 }
 
@@ -82,7 +84,7 @@ pub(crate) struct StateLabels {
 pub(crate) struct DatagramLabels {
     /// `sent` to a gateway of another cluster, or `received` from one.
     pub(crate) direction: &'static str,
-    /// `datagram` of QUIC, or on the flow's `stream`; `dropped` if too many waited.
+    /// `datagram`: as a QUIC datagram. `stream`: on the flow's stream. `dropped`: the queue was full.
     pub(crate) carried: &'static str,
 }
 
@@ -91,8 +93,9 @@ pub(crate) struct DatagramLabels {
 pub(crate) struct RefusedLabels {
     /// `hbone`, `quic` or `tcp`.
     pub(crate) listener: &'static str,
-    /// `handshake`: TLS failed or took too long. `limit`: too many. `own-cluster`, `unknown-cluster`: where the gateway comes
-    /// from. `retry`: under load, a QUIC client had to prove its address.
+    /// `handshake`: TLS failed or timed out. `limit`: too many connections. `own-cluster`, `unknown-cluster`: the peer
+    /// gateway is in this cluster or in an unknown cluster. `retry`: under load, a QUIC client had to prove its
+    /// address.
     pub(crate) reason: &'static str,
 }
 
@@ -128,25 +131,27 @@ impl Metrics {
     pub(crate) fn register(registry: &Registry) -> Self {
         let buffers = "1 if the kernel granted less than the 4 MiB requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
         Self {
-            streams: registry.make("isthmus_gateway_streams", "Flows that have ended"),
-            bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by flows that have ended"),
-            paths: registry.make("isthmus_gateway_paths", "1 for the state of the path"),
+            streams: registry.make("isthmus_gateway_streams", "Completed flows"),
+            bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by completed flows"),
+            paths: registry.make("isthmus_gateway_paths", "1 for the current state of the path"),
             rtt: registry.make("isthmus_gateway_path_rtt_seconds", "Smoothed round-trip time of a path"),
-            ejections: registry.make("isthmus_gateway_ejections", "Connections ejected because they were silent"),
+            ejections: registry
+                .make("isthmus_gateway_ejections", "Connections ejected because they stopped responding"),
             replays: registry
-                .make("isthmus_gateway_replays", "Flows sent again over another connection, by the path that failed"),
-            refused: registry.make("isthmus_gateway_refused_connections", "Connections that were refused"),
+                .make("isthmus_gateway_replays", "Flows replayed over another connection, by the path that failed"),
+            refused: registry.make("isthmus_gateway_refused_connections", "Rejected connections"),
             socket: registry
                 .make("isthmus_gateway_udp_socket_buffer_bytes", "Size of the UDP buffers that the kernel granted"),
             socket_refused: registry.make("isthmus_gateway_udp_socket_buffer_refused", buffers),
-            connections: registry.make("isthmus_gateway_path_connections", "Connections of a path that take new flows"),
-            path_transport: registry.make("isthmus_gateway_path_transport", "1 for the transport of new flows"),
+            connections: registry
+                .make("isthmus_gateway_path_connections", "Connections of a path that accept new flows"),
+            path_transport: registry.make("isthmus_gateway_path_transport", "1 for the transport that new flows use"),
             transport_changes: registry
-                .make("isthmus_gateway_path_transport_changes", "Changes of new flows to this transport"),
+                .make("isthmus_gateway_path_transport_changes", "Times that new flows switched to this transport"),
             slow_readers: registry
                 .make("isthmus_gateway_slow_readers", "Flows reset because their reader was too slow"),
             refused_streams: registry
-                .make("isthmus_gateway_refused_streams", "Streams refused because their peer had too many"),
+                .make("isthmus_gateway_refused_streams", "Streams rejected because the peer had too many open"),
             datagrams: registry.make("isthmus_gateway_datagrams", "Datagrams of UDP flows between clusters"),
         }
     }

@@ -13,21 +13,21 @@ use crate::metrics::{ByteLabels, StreamLabels};
 /// What is recorded of a flow; at its end it becomes one line of the access log.
 #[derive(Debug, Serialize)]
 pub(crate) struct FlowRecord {
-    /// Start of the flow, Unix time in milliseconds.
+    /// Start time of the flow, as Unix time in milliseconds.
     time_ms: u64,
     /// This gateway, such as `east/gateway-1`.
     gateway: String,
     /// `outbound` at the source gateway, `inbound` at the destination gateway.
     direction: &'static str,
-    /// SPIFFE id of the TLS peer: a workload if `outbound`, a gateway if `inbound`.
+    /// SPIFFE ID of the TLS peer: a workload if `outbound`, a gateway if `inbound`.
     peer: String,
-    /// The other cluster; `unknown` if it is not one of the mesh.
+    /// The other cluster; `unknown` if it is not a member of the mesh.
     pub(crate) cluster: String,
     /// The service, such as `default/reviews`.
     service: String,
     /// Port of the service.
     port: u16,
-    /// SPIFFE id of the client's workload, as its gateway reports it.
+    /// SPIFFE ID of the client's workload, as reported by its gateway.
     source: String,
     /// The server's pod.
     pub(crate) endpoint: String,
@@ -37,17 +37,17 @@ pub(crate) struct FlowRecord {
     pub(crate) server: Option<Arc<str>>,
     /// `mesh`, or `plain` if the server has no sidecar.
     mode: &'static str,
-    /// At the source gateway: the connection to the other one, such as `gateway-1/west/gateway-2#quic-1`.
+    /// At the source gateway, the connection to the destination gateway, such as `gateway-1/west/gateway-2#quic-1`.
     pub(crate) path: String,
     /// `quic` or `tcp` between the gateways; `none` if the flow was not forwarded.
     pub(crate) transport: &'static str,
     /// Revision of the gateway's configuration.
     pub(crate) revision: u64,
-    /// `accepted`, a [denial](#denials), or `failed`: it ended before either.
+    /// `accepted`, a [denial](#denials), or `failed` if the flow ended before it was accepted or denied.
     result: &'static str,
-    /// The [reasons](#reasons) of the decision, in order.
+    /// The [reasons](#reasons) for the decision, in order.
     pub(crate) reasons: Vec<Reason>,
-    /// How often the flow was sent again over another connection.
+    /// Number of times the flow was replayed over another connection.
     pub(crate) replays: u32,
     /// Bytes from the client to the server.
     request_bytes: u64,
@@ -55,9 +55,9 @@ pub(crate) struct FlowRecord {
     response_bytes: u64,
     /// Milliseconds from the first byte to the last.
     duration_ms: u64,
-    /// Who ended the flow: `client`, `server` or `gateway`.
+    /// The side that closed the flow: `client`, `server` or `gateway`.
     pub(crate) closed_by: &'static str,
-    /// The error, as text; empty if there was none.
+    /// The error message; empty if there was no error.
     pub(crate) error: String,
     #[serde(skip)]
     begun: Instant,

@@ -61,7 +61,7 @@ pub struct GatewayComponents {
     pub access: AccessLog,
     /// How it stops.
     pub shutdown: Shutdown,
-    /// Its namespace.
+    /// The gateway's namespace.
     pub namespace: Namespace,
     /// Provides certificates for unmeshed pods.
     pub identities: Arc<dyn IdentityProvider>,
@@ -263,7 +263,7 @@ async fn run_east_west(
 ) -> Result<(), RunError> {
     let registry = Registry::new("gateway");
     let readiness = Readiness::new();
-    let waiting = readiness.block("no certificate or no view yet");
+    let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let credential = Credential::load(&config.credential)?;
     let trust_domain = credential.trust_domain.clone();
     let client_config = ClientConfig {
@@ -297,7 +297,7 @@ async fn run_east_west(
         drop(waiting);
     });
     let drained = running.finish(config.drain).await;
-    tracing::info!(drained, "gateway ended");
+    tracing::info!(drained, "gateway stopped");
     match serving.await {
         Ok(served) => Ok(served?),
         Err(_) => Ok(()),

@@ -11,15 +11,15 @@ use crate::transport::TransportError;
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// The credential file.
-    #[error("the credential cannot be used")]
+    #[error("cannot load the credential")]
     Credential(#[from] identity::bootstrap::BootstrapError),
     /// The client of discovery.
     #[error("discovery cannot start")]
     Discovery(#[from] discovery::StartError),
     /// A TCP listener.
-    #[error("cannot listen on {address}; hint: is another process listening there?")]
+    #[error("cannot listen on {address}; hint: check whether another process uses the address")]
     Listen {
-        /// Where.
+        /// The listen address.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,
@@ -34,13 +34,13 @@ pub enum RunError {
     #[error("the access log cannot be started")]
     AccessLog(#[source] io::Error),
     /// The credential names no workload.
-    #[error("the credential's workload is not <namespace>/<name>")]
+    #[error("invalid workload in the credential file: expected <namespace>/<name>")]
     Workload(#[from] mesh::model::NameError),
     /// The DNS shim cannot be queried.
     #[error("the resolver for `dns` cannot start")]
     Resolver(#[source] io::Error),
     /// The admin listener broke.
-    #[error("the admin listener broke")]
+    #[error("the admin listener failed")]
     Admin(#[from] telemetry::AdminError),
 }
 

@@ -56,7 +56,7 @@ async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity, pe
     tokio::select! {
         served = hbone::serve(stream, &settings, drain, handler) => {
             if let Err(error) = served {
-                tracing::info!(peer = %peer.id, %error, "HBONE connection refused");
+                tracing::info!(peer = %peer.id, %error, "HBONE connection rejected");
             }
         }
         reason = context.until_untrusted(&peer) => tracing::info!(peer = %peer.id, reason, "HBONE connection closed"),
@@ -221,7 +221,7 @@ async fn forward(
     let outcome = tokio::select! {
         outcome = copying => outcome,
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),
-        () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway ended"),
+        () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };
     record.set_bytes(outcome.a_to_b + sent.len() as u64, outcome.b_to_a);
     record.closed_by = match outcome.closed_by {

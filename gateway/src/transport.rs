@@ -58,12 +58,12 @@ const RESET_KEY_FILE: &str = "stateless-reset.key";
 #[derive(Debug, thiserror::Error)]
 pub enum TransportError {
     /// The TLS configuration.
-    #[error("the QUIC TLS configuration cannot be made")]
+    #[error("cannot create the QUIC TLS configuration")]
     Tls(#[from] TlsConfigError),
     /// The socket.
-    #[error("the QUIC socket on {address} cannot be opened; hint: is another gateway running there?")]
+    #[error("cannot open the QUIC socket on {address}; hint: check whether another gateway uses the address")]
     Socket {
-        /// Where.
+        /// The listen address.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,
@@ -73,7 +73,7 @@ pub enum TransportError {
     ResetKey {
         /// The file.
         path: PathBuf,
-        /// What happened.
+        /// The underlying file error.
         source: identity::files::FileError,
     },
 }
@@ -139,13 +139,13 @@ impl Default for TunnelSettings {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Congestion {
-    /// RFC 9438. One loss in a hundred packets brings it down to a few Mbit/s at 80 ms.
+    /// CUBIC (RFC 9438). At 1% packet loss and 80 ms, its throughput drops to a few Mbit/s.
     Cubic,
-    /// Version 1 of BBR. Insensitive to loss, overfills queues.
+    /// BBR version 1. It tolerates packet loss but overfills queues.
     Bbr,
-    /// RFC 9002.
+    /// NewReno (RFC 9002).
     NewReno,
-    /// Our own, after BBRv3. Insensitive to random loss, with short queues.
+    /// The Isthmus controller, based on BBRv3. It tolerates random packet loss and keeps queues short.
     #[default]
     Wan,
 }
@@ -206,8 +206,8 @@ fn open(
             receive = buffers.receive,
             send = buffers.send,
             wanted = SOCKET_BUFFER,
-            "the kernel refused UDP socket buffers as large as wanted: bursts will be lost; hint: raise \
-             net.core.rmem_max and net.core.wmem_max"
+            "the kernel granted smaller UDP socket buffers than requested, so bursts will lose packets; hint: \
+             raise net.core.rmem_max and net.core.wmem_max"
         );
     }
     let config = endpoint_config(state_dir)?;

@@ -99,7 +99,7 @@ impl UnmeshedClientListeners {
             open.retain(|key, state| {
                 let keep = desired.contains(key);
                 if let (State::Open { life, .. }, false) = (state, keep) {
-                    tracing::info!(port = key.port, service = %key.service, "a port for unmeshed clients is closed");
+                    tracing::info!(port = key.port, service = %key.service, "closed a port for unmeshed clients");
                     life.draining.cancel();
                 }
                 keep
@@ -114,7 +114,7 @@ impl UnmeshedClientListeners {
                 Ok(listener) => self.serve(listener, address, &key),
                 Err(error) => {
                     failed = true;
-                    tracing::warn!(%address, service = %key.service, %error, "a port for unmeshed clients cannot be bound");
+                    tracing::warn!(%address, service = %key.service, %error, "cannot bind a port for unmeshed clients");
                     State::Failed { error: error.to_string() }
                 }
             };
@@ -124,7 +124,7 @@ impl UnmeshedClientListeners {
     }
 
     fn serve(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, key: &Key) -> State {
-        tracing::info!(%address, service = %key.service, port = key.service_port, "a port for unmeshed clients is open");
+        tracing::info!(%address, service = %key.service, port = key.service_port, "opened a port for unmeshed clients");
         let process = &self.context.life;
         let life = Lifecycle::new(process.draining.child_token(), process.ended.clone());
         let (own, of, key) = (life.clone(), Arc::clone(self), key.clone());

@@ -103,8 +103,9 @@ impl UnmeshedServers {
     ) -> Result<Inbound, (Denial, String)> {
         let identity = candidate.unmeshed_identity.clone().ok_or((Denial::Policy, String::new()))?;
         let pod = format!("{namespace}/{}", candidate.endpoint);
-        let missing =
-            || (Denial::Overloaded, format!("no certificate of {identity} yet; hint: does the agent answer?"));
+        let missing = || {
+            (Denial::Overloaded, format!("no certificate for {identity} yet; hint: check that the agent is reachable"))
+        };
         let credentials = self.context.identities.credentials(&identity).ok_or_else(missing)?;
         tokio::time::timeout(CERTIFICATE_TIMEOUT, credentials.ready()).await.map_err(|_| missing())?;
         let view = self.context.views.borrow().clone();

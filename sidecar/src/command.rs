@@ -13,66 +13,67 @@ use sidecar::capture::{self, Options, Setting};
 /// What to do with the ruleset.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
-    /// Put the ruleset in force in the current network namespace, in the place of the one before.
+    /// Apply the ruleset to the current network namespace, replacing any previous ruleset.
     Apply(CaptureArguments),
-    /// Print the ruleset, as `nft -f -` takes it.
+    /// Print the ruleset in the format that `nft -f -` reads.
     Print(CaptureArguments),
-    /// Wait until somebody else has applied the ruleset with --validation. Needs no privilege.
+    /// Wait until another process has applied the ruleset with --validation. Needs no privileges.
     Wait(CaptureArguments),
     /// Remove the ruleset from the current network namespace.
     Remove {
-        /// Not needed; taken so that all verbs can be called alike.
+        /// Ignored; accepted so that all subcommands can be called with the same --config.
         #[arg(long)]
         config: Option<PathBuf>,
     },
 }
 
-/// What is captured. Flags go before annotations.
+/// Select the traffic to capture. Flags take precedence over annotations.
 #[derive(Debug, Args)]
 pub(crate) struct CaptureArguments {
-    /// The sidecar's configuration, with its section `capture`.
+    /// Path of the sidecar's configuration file, which must have a `capture` section.
     #[arg(long)]
     config: PathBuf,
-    /// The pod's annotations: a YAML map, or a file of a downward API volume.
+    /// Read the pod's annotations from this file: a YAML map, or a downward API volume file.
     #[arg(long)]
     annotations: Option<PathBuf>,
-    /// Destinations to capture, as networks with commas between; * for all (the default), nothing for none.
+    /// Capture these destinations: comma-separated CIDR ranges, * for all (the default), or empty for none.
     #[arg(long)]
     include_outbound_ip_ranges: Option<String>,
-    /// Destinations not to capture.
+    /// Do not capture these destinations (comma-separated CIDR ranges).
     #[arg(long)]
     exclude_outbound_ip_ranges: Option<String>,
-    /// Ports of the application to capture; * for all (the default), nothing for none.
+    /// Capture these application ports: comma-separated, * for all (the default), or empty for none.
     #[arg(long)]
     include_inbound_ports: Option<String>,
-    /// Ports of the application not to capture.
+    /// Do not capture these application ports.
     #[arg(long)]
     exclude_inbound_ports: Option<String>,
-    /// Ports of destinations to capture wherever they are.
+    /// Capture these destination ports, even outside the included IP ranges.
     #[arg(long)]
     include_outbound_ports: Option<String>,
-    /// Ports of destinations not to capture.
+    /// Do not capture these destination ports.
     #[arg(long)]
     exclude_outbound_ports: Option<String>,
-    /// Interfaces on which nothing is captured.
+    /// Do not capture traffic on these interfaces.
     #[arg(long)]
     exclude_interfaces: Option<String>,
-    /// Interfaces of virtual machines, whose connections are captured on their way out.
+    /// Treat traffic that arrives on these virtual machine interfaces as outbound.
     #[arg(long)]
     kubevirt_interfaces: Option<String>,
-    /// Users whose connections are not captured.
+    /// Do not capture connections from these user IDs.
     #[arg(long)]
     proxy_uid: Option<String>,
-    /// Groups whose connections are not captured.
+    /// Do not capture connections from these group IDs.
     #[arg(long)]
     proxy_gid: Option<String>,
-    /// As `capture.udp: true` in the file. Without `dns` there, queries to the system's name server are not captured.
+    /// Capture UDP, like `capture.udp: true`. Unless the file sets `dns`, queries to the system's name server are not
+    /// captured.
     #[arg(long)]
     capture_udp: bool,
-    /// As `capture.interception_mode` in the file: REDIRECT or TPROXY.
+    /// Override `capture.interception_mode`: REDIRECT or TPROXY.
     #[arg(long, value_name = "MODE")]
     interception_mode: Option<InterceptionMode>,
-    /// Add the rule by which `capture wait` notices the ruleset.
+    /// Add the rule that lets `capture wait` detect the ruleset.
     #[arg(long)]
     validation: bool,
 }
@@ -101,7 +102,7 @@ impl CaptureArguments {
         set_interception_mode(&mut config, self.interception_mode)?;
         let Some(mut options) = config.capture_options() else {
             bail!(
-                "{} has no section `capture`\nhint: write `capture: {{}}`; its defaults are Istio's ports",
+                "{} has no section `capture`\nhint: add `capture: {{}}`, which uses Istio's ports by default",
                 self.config.display()
             );
         };
@@ -120,11 +121,15 @@ impl CaptureArguments {
         }
         if options.mark.is_none() && options.proxy_uids.is_empty() && options.proxy_gids.is_empty() {
             bail!(
-                "the sidecar's own connections would be captured too\nhint: leave out `capture.mark: 0`, or give --proxy-uid"
+                "the sidecar's own connections would be captured too\nhint: remove `capture.mark: 0`, or pass \
+                 --proxy-uid"
             );
         }
         if options.client_addresses && options.mark == Some(capture::UDP_MARK) {
-            bail!("capture.mark: interceptionMode TPROXY uses the mark {}\nhint: choose another", capture::UDP_MARK);
+            bail!(
+                "capture.mark: interceptionMode TPROXY uses the mark {}\nhint: choose another mark",
+                capture::UDP_MARK
+            );
         }
         Ok(options)
     }
@@ -133,9 +138,9 @@ impl CaptureArguments {
 /// What the flag `--capture-udp` does to the configuration.
 pub(crate) fn capture_udp(config: &mut Config) -> anyhow::Result<()> {
     match &mut config.capture {
-        None => bail!("--capture-udp needs a section `capture` in the file\nhint: write `capture: {{}}`"),
+        None => bail!("--capture-udp needs a section `capture` in the file\nhint: add `capture: {{}}`"),
         Some(section) if section.mark == Some(capture::UDP_MARK) => {
-            bail!("capture.mark: {} is the mark of captured datagrams\nhint: choose another", capture::UDP_MARK)
+            bail!("capture.mark: {} is reserved for captured datagrams\nhint: choose another mark", capture::UDP_MARK)
         }
         Some(section) => section.udp = true,
     }
@@ -145,7 +150,7 @@ pub(crate) fn capture_udp(config: &mut Config) -> anyhow::Result<()> {
 /// Applies the flag `--interception-mode` to the configuration.
 pub(crate) fn set_interception_mode(config: &mut Config, mode: Option<InterceptionMode>) -> anyhow::Result<()> {
     let Some(mode) = mode else { return Ok(()) };
-    let missing = "--interception-mode needs a section `capture` in the file\nhint: write `capture: {}`";
+    let missing = "--interception-mode needs a section `capture` in the file\nhint: add `capture: {}`";
     config.capture.as_mut().context(missing)?.mode = mode;
     Ok(())
 }
@@ -165,7 +170,8 @@ pub(crate) fn capture(verb: &Verb) -> anyhow::Result<()> {
             telemetry::init_logging("sidecar");
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
             let waited = runtime.block_on(capture::wait_until_applied(&options));
-            waited.context("cannot listen on capture.outbound_port\nhint: run this before the sidecar")?;
+            waited
+                .context("cannot listen on capture.outbound_port\nhint: run this command before the sidecar starts")?;
         }
         Verb::Remove { config: _ } => capture::remove()?,
     }

@@ -58,43 +58,45 @@ pub struct CaptureConfig {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawConfig {
-    /// Credential file of the workload.
+    /// Path of the workload's credential file.
     credential: PathBuf,
-    /// Writable directory for the last configuration, with which the sidecar starts while its agent is down.
+    /// Writable directory that caches the last configuration, so that the sidecar can start while its agent is
+    /// unavailable.
     cache_dir: PathBuf,
-    /// Addresses of the listeners.
+    /// Listener addresses.
     listen: RawListen,
-    /// IP address of the workload. Without `capture` the sidecar listens there on `ports`.
+    /// IP address of the workload. Without `capture`, the sidecar listens on `ports` at this address.
     bind: String,
-    /// Ports of the application. Optional with `capture`, where the application listens on them itself.
+    /// The application's ports. Optional with `capture`, because the application then listens on its ports itself.
     #[serde(default)]
     #[schemars(extend("default" = []))]
     ports: Vec<RawPort>,
-    /// Seconds that open requests and connections may continue after SIGTERM.
+    /// How long open requests and connections may continue after SIGTERM, in seconds.
     #[serde(default = "default_drain")]
     drain_seconds: u64,
-    /// `ip:port` of the DNS shim, which resolves hosts outside the mesh. Without it the resolver of the system does.
+    /// `ip:port` of the DNS shim that resolves hosts outside the mesh. Defaults to the system resolver.
     dns: Option<String>,
-    /// Transparent capture of the application's connections. Without it there is only the explicit proxy `listen.outbound`.
+    /// Enables transparent capture of the application's connections. Without it, the application must use the explicit
+    /// proxy at `listen.outbound`.
     capture: Option<RawCapture>,
 }
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawCapture {
-    /// Port to which the kernel redirects connections of the application.
+    /// Port to which the kernel redirects the application's outbound connections.
     #[serde(default = "default_outbound")]
     #[schemars(range(min = 1))]
     outbound_port: u16,
-    /// Port to which the kernel redirects plain-text connections to the application.
+    /// Port to which the kernel redirects inbound plain-text connections.
     #[serde(default = "default_inbound")]
     #[schemars(range(min = 1))]
     inbound_port: u16,
-    /// `SO_MARK` of the sidecar's own sockets, by which the kernel exempts them. 0: none; then the sidecar needs a user or
-    /// group of its own. With `udp` or `TPROXY` it cannot be 1338.
+    /// `SO_MARK` value that exempts the sidecar's own sockets from capture. 0 sets no mark; the sidecar must then run
+    /// as a dedicated user or group. Must not be 1338 with `udp` or `TPROXY`.
     #[serde(default = "default_mark")]
     mark: u32,
-    /// Whether UDP of the application is captured too, to `outbound_port`.
+    /// Whether to also capture the application's UDP traffic, on `outbound_port`.
     #[serde(default)]
     udp: bool,
     /// The client address that the application sees. `REDIRECT`: 127.0.0.6 or `::6`. `TPROXY`: the real address of a client
@@ -108,9 +110,10 @@ struct RawCapture {
 struct RawListen {
     /// `ip:port` of the explicit proxy for the application: HTTP, CONNECT and SOCKS5. Required without `capture`.
     outbound: Option<String>,
-    /// `ip:port` for other workloads and for gateways: HBONE with mutual TLS. Other workloads expect port 15008.
+    /// `ip:port` that other workloads and gateways connect to, using HBONE with mutual TLS. Other workloads expect port
+    /// 15008.
     mtls: String,
-    /// `ip:port` of health, metrics and debug pages: HTTP.
+    /// `ip:port` of the HTTP admin listener, which serves health checks, metrics and debug pages.
     admin: String,
 }
 
@@ -122,8 +125,8 @@ struct RawPort {
     number: u16,
     /// `ip:port` at which the application listens. Required without `capture`.
     app: Option<String>,
-    /// `http`, `http2`, `grpc`, `tcp`, `tcp-server-first`, `udp`, or `auto`: detected from the first bytes. A TCP and a UDP
-    /// port may have the same number.
+    /// `http`, `http2`, `grpc`, `tcp`, `tcp-server-first`, `udp`, or `auto` to detect the protocol from the first
+    /// bytes. A TCP port and a UDP port may have the same number.
     #[serde(default = "default_protocol")]
     protocol: String,
 }
@@ -169,7 +172,7 @@ impl Config {
             InvalidField::new(
                 "bind",
                 format!("{:?} is not an IP address", raw.bind),
-                "write the workload's address, without a port",
+                "use the workload's IP address, without a port",
             )
         })?;
         let ports =
@@ -177,17 +180,22 @@ impl Config {
         if raw.capture.is_none()
             && let Some(index) = ports.iter().position(|port| port.app.is_none())
         {
-            let hint = "write where the application listens, or a section `capture`: then it has its port itself";
-            return Err(InvalidField::new(format!("ports[{index}].app"), "it is missing", hint));
+            let hint = "set the ip:port that the application listens on, or add a `capture` section so that the \
+                 application listens on the port itself";
+            return Err(InvalidField::new(
+                format!("ports[{index}].app"),
+                "required when there is no `capture` section",
+                hint,
+            ));
         }
         let mut seen = BTreeSet::new();
         if let Some(index) = ports.iter().position(|port| !seen.insert((port.number, port.protocol.is_udp()))) {
             let field = format!("ports[{index}].number");
-            return Err(InvalidField::new(field, "the number is there twice", "give each port once"));
+            return Err(InvalidField::new(field, "duplicate port number", "list each port once"));
         }
         if raw.capture.is_none() && raw.listen.outbound.is_none() {
-            let hint = "write ip:port of the explicit proxy, or a section `capture` for transparent capture";
-            return Err(InvalidField::new("listen.outbound", "it is missing", hint));
+            let hint = "set the ip:port of the explicit proxy, or add a `capture` section for transparent capture";
+            return Err(InvalidField::new("listen.outbound", "required when there is no `capture` section", hint));
         }
         let config = Self {
             credential: raw.credential,
@@ -236,14 +244,18 @@ impl Config {
         ];
         let taken = [Some(capture.outbound_port), Some(capture.inbound_port)];
         if let Some((field, _)) = others.iter().find(|(_, port)| port.is_some() && taken.contains(port)) {
-            let hint = "give capture.outbound_port and capture.inbound_port numbers that no other listener has";
-            return Err(InvalidField::new(*field, "its port is one of capture's", hint));
+            let hint = "set capture.outbound_port and capture.inbound_port to ports that no other listener uses";
+            return Err(InvalidField::new(*field, "the port is also a capture port", hint));
         }
         let own = self.own_ports();
         let is_own = |port: &AppPort| own.contains(&port.number) && !port.protocol.is_udp();
         if let Some(index) = self.ports.iter().position(is_own) {
-            let hint = "the application cannot have a port of the sidecar; move one of the two";
-            return Err(InvalidField::new(format!("ports[{index}].number"), "it is a port of the sidecar", hint));
+            let hint = "change the port of the application or the port of the sidecar";
+            return Err(InvalidField::new(
+                format!("ports[{index}].number"),
+                "the port is reserved for the sidecar",
+                hint,
+            ));
         }
         Ok(())
     }
@@ -257,21 +269,25 @@ fn check_capture(raw: &RawCapture) -> Result<CaptureConfig, InvalidField> {
         if port == 0 {
             return Err(InvalidField::new(
                 field,
-                "0 is no port",
-                "leave it out, or write a port that the application has not",
+                "0 is not a valid port",
+                "remove the key to use the default, or set a port that the application does not use",
             ));
         }
     }
     if raw.outbound_port == raw.inbound_port {
-        let hint = "captured connections of both directions arrive at listeners of their own";
-        return Err(InvalidField::new("capture.inbound_port", "it is capture.outbound_port too", hint));
+        let hint = "use different ports for inbound and outbound capture";
+        return Err(InvalidField::new("capture.inbound_port", "must differ from capture.outbound_port", hint));
     }
     if raw.udp && raw.mark == UDP_MARK {
-        let hint = "leave it out, or write another number: datagrams on their way to the sidecar carry this one";
-        return Err(InvalidField::new("capture.mark", format!("{UDP_MARK} is the mark of captured datagrams"), hint));
+        let hint = "remove the key to use the default, or choose another mark";
+        return Err(InvalidField::new("capture.mark", format!("{UDP_MARK} is reserved for captured datagrams"), hint));
     }
     let mode = raw.interception_mode.parse::<InterceptionMode>().map_err(|error| {
-        InvalidField::new("capture.interception_mode", error.to_string(), "leave it out, or write TPROXY")
+        InvalidField::new(
+            "capture.interception_mode",
+            error.to_string(),
+            "remove the key to use REDIRECT, or set TPROXY",
+        )
     })?;
     let (outbound_port, inbound_port) = (raw.outbound_port, raw.inbound_port);
     Ok(CaptureConfig { outbound_port, inbound_port, mark: (raw.mark != 0).then_some(raw.mark), udp: raw.udp, mode })
@@ -280,11 +296,15 @@ fn check_capture(raw: &RawCapture) -> Result<CaptureConfig, InvalidField> {
 fn check_port(index: usize, raw: &RawPort) -> Result<AppPort, InvalidField> {
     let field = |name: &str| format!("ports[{index}].{name}");
     if raw.number == 0 {
-        return Err(InvalidField::new(field("number"), "0 is no port", "write the number that peers dial"));
+        return Err(InvalidField::new(
+            field("number"),
+            "0 is not a valid port",
+            "use the port that clients connect to",
+        ));
     }
     let protocol = Protocol::from_wire(&raw.protocol).ok_or_else(|| {
-        let why = format!("{:?} is no protocol", raw.protocol);
-        InvalidField::new(field("protocol"), why, "write http, http2, grpc, tcp, tcp-server-first, udp or auto")
+        let why = format!("unknown protocol {:?}", raw.protocol);
+        InvalidField::new(field("protocol"), why, "use http, http2, grpc, tcp, tcp-server-first, udp or auto")
     })?;
     let app = raw.app.as_deref().map(|text| address(field("app"), text)).transpose()?;
     Ok(AppPort { number: raw.number, app, protocol })
@@ -309,9 +329,9 @@ mod tests {
         let both = "[{number: 53, app: 127.0.0.9:1, protocol: udp}, {number: 53, app: 127.0.0.9:1, protocol: tcp}]";
         assert_eq!(parse(both, "").unwrap().ports.len(), 2);
         let cases = [
-            ("[{number: 1, app: 127.0.0.9:1, protocol: quic}]", "", "ports[0].protocol: \"quic\" is no protocol"),
+            ("[{number: 1, app: 127.0.0.9:1, protocol: quic}]", "", "ports[0].protocol: unknown protocol \"quic\""),
             ("[{number: 1, app: here}]", "", "ports[0].app: \"here\" is not an address"),
-            ("[{number: 0, app: 127.0.0.9:1}]", "", "ports[0].number: 0 is no port"),
+            ("[{number: 0, app: 127.0.0.9:1}]", "", "ports[0].number: 0 is not a valid port"),
             ("[{number: 1, app: 127.0.0.9:1}, {number: 1, app: 127.0.0.9:2}]", "", "ports[1].number"),
             (
                 "[{number: 1, app: 127.0.0.9:1, protocol: udp}, {number: 1, app: 127.0.0.9:2, protocol: udp}]",
@@ -320,14 +340,14 @@ mod tests {
             ),
             ("[]", "drain: 1", "drain"),
             ("[]", "dns: shim", "dns: \"shim\" is not an address"),
-            ("[{number: 1}]", "", "ports[0].app: it is missing"),
-            ("[]", "capture: {inbound_port: 0, outbound_port: 16001}", "capture.inbound_port: 0 is no port"),
-            ("[]", "capture: {inbound_port: 9, outbound_port: 9}", "capture.inbound_port: it is capture.outbound_port"),
-            ("[]", "capture: {}", "listen.outbound: its port is one of capture's"),
-            ("[{number: 15008}]", "capture: {outbound_port: 16001}", "ports[0].number: it is a port of the sidecar"),
+            ("[{number: 1}]", "", "ports[0].app: required when"),
+            ("[]", "capture: {inbound_port: 0, outbound_port: 16001}", "capture.inbound_port: 0 is not a valid port"),
+            ("[]", "capture: {inbound_port: 9, outbound_port: 9}", "capture.inbound_port: must differ"),
+            ("[]", "capture: {}", "listen.outbound: the port is also a capture port"),
+            ("[{number: 15008}]", "capture: {outbound_port: 16001}", "ports[0].number: the port is reserved"),
             ("[]", "capture: {ports: 1}", "ports"),
             ("[]", "capture: {interception_mode: NONE}", "capture.interception_mode: invalid value \"NONE\""),
-            ("[]", "capture: {outbound_port: 16001, udp: true, mark: 1338}", "capture.mark: 1338 is the mark of"),
+            ("[]", "capture: {outbound_port: 16001, udp: true, mark: 1338}", "capture.mark: 1338 is reserved for"),
         ];
         for (ports, rest, expected) in cases {
             let error = parse(ports, rest).unwrap_err().to_string();

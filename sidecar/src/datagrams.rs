@@ -69,7 +69,11 @@ impl TransparentUdpProxy {
         let socket = match sockets.of(destination, self.dialer) {
             Ok(socket) => socket,
             Err(error) => {
-                tracing::warn!(%destination, %error, "datagrams are dropped: responses could not be sent from there");
+                tracing::warn!(
+                    %destination,
+                    %error,
+                    "dropping datagrams: cannot open a socket to send responses from this destination address"
+                );
                 return None;
             }
         };
@@ -127,7 +131,7 @@ pub fn listen_udp_on_all_addresses(port: u16) -> io::Result<Vec<UdpSocket>> {
     match listen_on(Ipv6Addr::UNSPECIFIED.into(), port) {
         Ok(listener) => listeners.push(listener),
         Err(error) if error.kind() == io::ErrorKind::AddrInUse => return Err(error),
-        Err(error) => tracing::info!(%error, "datagrams of IPv6 are not captured"),
+        Err(error) => tracing::info!(%error, "IPv6 datagrams are not captured"),
     }
     Ok(listeners)
 }

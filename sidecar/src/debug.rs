@@ -67,7 +67,7 @@ async fn explain(client: &Client, outbound: &Outbound, scope: PortScope, query: 
     let host_ignored = matches!(scope, PortScope::Declared) && debug_request.request.headers.remove("host").is_some();
     let request = &debug_request.request;
     if request.host.is_empty() {
-        return debug::error_response("host is needed", EXPLAIN_HINT);
+        return debug::error_response("host is required", EXPLAIN_HINT);
     }
     if debug_request.udp {
         let decision = outbound.explain_datagrams(request).await;
@@ -83,7 +83,7 @@ async fn explain(client: &Client, outbound: &Outbound, scope: PortScope, query: 
     };
     let mut answer = debug::describe_route(&debug_request, &decision, http, age(client));
     if let Some(because) = answer["because"].as_array_mut().filter(|_| host_ignored) {
-        because.push(json!("this sidecar is an explicit proxy, where the URL counts and the header host does not"));
+        because.push(json!("this sidecar is an explicit proxy, which routes by the URL and ignores the Host header"));
     }
     answer["division"] = to_json(&outbound.division(&decision));
     answer

@@ -72,8 +72,8 @@ impl ExplicitProxy {
                     tracing::debug!(%error, "a SOCKS5 association failed");
                 }
             }
-            Ok(Err(error)) => tracing::debug!(%error, "a SOCKS5 client was refused"),
-            Err(_) => tracing::debug!("a SOCKS5 client took too long"),
+            Ok(Err(error)) => tracing::debug!(%error, "rejected a SOCKS5 client"),
+            Err(_) => tracing::debug!("a SOCKS5 client timed out"),
         }
     }
 

@@ -14,24 +14,24 @@ use clap::Parser;
 #[command(
     name = "isthmus-sidecar",
     version,
-    about = "Carries the traffic of one workload through the mesh",
+    about = "Run the sidecar proxy of one workload",
     args_conflicts_with_subcommands = true,
     subcommand_negates_reqs = true
 )]
 struct Arguments {
-    /// The sidecar's configuration.
+    /// Path of the configuration file (YAML).
     #[arg(long, required = true)]
     config: Option<PathBuf>,
-    /// The workload's IP address, instead of the file's `bind`: pods that share a file have one each.
+    /// Override `bind`, the workload's IP address, so that pods can share one configuration file.
     #[arg(long)]
     bind: Option<IpAddr>,
-    /// As `capture.udp: true` in the file, for one of the pods that share it.
+    /// Capture UDP for this pod, like `capture.udp: true` in the configuration file.
     #[arg(long)]
     capture_udp: bool,
-    /// As `capture.interception_mode` in the file, for one of the pods that share it: REDIRECT or TPROXY.
+    /// Override `capture.interception_mode` for this pod: REDIRECT or TPROXY.
     #[arg(long, value_name = "MODE")]
     interception_mode: Option<proxy::inbound::InterceptionMode>,
-    /// The host of the agents, instead of the one in the credential file: those of a revision.
+    /// Override the agent host from the credential file, for example to use the agents of a revision.
     #[arg(long, value_name = "HOST")]
     agent: Option<String>,
     #[command(subcommand)]
@@ -40,14 +40,15 @@ struct Arguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Which connections of this network namespace the kernel hands to the sidecar (nftables).
+    /// Manage the nftables rules that redirect this network namespace's traffic to the sidecar.
     Capture {
         #[command(subcommand)]
         verb: Box<command::Verb>,
     },
-    /// Wait until the sidecar with this configuration is ready: the `postStart` hook of a sidecar that is no native one.
+    /// Wait until the sidecar is ready. Used as the `postStart` hook when the sidecar is not a native sidecar
+    /// container.
     Wait {
-        /// The sidecar's configuration.
+        /// Path of the sidecar's configuration file.
         #[arg(long)]
         config: PathBuf,
     },
@@ -63,7 +64,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
         Some(Command::Wait { config }) => return wait(config),
         None => {}
     }
-    let config = arguments.config.context("--config is needed")?;
+    let config = arguments.config.context("--config is required")?;
     telemetry::init_logging("sidecar");
     telemetry::raise_descriptor_limit();
     proxy::io::batch::raise_trim_threshold();
@@ -77,9 +78,9 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     command::set_interception_mode(&mut config, arguments.interception_mode)?;
     // For discovery, the admin port and the listeners; connections run on workers.
     let runtime =
-        tokio::runtime::Builder::new_current_thread().enable_all().build().context("the runtime cannot start")?;
+        tokio::runtime::Builder::new_current_thread().enable_all().build().context("cannot start the runtime")?;
     runtime.block_on(async {
-        let shutdown = telemetry::Shutdown::on_signals().context("signals cannot be handled")?;
+        let shutdown = telemetry::Shutdown::on_signals().context("cannot install signal handlers")?;
         sidecar::run(config, shutdown).await.map_err(anyhow::Error::from)
     })
 }
@@ -87,6 +88,6 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
 fn wait(config: &Path) -> anyhow::Result<()> {
     let admin = sidecar::Config::load(config)?.listen_admin;
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    runtime.context("the runtime cannot start")?.block_on(sidecar::wait_until_ready(admin));
+    runtime.context("cannot start the runtime")?.block_on(sidecar::wait_until_ready(admin));
     Ok(())
 }

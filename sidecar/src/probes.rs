@@ -25,7 +25,7 @@ const PROBES_VARIABLE: &str = "ISTHMUS_APP_PROBES";
 
 /// Why the probes cannot be done.
 #[derive(Debug, thiserror::Error)]
-#[error("{PROBES_VARIABLE} has no probes: {why}\nhint: the injector writes it; inject the pod again")]
+#[error("{PROBES_VARIABLE} is invalid: {why}\nhint: the injector sets this variable; inject the pod again")]
 pub struct ProbesError {
     why: String,
 }
@@ -140,11 +140,11 @@ impl Probes {
             None => check.await,
             Some(limit) => match tokio::time::timeout(limit, check).await {
                 Ok(checked) => checked,
-                Err(_) => return (StatusCode::GATEWAY_TIMEOUT, format!("no answer within {limit:?}")),
+                Err(_) => return (StatusCode::GATEWAY_TIMEOUT, format!("no response within {limit:?}")),
             },
         };
         match checked {
-            Ok(status) => (status, format!("the application answered {status}")),
+            Ok(status) => (status, format!("the application responded with {status}")),
             Err(why) => (StatusCode::BAD_GATEWAY, why),
         }
     }
@@ -159,12 +159,12 @@ fn check(raw: RawProbe) -> Result<Check, String> {
         }
         (None, Some(socket), None) => Ok(Check::Tcp(socket.port)),
         (None, None, Some(grpc)) => Ok(Check::Grpc(GrpcRequest { port: grpc.port, service: grpc.service })),
-        _ => Err("write one of httpGet, tcpSocket and grpc".to_owned()),
+        _ => Err("expected one of httpGet, tcpSocket and grpc".to_owned()),
     }
 }
 
 fn header(raw: RawHeader) -> Result<(http::HeaderName, http::HeaderValue), String> {
-    let name = raw.name.parse().map_err(|_| format!("{:?} is no name of a header", raw.name))?;
+    let name = raw.name.parse().map_err(|_| format!("invalid header name {:?}", raw.name))?;
     let value = raw.value.parse().map_err(|error: InvalidHeaderValue| format!("header {}: {error}", raw.name))?;
     Ok((name, value))
 }

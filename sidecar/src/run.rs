@@ -35,10 +35,10 @@ use crate::transparent::{TransparentProxy, listen_on_all_addresses};
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// The credential cannot be used.
-    #[error("the credential cannot be used")]
+    #[error("cannot load the credential")]
     Credential(#[source] identity::bootstrap::BootstrapError),
     /// The credential names no workload.
-    #[error("the credential's workload is not <namespace>/<name>")]
+    #[error("invalid workload in the credential file: expected <namespace>/<name>")]
     Workload(#[source] NameError),
     /// Discovery cannot start.
     #[error("discovery cannot start")]
@@ -53,11 +53,12 @@ pub enum RunError {
     #[error("the worker threads cannot start")]
     Workers(#[source] io::Error),
     /// The probes of the application cannot be done.
-    #[error("probes of the application cannot be done")]
+    #[error("cannot set up the application's probes")]
     Probes(#[source] ProbesError),
     /// Sockets cannot be marked.
     #[error(
-        "capture.mark: sockets cannot be marked with {mark}\nhint: CAP_NET_ADMIN or CAP_NET_RAW is needed; or write `mark: 0`, run the sidecar as a user of its own and apply the capture with --proxy-uid"
+        "capture.mark: sockets cannot be marked with {mark}\nhint: grant CAP_NET_ADMIN or CAP_NET_RAW; or set \
+         `mark: 0`, run the sidecar as a dedicated user and apply the capture with --proxy-uid"
     )]
     Mark {
         /// The mark.
@@ -67,15 +68,18 @@ pub enum RunError {
     },
     /// The sidecar may not connect from the addresses of clients.
     #[error(
-        "capture.interception_mode: the sidecar may not connect from the addresses of clients\nhint: TPROXY needs CAP_NET_RAW or CAP_NET_ADMIN"
+        "capture.interception_mode: the sidecar is not permitted to connect from client addresses\nhint: TPROXY \
+         needs CAP_NET_RAW or CAP_NET_ADMIN"
     )]
     Transparent(#[source] io::Error),
     /// A listener cannot be bound.
-    #[error("{what} cannot listen on {address}\nhint: is another process there, and is the address local?")]
+    #[error(
+        "{what} cannot listen on {address}\nhint: check that the address is local and that no other process uses it"
+    )]
     Bind {
         /// Which listener.
         what: &'static str,
-        /// Where.
+        /// The listen address.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,
@@ -97,7 +101,7 @@ struct Listeners {
 pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let registry = Registry::new("sidecar");
     let readiness = Readiness::new();
-    let waiting = readiness.block("no certificate or no view of the mesh yet");
+    let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let probes = Probes::from_environment().map_err(RunError::Probes)?;
     let listeners = bind(&config).await?;
     let dialer = dialer(&config)?;
@@ -213,14 +217,14 @@ async fn bind(config: &Config) -> Result<Listeners, RunError> {
     };
     let captured_datagrams = match config.capture.filter(|capture| capture.udp) {
         Some(capture) => listen_udp_on_all_addresses(capture.outbound_port)
-            .map_err(on_all("the capture of datagrams (CAP_NET_ADMIN or CAP_NET_RAW)", capture.outbound_port))?,
+            .map_err(on_all("UDP capture (needs CAP_NET_ADMIN or CAP_NET_RAW)", capture.outbound_port))?,
         None => Vec::new(),
     };
     let (outbound_port, inbound_port) =
         config.capture.map(|capture| (capture.outbound_port, capture.inbound_port)).unzip();
     Ok(Listeners {
-        captured_outbound: everywhere("the capture of outbound connections", outbound_port)?,
-        captured_inbound: everywhere("the capture of inbound connections", inbound_port)?,
+        captured_outbound: everywhere("outbound capture", outbound_port)?,
+        captured_inbound: everywhere("inbound capture", inbound_port)?,
         captured_datagrams,
         outbound,
         mtls: listen("mTLS", config.listen_mtls).await?,
@@ -242,7 +246,7 @@ async fn await_pod_termination(life: Lifecycle) {
     match signal(SignalKind::user_defined1()) {
         Ok(mut signals) => {
             signals.recv().await;
-            tracing::info!("the pod terminates: peers are asked to connect anew");
+            tracing::info!("the pod terminates: asking peers to reconnect");
             life.terminating.cancel();
         }
         Err(error) => tracing::warn!(%error, "SIGUSR1 cannot be handled"),
@@ -254,7 +258,7 @@ fn serve(listeners: Listeners, handlers: Handlers, admin: Admin, shutdown: &Shut
     let ended = shutdown.clone();
     tokio::spawn(async move {
         if let Err(error) = admin.serve(listeners.admin, ended).await {
-            tracing::error!(%error, "the admin listener broke");
+            tracing::error!(%error, "the admin listener failed");
         }
     });
     if let Some(listener) = listeners.outbound {

@@ -16,7 +16,7 @@ const UDP_ASSOCIATE: u8 = 3;
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SocksError {
     /// The client closed or aborted.
-    #[error("the SOCKS5 client closed")]
+    #[error("the SOCKS5 client closed the connection")]
     Io(#[from] io::Error),
     /// The client violates the protocol.
     #[error("not SOCKS5: {0}")]
@@ -70,7 +70,7 @@ pub(crate) async fn accept<T: AsyncRead + AsyncWrite + Unpin>(io: &mut T) -> Res
         }
         _ => {
             reply(io, 8).await?;
-            return Err(SocksError::Unsupported("this kind of address"));
+            return Err(SocksError::Unsupported("this address type"));
         }
     };
     let port = io.read_u16().await?;

@@ -66,12 +66,12 @@ fn original_destination_or_reset(stream: &TcpStream) -> Option<SocketAddr> {
     match original_destination(stream) {
         Ok(Some(original)) => Some(original),
         Ok(None) => {
-            tracing::debug!(peer = ?stream.peer_addr().ok(), "a connection that was not captured is reset");
+            tracing::debug!(peer = ?stream.peer_addr().ok(), "reset a connection that was not captured");
             stream.abort();
             None
         }
         Err(error) => {
-            tracing::debug!(%error, "a connection whose destination the kernel does not know is reset");
+            tracing::debug!(%error, "reset a connection whose original destination the kernel does not know");
             stream.abort();
             None
         }

@@ -48,7 +48,7 @@ const STANDBY_TIMEOUT: Duration = Duration::from_secs(5);
 pub struct ClientConfig {
     /// The proxy's role.
     pub role: Role,
-    /// Its identity, and the addresses of its agent.
+    /// The proxy's identity and the addresses of its agent.
     pub credential: Credential,
     /// Directory of the last-good cache; created if it is missing.
     pub cache_dir: PathBuf,
@@ -60,15 +60,15 @@ pub struct ClientConfig {
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
     /// The credential's workload is not `<namespace>/<name>`.
-    #[error("the credential's workload is not valid")]
+    #[error("invalid workload in the credential file")]
     Workload(#[source] NodeIdError),
     /// The credential's trust domain or roots cannot be used.
-    #[error("the credential cannot be used")]
+    #[error("cannot load the credential")]
     Credential(#[source] identity::bootstrap::BootstrapError),
     /// The cache directory cannot be made.
-    #[error("cache_dir {path} cannot be created; hint: it must be writable by the proxy", path = path.display())]
+    #[error("cannot create cache_dir {path}; hint: it must be writable by the proxy", path = path.display())]
     CacheDirectory {
-        /// The directory.
+        /// The cache directory.
         path: PathBuf,
         /// The system's error.
         source: std::io::Error,

@@ -11,17 +11,17 @@ use prost::Message;
 /// Why a resource is refused. The text goes into a nack.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub(crate) enum ResourceError {
-    #[error("it contains {0:?} in a response of another type")]
+    #[error("unexpected resource type {0:?} for this response")]
     WrongType(String),
-    #[error("its bytes do not decode: {0}")]
+    #[error("cannot decode the resource: {0}")]
     Decode(prost::DecodeError),
-    #[error("it is not valid: {0}")]
+    #[error("invalid resource: {0}")]
     Wire(WireError),
-    #[error("its name is not valid: {0}")]
+    #[error("invalid resource name: {0}")]
     Name(String),
-    #[error("its envelope has another name than its body, {0:?}")]
+    #[error("the name in the envelope differs from the name in the body, {0:?}")]
     NameMismatch(String),
-    #[error("it has only endpoints, for a configuration that this proxy does not have")]
+    #[error("the update contains only endpoints, for a configuration that this proxy does not have")]
     OtherConfiguration,
 }
 

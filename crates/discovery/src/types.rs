@@ -81,7 +81,7 @@ impl Role {
 
 /// Why a text is not a node id.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("node id {0:?} is not valid; hint: it must be <sidecar|edge|gateway|dns>~<namespace>/<workload>")]
+#[error("invalid node id {0:?}; hint: the format is <sidecar|edge|gateway|dns>~<namespace>/<workload>")]
 pub struct NodeIdError(String);
 
 /// A client's claimed identity, `<role>~<namespace>/<workload>`; checked against TLS.

@@ -16,7 +16,7 @@ pub mod flag {
     pub const NO_HEALTHY_UPSTREAM: &str = "UH";
     /// No route matches the request, or the service or port is not available to the client.
     pub const NO_ROUTE: &str = "NR";
-    /// The proxy has no configuration for the destination, and its agent does not answer.
+    /// The proxy has no configuration for the destination, and its agent is unavailable.
     pub const NO_CLUSTER_FOUND: &str = "NC";
     /// The upstream did not respond within the timeout.
     pub const UPSTREAM_REQUEST_TIMEOUT: &str = "UT";
@@ -32,11 +32,11 @@ pub mod flag {
     pub const DOWNSTREAM_PROTOCOL_ERROR: &str = "DPE";
     /// No flag applies.
     pub const NONE: &str = "-";
-    /// The external authorizer denied the request, or could not be reached.
+    /// The external authorizer denied the request or was unreachable.
     pub const UNAUTHORIZED_EXTERNAL_SERVICE: &str = "UAEX";
     /// The request exceeds a rate limit.
     pub const RATE_LIMITED: &str = "RL";
-    /// A limit of the destination was reached (circuit breaking).
+    /// A circuit-breaking limit of the destination was reached.
     pub const UPSTREAM_OVERFLOW: &str = "UO";
     /// A delay was injected.
     pub const DELAY_INJECTED: &str = "DI";
@@ -88,13 +88,13 @@ pub mod flag {
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct UpstreamError {
-    /// What the retry rule checks.
+    /// The kind of failure, which the retry policy matches on.
     pub failure: Failure,
     /// The response flag.
     pub flag: &'static str,
     /// What happened, and with which peer.
     pub message: String,
-    /// The reason of a peer that refused.
+    /// The denial reason, if a peer rejected the request.
     pub denial: Option<Denial>,
 }
 
@@ -111,7 +111,7 @@ impl UpstreamError {
 
     /// The connection could not be established in time.
     pub fn connect_timeout(peer: &str) -> Self {
-        Self::connect(format!("connecting to {peer} took too long"))
+        Self::connect(format!("connecting to {peer} timed out"))
     }
 
     /// A proxy on the path refused; nothing reached an application.
@@ -164,7 +164,7 @@ impl UpstreamError {
     /// Reads the denial from another proxy's local reply.
     pub fn from_response(status: StatusCode, headers: &HeaderMap, peer: &str) -> Option<Self> {
         let reason = headers.get(DENIAL)?.to_str().ok()?;
-        let message = format!("{peer} refused with {}: {reason}", status.as_u16());
+        let message = format!("{peer} rejected the request with {}: {reason}", status.as_u16());
         let denial = Denial::from_wire(reason)?;
         Some(Self::denied(denial, message))
     }

@@ -44,7 +44,7 @@ pub struct AppPort {
     pub number: u16,
     /// The application; `None` when it listens on the port itself, at any of the pod's addresses.
     pub app: Option<SocketAddr>,
-    /// Its protocol; [`Protocol::Auto`] leaves it to the view.
+    /// The port's protocol; with [`Protocol::Auto`] the view decides.
     pub protocol: Protocol,
 }
 
@@ -75,7 +75,7 @@ pub struct InboundConfig {
 /// An application that listens on its ports: all can be opened, declared or not.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Application {
-    /// Its address, for connections whose original destination is unknown.
+    /// The workload's address, for connections whose original destination is unknown.
     pub address: IpAddr,
     /// Ports that belong to the sidecar and never to the application.
     pub reserved: BTreeSet<u16>,
@@ -129,9 +129,9 @@ struct Caller {
     source: SocketAddr,
     /// The original destination.
     destination_ip: Option<IpAddr>,
-    /// By the workload's own identity.
+    /// The two ends of the connection, cached by the workload's own identity.
     ends: PerView<Option<SpiffeId>, Arc<Ends>>,
-    /// By the number of the port.
+    /// Cached decisions, by port number.
     port: PerView<u16, PortDecision>,
 }
 

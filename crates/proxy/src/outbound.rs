@@ -289,7 +289,7 @@ impl Outbound {
 pub struct PoolEntry {
     /// `local`, `opaque`, `remote`, `gateway` or `direct` (HTTP/2 to a server without a sidecar).
     pub kind: &'static str,
-    /// Its destination.
+    /// The destination of the connection.
     pub to: String,
     /// The path between gateways.
     #[serde(skip_serializing_if = "String::is_empty")]

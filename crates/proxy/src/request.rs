@@ -39,7 +39,7 @@ pub struct StartedRequest {
     pub request: Request<Body>,
     /// The host that it is for.
     pub authority: Authority,
-    /// Its record.
+    /// The request's access-log record.
     pub record: OpenRecord,
 }
 

@@ -62,7 +62,7 @@ pub struct Admin {
 #[derive(Debug, thiserror::Error)]
 pub enum AdminError {
     /// It accepts no connections.
-    #[error("the admin listener accepts no connections")]
+    #[error("the admin listener cannot accept connections")]
     Accept(#[source] io::Error),
 }
 
@@ -172,7 +172,7 @@ async fn serve_connection(serving: Arc<AdminService>, stream: TcpStream) {
         .max_buf_size(HEADER_MAX)
         .serve_connection(TokioIo::new(stream), service);
     if let Err(error) = connection.await {
-        tracing::debug!(%error, "an admin connection broke");
+        tracing::debug!(%error, "an admin connection failed");
         match error {
             error if error.is_parse_too_large() => record_shed_connection("admin", "head-too-large"),
             error if error.is_parse() => record_shed_connection("admin", "malformed-request"),
@@ -213,12 +213,12 @@ impl AdminService {
             return response(status, TEXT, text + "\n");
         }
         let Some(handler) = self.admin.routes.get(path) else {
-            return json_response(StatusCode::NOT_FOUND, &json!({"error": "there is nothing here; see /debug"}));
+            return json_response(StatusCode::NOT_FOUND, &json!({"error": "not found; see /debug"}));
         };
         let query = Query::parse(request.uri().query().unwrap_or_default());
         match tokio::time::timeout(ANSWER_TIMEOUT, handler(query)).await {
             Ok(value) => json_response(StatusCode::OK, &value),
-            Err(_) => json_response(StatusCode::GATEWAY_TIMEOUT, &json!({"error": "no answer in time"})),
+            Err(_) => json_response(StatusCode::GATEWAY_TIMEOUT, &json!({"error": "the request timed out"})),
         }
     }
 

@@ -9,7 +9,7 @@ use tokio::time::Instant;
 
 /// How long a start waits for the previous process.
 pub const BIND_RETRY_TIMEOUT: Duration = Duration::from_secs(5);
-/// Between two attempts.
+/// Delay between bind attempts.
 const RETRY_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Opens a listener, a socket or another exclusive resource, with retries while another process holds it, for at most
@@ -24,7 +24,7 @@ where
         match bind().await {
             Err(error) if error.kind() == io::ErrorKind::AddrInUse && Instant::now() < deadline => {
                 if !warned {
-                    tracing::warn!(%what, "another process still holds it; waiting for its end");
+                    tracing::warn!(%what, "another process still holds it; waiting for that process to exit");
                     warned = true;
                 }
                 tokio::time::sleep(RETRY_INTERVAL).await;

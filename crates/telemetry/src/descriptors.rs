@@ -11,7 +11,7 @@ pub fn raise_descriptor_limit() -> Option<u64> {
     if limit.current != limit.maximum
         && let Err(error) = setrlimit(Resource::Nofile, raised)
     {
-        tracing::warn!(%error, "the limit on open descriptors stays {:?}", limit.current);
+        tracing::warn!(%error, "cannot raise the limit on open files; it remains {:?}", limit.current);
     }
     getrlimit(Resource::Nofile).current
 }

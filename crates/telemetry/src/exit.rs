@@ -10,7 +10,7 @@ use std::process::ExitCode;
 /// out of the few last lines that `hubctl`, `systemctl status` and Kubernetes show.
 pub fn exit_code(outcome: Result<(), impl Display>) -> ExitCode {
     let Err(error) = outcome else { return ExitCode::SUCCESS };
-    // Without stderr, the exit code alone tells.
+    // If stderr is closed, only the exit code reports the error.
     let _ = writeln!(std::io::stderr(), "error: {error:#}");
     ExitCode::FAILURE
 }

@@ -27,7 +27,7 @@ pub fn init_logging(component: &str) {
         .fmt_fields(JsonFields::new())
         .event_format(format);
     if subscriber.try_init().is_ok() && refused {
-        tracing::warn!(value = wanted, "{LOG_VARIABLE} is not a log filter; logging at info");
+        tracing::warn!(value = wanted, "{LOG_VARIABLE} is not a valid log filter; logging at level info");
     }
 }
 

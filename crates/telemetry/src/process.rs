@@ -18,15 +18,15 @@ pub(crate) struct ProcessCollector;
 impl Collector for ProcessCollector {
     fn encode(&self, mut encoder: DescriptorEncoder<'_>) -> fmt::Result {
         if let Some(bytes) = resident_bytes() {
-            gauge(&mut encoder, "process_resident_memory_bytes", "Resident memory", bytes)?;
+            gauge(&mut encoder, "process_resident_memory_bytes", "Resident memory in bytes", bytes)?;
         }
         if let Some(open) = open_files() {
             gauge(&mut encoder, "process_open_fds", "Open file descriptors", open)?;
         }
         let Some(times) = Times::read() else { return Ok(()) };
-        gauge(&mut encoder, "process_start_time_seconds", "Start of the process, Unix time", times.started)?;
+        gauge(&mut encoder, "process_start_time_seconds", "Start time of the process, as Unix time", times.started)?;
         let cpu = ConstCounter::new(times.cpu);
-        let help = "User and system time spent";
+        let help = "User and system CPU time in seconds";
         cpu.encode(encoder.encode_descriptor("process_cpu_seconds", help, None, cpu.metric_type())?)
     }
 }

@@ -16,7 +16,7 @@ use crate::shed::{self, ShedLabels};
 struct BuildLabels {
     /// `hub`, `agent`, `gateway`, `sidecar` or `dns`.
     component: String,
-    /// Version of the program.
+    /// Version of the binary.
     version: &'static str,
 }
 
@@ -34,10 +34,10 @@ impl Registry {
         let mut inner = registry::Registry::default();
         let labels = BuildLabels { component: component.to_owned(), version: env!("CARGO_PKG_VERSION") };
         let build: Info<BuildLabels> = Info::new(labels);
-        inner.register("isthmus_build", "What runs here", build);
+        inner.register("isthmus_build", "Always 1; the labels give the component and its version", build);
         inner.register_collector(Box::new(ProcessCollector));
         let shed: Family<ShedLabels, Counter> = shed::family().clone();
-        let help = "Connections that a listener closed or did not take to protect the process";
+        let help = "Connections that a listener closed or rejected to protect the process";
         inner.register("isthmus_listener_shed", help, shed);
         Self { inner: Arc::new(Mutex::new(inner)) }
     }

@@ -6,16 +6,17 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
-/// Where and why; both are constants in the code, so their number is bounded.
+/// The listener and the reason for shedding a connection. Both are constants, so the number of series is bounded.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct ShedLabels {
     /// Hub: `api`, `join`. Agent: `discovery`, `ca`. Sidecars: `outbound`, `inbound`, `hbone`. East-west gateways: `hbone`,
     /// `quic`, `tcp`, `tunnel`, `unmeshed` for unmeshed clients, `stand-in` for unmeshed servers. Ingress and egress gateways:
     /// `edge`. All: `admin`.
     listener: &'static str,
-    /// `connections` and `per-source`: too many, in all or from one source. `handshake`: TLS failed or took too long.
-    /// `slow-head`, `head-too-large`, `malformed-request`: the request. `resets`: too many cancelled requests. `protocol`:
-    /// HTTP/2 was violated. At `edge` also `proxy-protocol`, a missing or invalid PROXY header, and the reasons of
+    /// `connections`, `per-source`: too many connections in total, or from one source. `handshake`: TLS failed or timed
+    /// out. `slow-head`, `head-too-large`, `malformed-request`: the request headers were too slow, too large or
+    /// malformed. `resets`: too many cancelled requests. `protocol`: an HTTP/2 protocol violation. The `edge` listener
+    /// also reports `proxy-protocol` (a missing or invalid PROXY header) and the reasons of
     /// `isthmus_gateway_tls_refused_total`.
     reason: &'static str,
 }

@@ -37,7 +37,7 @@ impl Shutdown {
                     () = stopped.ended.cancelled() => return,
                 };
                 if stopped.draining.is_cancelled() {
-                    tracing::info!(signal = name, "ending at once");
+                    tracing::info!(signal = name, "exiting immediately");
                     stopped.end();
                 } else {
                     tracing::info!(signal = name, "draining");

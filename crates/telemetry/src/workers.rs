@@ -13,7 +13,7 @@ pub fn worker_threads() -> usize {
     parse(&wanted).unwrap_or_else(|| {
         tracing::warn!(
             value = wanted,
-            hint = "write a number from 1 to 64",
+            hint = "expected a number from 1 to 64",
             "{WORKERS_VARIABLE} is not valid; using {DEFAULT} workers"
         );
         DEFAULT

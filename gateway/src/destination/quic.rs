@@ -47,7 +47,7 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
                 Err(error) => {
                     context.metrics.refuse("quic", "handshake");
                     telemetry::record_shed_connection("quic", "handshake");
-                    tracing::info!(%error, "QUIC handshake refused");
+                    tracing::info!(%error, "QUIC handshake rejected");
                 }
             }
         });
@@ -58,7 +58,7 @@ pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
 async fn handshake(context: &Context, incoming: Incoming) -> Result<(Connection, PeerIdentity, QuicRenewals), String> {
     let renewal = Renewal::prepare(&context.credentials);
     let connecting = incoming.accept().map_err(|error| error.to_string())?;
-    let connected = timeout(HANDSHAKE_TIMEOUT, connecting).await.map_err(|_| "it took too long".to_owned())?;
+    let connected = timeout(HANDSHAKE_TIMEOUT, connecting).await.map_err(|_| "timed out".to_owned())?;
     let connection = connected.map_err(|error| error.to_string())?;
     match identity::quic_peer(&connection) {
         Ok(mut peer) => {

@@ -46,7 +46,7 @@ async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity) {
     tokio::select! {
         served = hbone::serve(stream, &settings, context.shutdown.draining(), handler) => match served {
             Ok(()) => tracing::info!(peer = %peer.id, "tunnel connection over TCP ended"),
-            Err(error) => tracing::info!(peer = %peer.id, %error, "tunnel connection over TCP refused"),
+            Err(error) => tracing::info!(peer = %peer.id, %error, "tunnel connection over TCP rejected"),
         },
         () = reset_slow_readers(&context, &flows, Transport::Tcp) => {}
         reason = context.until_untrusted(&peer) => {

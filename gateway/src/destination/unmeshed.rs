@@ -73,7 +73,7 @@ pub(super) async fn forward_flow(
         () = flow.engine.serve_stream(Box::new(counted), context.hbone_address) => record.closed_by = "client",
         denied = when_woken(withdrawn) => (record.closed_by, record.error) = ("gateway", denied.to_string()),
         () = too_slow.cancelled() => "the server reads too slowly".clone_into(&mut record.error),
-        () = context.shutdown.ended().cancelled_owned() => "the gateway ended".clone_into(&mut record.error),
+        () = context.shutdown.ended().cancelled_owned() => "the gateway shut down".clone_into(&mut record.error),
     }
     record.set_bytes(byte_counts.read.load(Ordering::Relaxed), byte_counts.written.load(Ordering::Relaxed));
 }

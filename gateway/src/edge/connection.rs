@@ -128,7 +128,7 @@ impl Edge {
             Ok(Ok(read)) => return Some(read),
             Ok(Err(HeaderError::Unused)) => return None,
             Ok(Err(error)) => error.to_string(),
-            Err(_) => "the PROXY protocol header took too long".to_owned(),
+            Err(_) => "timed out reading the PROXY protocol header".to_owned(),
         };
         tracing::info!(
             port = connection.port,
@@ -162,7 +162,12 @@ impl Edge {
         };
         let Some(server) = select_server(listener, hello.sni.as_deref()) else {
             let sni = hello.sni.as_deref().unwrap_or("none");
-            tracing::info!(port = connection.port, client = %connection.source, sni, "no server has this name");
+            tracing::info!(
+                port = connection.port,
+                client = %connection.source,
+                sni,
+                "no Gateway server matches the SNI"
+            );
             return self.refuse_tls(connection.port, "no_server");
         };
         let connection = ConnectionInfo { sni: hello.sni.as_deref().map(Arc::from), ..connection };
@@ -177,7 +182,7 @@ impl Edge {
                     Ok(config) => config,
                     Err(error) => {
                         let gateway = &server.gateway;
-                        tracing::warn!(port = connection.port, gateway, %error, "a handshake is refused");
+                        tracing::warn!(port = connection.port, gateway, %error, "rejected a TLS handshake");
                         return self.refuse_tls(connection.port, "no_certificate");
                     }
                 };
@@ -208,7 +213,7 @@ impl Edge {
             outcome => {
                 let error = match outcome {
                     Ok(Err(error)) => error.to_string(),
-                    _ => "the handshake took too long".to_owned(),
+                    _ => "the TLS handshake timed out".to_owned(),
                 };
                 let (port, client, gateway) = (connection.port, connection.source, &server.gateway);
                 tracing::info!(port, %client, gateway, error, "TLS handshake failed");
@@ -221,7 +226,12 @@ impl Edge {
             let peer = peer_identity(chain).ok()?;
             if !client_auth::allows_peer(tls, &peer) {
                 let gateway = &server.gateway;
-                tracing::info!(port = connection.port, peer = %peer.id, gateway, "a peer is not accepted");
+                tracing::info!(
+                    port = connection.port,
+                    peer = %peer.id,
+                    gateway,
+                    "rejected a peer that the Gateway server does not allow"
+                );
                 self.refuse_tls(connection.port, "handshake");
                 return None;
             }
@@ -251,7 +261,7 @@ impl Edge {
         tokio::select! {
             () = serving.as_mut() => {}
             reason = self.credentials.wait_for_expiry(&peer) => {
-                tracing::info!(peer = %peer.id, ?reason, "a connection must end");
+                tracing::info!(peer = %peer.id, ?reason, "closing a peer connection");
                 own.draining.cancel();
                 let _ = tokio::time::timeout(reason.grace_period(EXPIRED_GRACE), serving).await;
             }
@@ -301,7 +311,7 @@ pub(super) fn select_server<'a>(listener: &'a Listener, sni: Option<&str>) -> Op
     };
     let encrypted = listener.servers.iter().filter(|server| server.tls.is_some());
     let ranked = encrypted.filter_map(|server| Some((best(server)?, server)));
-    // Of equal ones the first, which is the older.
+    // Among servers of equal rank, pick the first, which is the oldest.
     ranked.rev().max_by_key(|(rank, _)| *rank).map(|(_, server)| server)
 }
 

@@ -52,11 +52,13 @@ impl Edge {
             Err(error) => return debug::error_response(error, EXPLAIN_HINT),
         };
         let port = described.request.port;
-        let Some(workload) = view.workload.clone() else { return debug::error_response("there is no view yet", "") };
+        let Some(workload) = view.workload.clone() else {
+            return debug::error_response("the gateway has not received its configuration yet", "");
+        };
         let Some(listener) = listener(&view, port) else {
             return debug::error_response(
                 format!("no Gateway opens port {port}"),
-                "ports are those of Gateways, such as 443",
+                "use a port of a Gateway, such as 443",
             );
         };
         let protocol = match ClientProtocol::for_host(listener, &described.request.host) {
@@ -85,7 +87,7 @@ impl Edge {
 /// The protocol of a client at a port, by the host that it names.
 struct ClientProtocol {
     tls: bool,
-    /// Of requests, if they are read.
+    /// The scheme of requests, if the server parses HTTP.
     scheme: Option<&'static str>,
 }
 
@@ -96,7 +98,7 @@ impl ClientProtocol {
             return Ok(Self { tls: false, scheme: http.then_some("http") });
         }
         let server = select_server(listener, Some(host)).ok_or_else(|| {
-            format!("no server of port {} has the name {host}: handshakes are refused", listener.port)
+            format!("no server on port {} matches the host {host}: TLS handshakes are rejected", listener.port)
         })?;
         let passed = [ServerTlsMode::Passthrough, ServerTlsMode::AutoPassthrough];
         let ended = server.tls.as_ref().is_some_and(|tls| !passed.contains(&tls.mode));

@@ -22,7 +22,7 @@ pub(super) type Listeners = BTreeMap<(SocketAddr, u16), State>;
 
 /// One listener.
 pub(super) enum State {
-    /// It accepts.
+    /// The listener is accepting connections.
     Open {
         /// The bound address; port 0 of the configuration becomes a free port.
         address: SocketAddr,
@@ -31,7 +31,7 @@ pub(super) enum State {
     },
     /// It cannot be bound; tried again and again.
     Failed {
-        /// Why.
+        /// Why the port could not be bound.
         error: String,
         /// Blocks readiness until it is bound.
         _unready: ReadyBlock,
@@ -82,7 +82,7 @@ impl Edge {
                 if let State::Open { life, .. } = state
                     && !desired.contains(key)
                 {
-                    tracing::info!(address = %key.0, port = key.1, "a listener is closed");
+                    tracing::info!(address = %key.0, port = key.1, "closed a listener");
                     life.draining.cancel();
                 }
                 desired.contains(key)
@@ -115,7 +115,7 @@ impl Edge {
     }
 
     fn open(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, port: u16) -> State {
-        tracing::info!(%address, port, "a listener is open");
+        tracing::info!(%address, port, "opened a listener");
         let life = Lifecycle::new(self.life.draining.child_token(), self.life.ended.child_token());
         let (edge, own) = (self.clone(), life.clone());
         // The process waits for the listener, and the listener for its connections.
@@ -131,8 +131,8 @@ impl Edge {
     }
 
     fn fail(&self, (address, port): (SocketAddr, u16), error: &std::io::Error) -> State {
-        tracing::warn!(%address, port, %error, "a port of a Gateway cannot be bound");
-        let unready = self.readiness.block("a port of a Gateway cannot be bound");
+        tracing::warn!(%address, port, %error, "cannot bind a Gateway port");
+        let unready = self.readiness.block("cannot bind a Gateway port");
         State::Failed { error: error.to_string(), _unready: unready }
     }
 

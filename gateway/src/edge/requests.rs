@@ -80,8 +80,10 @@ impl Edge {
             Err(rejection) => return *rejection,
         };
         let Some(workload) = &view.workload else {
-            return record
-                .local_reply(reply::text(StatusCode::SERVICE_UNAVAILABLE, "the gateway has no view of its mesh yet"));
+            return record.local_reply(reply::text(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "the gateway has not received its configuration yet",
+            ));
         };
         let policy = &workload.config.inbound;
         let client = forwarded::set_forwarded_headers(
@@ -234,7 +236,11 @@ impl MeshConnection {
         let bound = || config.listeners.iter().find(|listener| listener.target_port == port);
         let port = config.listener(port).or_else(bound)?.port;
         if !self.is_exported_to(view, port, &peer) {
-            tracing::info!(peer = %peer.id, port, "a peer of another cluster requests a port not exported to it");
+            tracing::info!(
+                peer = %peer.id,
+                port,
+                "a peer in another cluster requested a port that is not exported to that cluster"
+            );
             return None;
         }
         Some(self.at_port(port, peer))

@@ -234,7 +234,7 @@ impl Connection {
                 TransportConnection::Tcp(tunnel) => Ok(TunnelIo::tcp(tunnel.open().await?, &self.flows)),
             }
         };
-        timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "it gave no stream".to_owned())?
+        timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
     /// Counts one flow until the guard is dropped.
@@ -273,7 +273,7 @@ impl Connection {
         tokio::select! {
             error = self.closed() => error,
             // The sender lives as long as `self`.
-            _ = state.wait_for(|usability| *usability == ConnectionState::Ejected) => "it was ejected".to_owned(),
+            _ = state.wait_for(|usability| *usability == ConnectionState::Ejected) => "the connection was ejected".to_owned(),
         }
     }
 

@@ -341,7 +341,7 @@ impl Supervisor {
         let (paths, target, watched) = (Arc::clone(&self.paths), self.peer.target.clone(), Arc::clone(&connection));
         tokio::spawn(async move {
             tokio::select! {
-                result = watch_pods(&paths, &target, &watched) => tracing::debug!(?result, "the watch of pods ended"),
+                result = watch_pods(&paths, &target, &watched) => tracing::debug!(?result, "the pod watch ended"),
                 _ = watched.closed() => {}
             }
         });
@@ -358,11 +358,11 @@ impl Supervisor {
     fn apply(&self, connection: &Arc<Connection>, action: PathAction) {
         match action {
             PathAction::Eject => {
-                tracing::warn!(connection = self.slot.id, "connection ejected: nothing is received");
+                tracing::warn!(connection = self.slot.id, "connection ejected: the peer is not responding");
                 self.paths.context().metrics.ejections.get_or_create(&self.peer.labels).inc();
                 self.slot.state().last_error = Some("nothing came back".to_owned());
             }
-            PathAction::Return => tracing::info!(connection = self.slot.id, "connection returned"),
+            PathAction::Return => tracing::info!(connection = self.slot.id, "ejected connection is back in use"),
             PathAction::Probe => {
                 let (supervisor, connection) = (self.clone(), Arc::clone(connection));
                 tokio::spawn(async move {

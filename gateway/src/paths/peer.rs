@@ -133,7 +133,7 @@ impl Peer {
             tcp_wanted.send_replace(wanted);
         }
         if before != preferred {
-            tracing::warn!(path = self.id, transport = preferred.as_str(), "new flows use another transport");
+            tracing::warn!(path = self.id, transport = preferred.as_str(), "new flows switched to another transport");
             paths.context().metrics.transport_changed(&self.labels, preferred);
         }
         self.update_metrics(paths, preferred, observation);

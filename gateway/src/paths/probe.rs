@@ -28,7 +28,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     match reply.reply {
         Some(reply::Reply::Accepted(_)) => Ok(()),
         Some(reply::Reply::Denied(denied)) => Err(denied.reason),
-        None => Err("the answer is empty".to_owned()),
+        None => Err("the response is empty".to_owned()),
     }
 }
 

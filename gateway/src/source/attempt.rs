@@ -75,7 +75,7 @@ impl Attempt {
         self.responder.reset(h2::Reason::CANCEL);
     }
 
-    /// For a denial.
+    /// Returns the responder, so that the caller can send a denial.
     pub(crate) fn into_responder(self) -> Responder {
         self.responder
     }
@@ -106,7 +106,7 @@ impl Attempt {
                     Err(_) => AttemptError::Reset(why),
                 });
             }
-            Err(_) => return Err(AttemptError::Reset("no answer came".to_owned())),
+            Err(_) => return Err(AttemptError::Reset("no response was received".to_owned())),
         };
         match reply.reply {
             Some(reply::Reply::Accepted(accepted)) => Ok(AcceptedFlow { io, accepted, flow_guard }),
@@ -115,7 +115,7 @@ impl Attempt {
                 let denial = Denial::from_wire(&denied.reason).unwrap_or(Denial::Policy);
                 Err(AttemptError::Denied { denial, message: denied.message, by: denied.by })
             }
-            None => Err(AttemptError::Reset("the answer is empty".to_owned())),
+            None => Err(AttemptError::Reset("the response is empty".to_owned())),
         }
     }
 

@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use mesh::transport::MinRttFilter;
 
-/// Of one gateway; clones share it.
+/// The minimum RTT filter of one gateway; clones share it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct SharedMinRtt(Arc<Mutex<MinRttFilter>>);
 

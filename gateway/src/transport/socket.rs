@@ -75,7 +75,7 @@ struct Socket {
 struct ReceiveHalf {
     batching: Batching,
     min_rtt: SharedMinRtt,
-    /// For packets; none during a pause.
+    /// The socket as registered with the runtime for receiving; `None` during a pause.
     registered: Option<TokioSocket>,
     /// For the next registration; kept so that it never fails for lack of file descriptors.
     unregistered: Option<UdpSocket>,

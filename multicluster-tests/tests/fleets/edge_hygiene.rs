@@ -143,7 +143,7 @@ async fn errors(scenario: &Scenario, edge: &Edge) {
     assert_eq!(revealed(&edge.get("/ghost/a", &[]).await), "503 no healthy upstream");
     let own = scenario.get_from("east/web", "http://ghost:9080/", &[]).await;
     assert_eq!((own.status, own.header("x-isthmus-denial")), (503, "no-endpoint"), "{own:?}");
-    assert!(own.body.contains("nothing can serve this"), "{own:?}");
+    assert!(own.body.contains("no destination is available"), "{own:?}");
     scenario.fleet.signal("east/near-1/sidecar", Signal::KILL).await.expect("it ran");
     let gone = edge.get("/public/a", &[]).await;
     assert_eq!(revealed(&gone), "503 upstream connect error or disconnect/reset before headers");

@@ -1,5 +1,5 @@
-//! The reference of what operators write and read: configuration files, metrics, access logs. The pages are made from the
-//! code; `ISTHMUS_WRITE_DOCS=1` writes them anew.
+//! Checks the reference pages for configuration files, metrics and access logs. The pages are generated from the code;
+//! `ISTHMUS_WRITE_DOCS=1` regenerates them.
 
 mod access_log;
 mod configuration;
@@ -8,8 +8,8 @@ mod source;
 
 /// Environment variable that regenerates pages.
 const WRITE: &str = "ISTHMUS_WRITE_DOCS";
-/// How to do that, as the pages say it.
-const COMMAND: &str = "`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test repository` writes it anew";
+/// The instruction for regenerating the pages, which each page ends with.
+const COMMAND: &str = "regenerate it with `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test repository`";
 
 /// Compares a generated page with the committed one, or writes it.
 fn generated(page: &str, expected: &str) {

@@ -31,23 +31,21 @@ pub enum AnnotationError {
     #[error(transparent)]
     Value(#[from] OptionsError),
     /// It looks like a setting of capture, but is unknown.
-    #[error("{name} is no annotation that is known\nhint: {hint}")]
+    #[error("{name} is not a known annotation\nhint: {hint}")]
     Unknown {
         /// The annotation.
         name: String,
-        /// The known ones.
+        /// A hint that lists the known annotations.
         hint: String,
     },
     /// An interception mode that is not supported.
-    #[error("{INTERCEPTION_MODE}: {mode:?} is not supported\nhint: leave it out, or write REDIRECT or TPROXY")]
+    #[error("{INTERCEPTION_MODE}: {mode:?} is not supported\nhint: remove the annotation, or use REDIRECT or TPROXY")]
     Mode {
         /// The requested mode.
         mode: String,
     },
     /// The file has neither format.
-    #[error(
-        "{at}: {why}\nhint: write a YAML map of annotations, or the lines of a downward API volume: name=\"value\""
-    )]
+    #[error("{at}: {why}\nhint: use a YAML map of annotations, or the format of a downward API volume: name=\"value\"")]
     Shape {
         /// Which line or position.
         at: String,
@@ -70,7 +68,7 @@ impl Options {
                 }
                 None if name.starts_with(PREFIX) => {
                     let names: Vec<&str> = KNOWN.iter().filter_map(|(known, _)| known.strip_prefix(PREFIX)).collect();
-                    let hint = format!("below {PREFIX} there are {}", names.join(", "));
+                    let hint = format!("the supported annotations under {PREFIX} are {}", names.join(", "));
                     return Err(AnnotationError::Unknown { name: name.clone(), hint });
                 }
                 None => {}
@@ -99,7 +97,7 @@ pub fn read_annotations(text: &str) -> Result<BTreeMap<String, String>, Annotati
     }
     let line = |(number, line): (usize, &str)| {
         let shape = |why: &str| AnnotationError::Shape { at: format!("line {}", number + 1), why: why.to_owned() };
-        let Some((name, quoted)) = line.split_once('=') else { return Some(Err(shape("it has no ="))) };
+        let Some((name, quoted)) = line.split_once('=') else { return Some(Err(shape("missing ="))) };
         match serde_json::from_str(quoted) {
             Ok(value) => Some(Ok((name.to_owned(), value))),
             Err(_) if is_setting(name) => Some(Err(shape("the value is not quoted"))),
@@ -143,14 +141,14 @@ mod tests {
     #[test]
     fn invalid_settings_are_refused_by_name_with_a_hint() {
         let cases = [
-            ("traffic.sidecar.istio.io/excludeOutboundPorts", "22,ssh", "\"ssh\" is no port"),
-            ("traffic.sidecar.istio.io/excludeOutboundPorts", "0", "\"0\" is no port"),
-            ("traffic.sidecar.istio.io/excludeOutboundPorts", "70000", "\"70000\" is no port"),
-            ("traffic.sidecar.istio.io/excludeOutboundPorts", "*", "\"*\" is no port"),
-            ("traffic.sidecar.istio.io/excludeOutboundIPRanges", "10.0.0.1", "\"10.0.0.1\" is no network"),
-            ("traffic.sidecar.istio.io/excludeOutboundIPRanges", "*", "\"*\" is no network"),
-            ("traffic.sidecar.istio.io/excludeInterfaces", "eth0\" accept; #", "is no interface"),
-            ("traffic.sidecar.istio.io/kubevirtInterfaces", "averyveryverylongname", "is no interface"),
+            ("traffic.sidecar.istio.io/excludeOutboundPorts", "22,ssh", "\"ssh\" is not a valid port"),
+            ("traffic.sidecar.istio.io/excludeOutboundPorts", "0", "\"0\" is not a valid port"),
+            ("traffic.sidecar.istio.io/excludeOutboundPorts", "70000", "\"70000\" is not a valid port"),
+            ("traffic.sidecar.istio.io/excludeOutboundPorts", "*", "\"*\" is not a valid port"),
+            ("traffic.sidecar.istio.io/excludeOutboundIPRanges", "10.0.0.1", "\"10.0.0.1\" is not a valid network"),
+            ("traffic.sidecar.istio.io/excludeOutboundIPRanges", "*", "\"*\" is not a valid network"),
+            ("traffic.sidecar.istio.io/excludeInterfaces", "eth0\" accept; #", "is not a valid interface"),
+            ("traffic.sidecar.istio.io/kubevirtInterfaces", "averyveryverylongname", "is not a valid interface"),
             ("traffic.sidecar.istio.io/excludeOutboundPort", "22", "excludeOutboundPorts"),
             (INTERCEPTION_MODE, "NONE", "\"NONE\" is not supported"),
         ];

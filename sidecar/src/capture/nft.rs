@@ -12,14 +12,16 @@ use super::ruleset::{UDP_MARK, removal, ruleset};
 #[derive(Debug, thiserror::Error)]
 pub enum NftError {
     /// There is no `nft`.
-    #[error("nft cannot be run\nhint: install nftables; `isthmus-sidecar capture print` shows what it would be told")]
+    #[error("cannot run nft\nhint: install nftables; `isthmus-sidecar capture print` shows the ruleset")]
     Missing(#[source] io::Error),
-    /// Its input or output failed.
+    /// Writing to `nft` or reading its output failed.
     #[error("nft did not read the ruleset")]
     Io(#[source] io::Error),
     /// The kernel or `nft` refused; nothing was changed.
     #[error(
-        "nft refused the ruleset, nothing was changed: {output}\nhint: CAP_NET_ADMIN in this network namespace is needed, and nf_tables with NAT (for datagrams: TPROXY; for interceptionMode TPROXY: fib and conntrack zones) in the kernel"
+        "nft rejected the ruleset, nothing was changed: {output}\nhint: capture needs CAP_NET_ADMIN in this \
+         network namespace, and a kernel with nf_tables and NAT (for UDP also TPROXY; for interceptionMode \
+         TPROXY also fib and conntrack zones)"
     )]
     Refused {
         /// The output of `nft`.
@@ -27,7 +29,9 @@ pub enum NftError {
     },
     /// Marked packets cannot be routed to the sidecar.
     #[error(
-        "no route to the sidecar for marked packets, nothing was changed: {output}\nhint: `ip` of iproute2 and CAP_NET_ADMIN in this network namespace are needed; only `capture.udp: true` and interceptionMode TPROXY need this route"
+        "cannot add the route to the sidecar for marked packets, nothing was changed: {output}\nhint: this needs \
+         `ip` from iproute2 and CAP_NET_ADMIN in this network namespace; only `capture.udp: true` and \
+         interceptionMode TPROXY need this route"
     )]
     Route {
         /// The output of `ip`, or why it could not be run.

@@ -12,7 +12,7 @@ pub enum IncludeList<T> {
     /// `*`.
     #[default]
     All,
-    /// These.
+    /// Only the listed values.
     Only(T),
 }
 
@@ -51,7 +51,7 @@ pub struct Options {
     pub own_ports: BTreeSet<u16>,
     /// Destinations that are captured.
     pub include_outbound_ranges: IncludeList<Vec<IpNet>>,
-    /// Destinations that are not, whatever is included.
+    /// Destinations that are never captured, even if they are included.
     pub exclude_outbound_ranges: Vec<IpNet>,
     /// Ports that are captured at every destination that is not excluded.
     pub include_outbound_ports: BTreeSet<u16>,
@@ -59,7 +59,7 @@ pub struct Options {
     pub exclude_outbound_ports: BTreeSet<u16>,
     /// Ports of the application that are captured.
     pub include_inbound_ports: IncludeList<BTreeSet<u16>>,
-    /// Those that are not, where all are.
+    /// Application ports that are not captured when all ports are included.
     pub exclude_inbound_ports: BTreeSet<u16>,
     /// Interfaces on which nothing is captured.
     pub exclude_interfaces: BTreeSet<Interface>,
@@ -71,7 +71,7 @@ pub struct Options {
     pub client_addresses: bool,
     /// The cluster's DNS shim: datagrams to its port 53 are never captured.
     pub resolver: Option<IpAddr>,
-    /// Whether a process without privileges can find out that the ruleset is in force ([`super::wait_until_applied`]).
+    /// Whether an unprivileged process can detect that the ruleset is applied ([`super::wait_until_applied`]).
     pub validation: bool,
 }
 
@@ -153,7 +153,7 @@ pub enum Setting {
 
 /// An invalid value.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{source_name}: {part:?} is no {what}\nhint: {hint}")]
+#[error("{source_name}: {part:?} is not a valid {what}\nhint: {hint}")]
 pub struct OptionsError {
     source_name: String,
     part: String,
@@ -161,10 +161,10 @@ pub struct OptionsError {
     hint: &'static str,
 }
 
-const HINT_NETWORK: &str = "write networks in CIDR notation with commas between, such as 10.0.0.0/8,fd00::/8";
-const HINT_PORT: &str = "write port numbers from 1 to 65535 with commas between, such as 22,3306";
-const HINT_INTERFACE: &str = "write names of interfaces with commas between, such as net1,net2";
-const HINT_ID: &str = "write numbers with commas between, such as 1337";
+const HINT_NETWORK: &str = "use comma-separated networks in CIDR notation, such as 10.0.0.0/8,fd00::/8";
+const HINT_PORT: &str = "use comma-separated port numbers from 1 to 65535, such as 22,3306";
+const HINT_INTERFACE: &str = "use comma-separated interface names, such as net1,net2";
+const HINT_ID: &str = "use comma-separated numbers, such as 1337";
 
 struct SettingParser<'a> {
     source: &'a str,

@@ -11,7 +11,7 @@ use tokio::time::{Instant, sleep};
 use super::options::Options;
 use super::ruleset::VALIDATION_ADDRESS;
 
-/// Between two attempts.
+/// Delay between connection attempts.
 const PAUSE: Duration = Duration::from_millis(200);
 /// After this time the log says what it waits for.
 const PATIENCE: Duration = Duration::from_secs(5);
@@ -23,8 +23,8 @@ pub async fn wait_until_applied(options: &Options) -> io::Result<()> {
     while Dialer::unmarked().connect(VALIDATION_ADDRESS.into()).await.is_err() {
         if warn_at.take_if(|at| *at <= Instant::now()).is_some() {
             tracing::warn!(
-                "the pod waits, because its connections are not captured yet; hint: the node needs a ready pod of the \
-                 DaemonSet cni in isthmus-cni"
+                "the pod is waiting because its connections are not captured yet; hint: the node needs a ready \
+                 pod of the DaemonSet cni in isthmus-cni"
             );
         }
         sleep(PAUSE).await;

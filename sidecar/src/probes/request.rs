@@ -37,7 +37,7 @@ pub(super) struct Application {
 pub(super) struct HttpRequest {
     pub(super) tls: bool,
     pub(super) port: u16,
-    /// With its query.
+    /// The request path, including the query.
     pub(super) path: String,
     pub(super) headers: Vec<(HeaderName, HeaderValue)>,
 }
@@ -57,7 +57,7 @@ impl Application {
     /// Connects to a port: to the pod's own address, where the kubelet would connect too. The kernel does not capture that.
     pub(super) async fn connect(&self, port: u16) -> Result<TcpStream, String> {
         let address = SocketAddr::new(self.address, port);
-        self.dialer.connect(address).await.map_err(|error| format!("{address} does not accept a connection: {error}"))
+        self.dialer.connect(address).await.map_err(|error| format!("cannot connect to {address}: {error}"))
     }
 
     /// Sends a request, follows redirects to the same host, and returns the last status. Names and agent are those of the
@@ -66,7 +66,7 @@ impl Application {
         let scheme = if request.tls { "https" } else { "http" };
         let slash = if request.path.starts_with('/') { "" } else { "/" };
         let text = format!("{scheme}://{}{slash}{}", SocketAddr::new(self.address, request.port), request.path);
-        let mut url = Url::parse(&text).map_err(|error| format!("{text} is no URL: {error}"))?;
+        let mut url = Url::parse(&text).map_err(|error| format!("invalid URL {text}: {error}"))?;
         for _ in 0..=MAX_REDIRECTS {
             let head = self.get_once(&url, request, kubelet).await?;
             match redirect(&url, &head) {
@@ -96,7 +96,7 @@ impl Application {
         let connector = tower::service_fn(move |_| async move { dialer.connect(address).await.map(TokioIo::new) });
         let endpoint = Endpoint::from_shared(format!("http://{address}")).map_err(|error| error.to_string())?;
         let channel = endpoint.connect_with_connector(connector).await;
-        let channel = channel.map_err(|_| format!("{address} does not accept a connection"))?;
+        let channel = channel.map_err(|_| format!("cannot connect to {address}"))?;
         let asked = HealthCheckRequest { service: request.service.clone() };
         let answer = HealthClient::new(channel).check(asked).await;
         match answer.map_err(|status| status.to_string())?.into_inner().status() {

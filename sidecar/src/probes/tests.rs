@@ -112,6 +112,6 @@ async fn unknown_paths_and_probes_are_refused() {
     for text in ["[]", "{\"/a\": {}}", "{\"/a\": {\"httpGet\": {\"port\": 1, \"httpHeaders\": [{\"name\": \"a b\"}]}}}"]
     {
         let refused = Probes::parse(text).unwrap_err().to_string();
-        assert!(refused.starts_with("ISTHMUS_APP_PROBES has no probes: ") && refused.contains("hint: "), "{refused}");
+        assert!(refused.starts_with("ISTHMUS_APP_PROBES is invalid: ") && refused.contains("hint: "), "{refused}");
     }
 }

@@ -219,7 +219,7 @@ fn a_ruleset_is_replaced_under_traffic_and_removed_without_a_trace() {
     let refused =
         world.network.try_capture(TestHost::Client, "apply", &["--exclude-outbound-ports", "ssh"]).unwrap_err();
     assert!(
-        refused.contains("--exclude-outbound-ports: \"ssh\" is no port") && refused.contains("hint: "),
+        refused.contains("--exclude-outbound-ports: \"ssh\" is not a valid port") && refused.contains("hint: "),
         "{refused}"
     );
     assert!(

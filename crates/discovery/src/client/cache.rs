@@ -15,7 +15,7 @@ use tokio_util::sync::CancellationToken;
 use super::session::{ExportedState, Session};
 use crate::types::NodeId;
 
-/// At most one write in this time.
+/// Minimum time between two writes of the cache.
 const MIN_WRITE_INTERVAL: Duration = Duration::from_secs(1);
 const FILE: &str = "discovery.cache";
 
@@ -75,7 +75,7 @@ pub(super) async fn save_changes<T: Send + Sync + 'static, P: Future<Output = ()
         let (to, encode) = (path.clone(), encode.clone());
         match tokio::task::spawn_blocking(move || identity::files::write_private(&to, &encode(&value))).await {
             Ok(Ok(())) => {}
-            Ok(Err(error)) => tracing::warn!(path = %path.display(), %error, "the cache cannot be written"),
+            Ok(Err(error)) => tracing::warn!(path = %path.display(), %error, "cannot write the discovery cache"),
             Err(_) => return,
         }
         shutdown.run_until_cancelled(pause()).await;

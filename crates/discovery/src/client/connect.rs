@@ -26,7 +26,7 @@ pub(crate) const ALPN: &[&[u8]] = &[b"h2"];
 /// Why the agent cannot be reached.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum ConnectError {
-    #[error("the agent's address {address:?} is not valid")]
+    #[error("invalid agent address {address:?}")]
     Address { address: String, source: tonic::transport::Error },
     #[error("the agent at {address} cannot be reached")]
     Transport { address: String, source: tonic::transport::Error },

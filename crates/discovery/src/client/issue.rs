@@ -27,17 +27,17 @@ const REISSUE_DELAY: Range<Duration> = Duration::from_millis(500)..Duration::fro
 enum IssueError {
     #[error("no CA address is configured")]
     NoAddress,
-    #[error("the attempt took too long")]
+    #[error("the certificate request timed out")]
     TimedOut,
     #[error(transparent)]
     Connect(#[from] ConnectError),
     #[error("TLS cannot be set up")]
     Tls(#[source] identity::TlsConfigError),
-    #[error("there is nothing to authenticate with")]
+    #[error("no credential is available to authenticate to the CA")]
     Proof(#[from] BootstrapError),
     #[error("the key or its certificate cannot be used")]
     Key(#[from] identity::SvidError),
-    #[error("the CA refused")]
+    #[error("the CA rejected the request")]
     Refused(#[from] Box<tonic::Status>),
 }
 
@@ -103,7 +103,7 @@ impl Issuer {
                 Err(error) => {
                     let wait = backoff.next_delay(&mut rand::rng());
                     self.metrics.svid_failed();
-                    tracing::warn!(error = &error as &dyn std::error::Error, "no svid was issued");
+                    tracing::warn!(error = &error as &dyn std::error::Error, "failed to obtain a certificate (SVID)");
                     wait
                 }
             };

@@ -27,7 +27,7 @@ impl Metrics {
             connected: registry.make("isthmus_discovery_connected", "1 while the agent's discovery stream is open"),
             revision: registry.make("isthmus_discovery_revision", "Revision of the configuration in use"),
             rejected: registry
-                .make("isthmus_discovery_refused_resources", "Resources from the agent that were refused"),
+                .make("isthmus_discovery_refused_resources", "Resources from the agent that the proxy rejected"),
             standby_lookups: registry.make(
                 "isthmus_discovery_standby_lookups",
                 "Services and addresses that were looked up in the standby copy because the agent did not answer",
@@ -38,7 +38,7 @@ impl Metrics {
             ),
             standby_bytes: registry.make("isthmus_discovery_standby_bytes", "Compressed size of the standby copy"),
             svid_not_after: registry
-                .make("isthmus_svid_not_after_seconds", "Unix time at which the own certificate expires"),
+                .make("isthmus_svid_not_after_seconds", "Unix time at which the proxy's certificate expires"),
             svid_failures: registry.make("isthmus_svid_failures", "Failed attempts to get a certificate"),
         }
     }

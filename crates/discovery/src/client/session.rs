@@ -25,13 +25,13 @@ const INVALID_ARGUMENT: i32 = 3;
 #[derive(Debug, Clone, Default)]
 struct ReceivedResources {
     by_name: OrdMap<String, Arc<Resource>>,
-    /// Of those that are not wholly understood.
+    /// The unrecognized parts of each resource that has any, by resource name.
     not_understood: OrdMap<String, NotUnderstood>,
 }
 
 /// A refused resource: the previous version stays.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
-#[error("{kind} {name:?} is refused: {error}")]
+#[error("{kind} {name:?} was rejected: {error}")]
 pub(crate) struct RejectedResource {
     kind: Kind,
     name: String,

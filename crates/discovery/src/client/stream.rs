@@ -64,7 +64,7 @@ enum StreamEnd {
     NoAddress,
     #[error("TLS cannot be set up")]
     Tls(#[source] identity::TlsConfigError),
-    #[error("connecting took too long")]
+    #[error("connecting to the agent timed out")]
     TimedOut,
     #[error(transparent)]
     Connect(#[from] ConnectError),
@@ -83,7 +83,7 @@ struct OpenStream {
     channel: Channel,
     requests: mpsc::UnboundedSender<DeltaDiscoveryRequest>,
     responses: Streaming<DeltaDiscoveryResponse>,
-    /// The agent's.
+    /// The agent's [protocol level](crate::types::LEVEL).
     level: u32,
     /// The SVID from before the handshake, which used this one or a later one.
     svid: Option<Arc<Svid>>,
@@ -109,7 +109,7 @@ impl StreamTask {
                 StreamEnd::Rotated => Duration::ZERO,
                 end => {
                     let wait = backoff.next_delay(&mut rand::rng());
-                    tracing::warn!(error = &end as &dyn std::error::Error, "discovery is interrupted");
+                    tracing::warn!(error = &end as &dyn std::error::Error, "the discovery stream was interrupted");
                     self.is_agent_unavailable = true;
                     self.follow_wanted();
                     wait
@@ -229,12 +229,12 @@ impl StreamTask {
         };
         for rejected in &handled.rejected {
             self.metrics.rejected();
-            tracing::error!(%rejected, "a resource from the agent is refused; its previous version stays");
+            tracing::error!(%rejected, "rejected a resource from the agent; keeping its previous version");
         }
         for resource in &handled.not_understood {
             tracing::warn!(
                 resource,
-                "this proxy does not know a part of a resource, and uses the rest; hint: upgrade it"
+                "this proxy does not recognize part of a resource and applies the rest; hint: upgrade the proxy"
             );
         }
         self.publish();

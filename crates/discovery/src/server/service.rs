@@ -34,7 +34,7 @@ pub struct ClientState {
     pub identity: String,
     /// The certificate with which it connected, DER.
     pub certificate: Arc<[u8]>,
-    /// Its [level](crate::types::LEVEL).
+    /// The client's [protocol level](crate::types::LEVEL).
     pub level: u32,
     /// How far it has come with each kind.
     pub progress: BTreeMap<Kind, SyncProgress>,
@@ -154,14 +154,14 @@ struct ClientStream {
     snapshots: watch::Receiver<Option<Arc<Snapshot>>>,
     changes: LatestChanges,
     registration: ClientRegistration,
-    /// The client's.
+    /// The client's [protocol level](crate::types::LEVEL).
     level: u32,
 }
 
 impl ClientStream {
     async fn run(mut self, client: SpiffeId) {
         if let Err(status) = self.serve(client).await {
-            tracing::warn!(%status, "a discovery stream is refused");
+            tracing::warn!(%status, "rejected a discovery stream");
             // The client may be gone already.
             let _gone = self.responses.send(Err(status)).await;
         }
@@ -212,10 +212,14 @@ fn handle(session: &mut Session, request: &DeltaDiscoveryRequest) -> Result<(), 
     match &request.error_detail {
         Some(status) if status.code == 0 => {
             let (node, parts) = (&session.peer().node, &status.message);
-            tracing::warn!(%node, parts, "a client does not know a part of its configuration; hint: upgrade it");
+            tracing::warn!(
+                %node,
+                parts,
+                "a client does not recognize part of its configuration; hint: upgrade the client"
+            );
         }
         Some(error) => {
-            tracing::error!(node = %session.peer().node, refused = error.message, "a client refuses a resource");
+            tracing::error!(node = %session.peer().node, refused = error.message, "a client rejected a resource");
         }
         None => {}
     }

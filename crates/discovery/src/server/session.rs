@@ -25,11 +25,12 @@ const MAX_TYPE_URL: usize = 256;
 pub enum Violation {
     /// Subscriptions to types that no newer version can have: too many, or with too long a URL.
     #[error(
-        "more than {MAX_UNKNOWN_TYPES} unknown types are subscribed to, or one with more than {MAX_TYPE_URL} bytes"
+        "the client subscribed to more than {MAX_UNKNOWN_TYPES} unknown types, or to a type URL longer than \
+         {MAX_TYPE_URL} bytes"
     )]
     UnknownTypes,
     /// More names than a client may have.
-    #[error("more than {MAX_NAMES} names are subscribed to")]
+    #[error("the client subscribed to more than {MAX_NAMES} names")]
     TooManyNames,
 }
 
@@ -153,7 +154,11 @@ impl Session {
         if self.unknown_types.len() >= MAX_UNKNOWN_TYPES || type_url.len() > MAX_TYPE_URL {
             return Err(Violation::UnknownTypes);
         }
-        tracing::info!(node = %self.peer.node, type_url, "a client subscribes to an unknown type; hint: it is newer than this agent");
+        tracing::info!(
+            node = %self.peer.node,
+            type_url,
+            "a client subscribed to an unknown type; hint: the client is newer than this agent"
+        );
         self.unknown_types.insert(type_url.to_owned(), false);
         Ok(())
     }

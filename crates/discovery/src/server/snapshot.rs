@@ -91,7 +91,7 @@ pub enum AdmissionError {
     /// A system role without the system identity.
     #[error("{identity} may not be a {role}; hint: register the workload with the account isthmus-system/{role}")]
     Role {
-        /// Its TLS identity.
+        /// The client's TLS identity.
         identity: SpiffeId,
         /// The claimed role.
         role: &'static str,
@@ -99,7 +99,7 @@ pub enum AdmissionError {
     /// A sidecar that names a workload of another namespace.
     #[error("{identity} may not be the sidecar of {workload}: that workload is in another namespace")]
     Namespace {
-        /// Its TLS identity.
+        /// The client's TLS identity.
         identity: SpiffeId,
         /// The workload that it claims.
         workload: String,

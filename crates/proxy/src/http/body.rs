@@ -27,7 +27,7 @@ pub use replay::{REPLAY_MAX, Replay};
 #[derive(Debug, thiserror::Error)]
 pub enum BodyError {
     /// The peer of a hyper connection broke it off.
-    #[error("the peer broke the body off")]
+    #[error("the peer aborted the body")]
     Hyper(#[from] hyper::Error),
     /// The peer of an h2 stream broke it off.
     #[error("the peer reset the stream")]
@@ -38,7 +38,7 @@ pub enum BodyError {
     /// It is larger than a policy allows.
     #[error("the body exceeds the size limit")]
     TooLarge,
-    /// Its trailers are larger than a head may be.
+    /// The trailers exceed the size limit for headers.
     #[error("the trailers exceed 64 KiB; hint: send large values in the body")]
     TrailersTooLarge,
     /// It is not in the encoding that its head names.
@@ -129,7 +129,7 @@ pub struct BodyEnd {
 /// The three ways in which a body ends.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum BodyOutcome {
-    /// Everything passed.
+    /// The whole body was forwarded.
     Complete,
     /// The sender broke it off.
     Broken(String),

@@ -197,7 +197,7 @@ async fn send_body(mut stream: SendStream<Bytes>, mut body: Body, reset_delay: D
                 return;
             }
             Some(Err(error)) => {
-                tracing::debug!(error = chain(&error), "a body broke off");
+                tracing::debug!(error = chain(&error), "a body was aborted");
                 drop(body);
                 if !reset_delay.is_zero() {
                     Box::pin(tokio::time::sleep(reset_delay)).await;

@@ -31,7 +31,7 @@ pub fn text(status: StatusCode, message: &str) -> Response<Body> {
 
 /// The response to a request whose head is refused. The rest of an HTTP/1 connection is not read.
 pub fn for_refused_head(refusal: HeadRefusal, version: Version, grpc: bool) -> Response<Body> {
-    let mut response = build(refusal.status(), None, &format!("the request is refused: {refusal}"), grpc);
+    let mut response = build(refusal.status(), None, &format!("the request was rejected: {refusal}"), grpc);
     if response.status() == StatusCode::METHOD_NOT_ALLOWED {
         response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET, HEAD, POST, PUT, PATCH, DELETE, OPTIONS"));
     }

@@ -33,7 +33,7 @@ pub(crate) enum Switch {
 }
 
 impl Switch {
-    /// That of an admitted request, if it wants one.
+    /// The upgrade that an admitted request asks for, if any.
     pub(crate) fn of<B>(request: &Request<B>, any_success: bool) -> Option<Self> {
         if request.method() == Method::CONNECT {
             return Some(Self::Tunnel { any_success });
@@ -71,7 +71,7 @@ pub(crate) struct Upgrade {
     pub(crate) switch: Switch,
     /// The host that the server sees.
     pub(crate) authority: Authority,
-    /// Its record, finished when the upgraded connection ends.
+    /// The request's record, finished when the upgraded connection ends.
     pub(crate) record: OpenRecord,
     /// Kept as long as the connection.
     pub(crate) hold: Box<dyn Any + Send>,
@@ -128,7 +128,8 @@ pub(crate) async fn forward_upgrade(
 }
 
 fn refuse_tunnel(mut record: OpenRecord) -> Response<Body> {
-    let hint = "the response is not that of a proxy; hint: if it is one, name its port http-proxy";
+    let hint = "the response does not come from a forward proxy; hint: if the server is a forward proxy, name its port \
+         http-proxy";
     record.update(|record| record.error = Some(hint.into()));
     record.refuse_head(HeadRefusal::Connect, Version::HTTP_11, false)
 }
@@ -145,8 +146,11 @@ fn client_stream(request: &mut Request<Body>) -> ClientStream {
     let (http2, http1) = (ClientTunnel::detach(request), hyper::upgrade::on(request));
     Box::pin(async move {
         let stream: BoxedStream = match http2 {
-            Some(tunnel) => Box::new(tunnel.await.map_err(|_| "the client left before the WebSocket was open")?),
-            None => upgraded_stream(http1.await.map_err(|error| chain(&error))?).ok_or("the client has no stream")?,
+            Some(tunnel) => {
+                Box::new(tunnel.await.map_err(|_| "the client disconnected before the WebSocket was open")?)
+            }
+            None => upgraded_stream(http1.await.map_err(|error| chain(&error))?)
+                .ok_or("the upgraded client connection is not available")?,
         };
         Ok(stream)
     })

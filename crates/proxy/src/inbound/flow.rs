@@ -58,7 +58,7 @@ impl Engine {
             Protocol::Tcp | Protocol::TcpServerFirst => Box::pin(self.serve_opaque_connect(incoming, connection)).await,
             _ => match incoming.accept(Vec::new()) {
                 Ok(io) => self.serve_connection(Box::new(io), connection).await,
-                Err(error) => tracing::debug!(%error, "a peer went away before its flow was accepted"),
+                Err(error) => tracing::debug!(%error, "a peer disconnected before its flow was accepted"),
             },
         }
     }
@@ -75,7 +75,7 @@ impl Engine {
         match self.dial(&connection.admitted).await {
             Ok(app) => match incoming.accept(Vec::new()) {
                 Ok(io) => self.relay(Box::new(io), Box::new(app), connection, permit).await,
-                Err(error) => tracing::debug!(%error, "a peer went away before its flow was accepted"),
+                Err(error) => tracing::debug!(%error, "a peer disconnected before its flow was accepted"),
             },
             Err(error) => {
                 refuse_connect(incoming, Denial::EndpointUnreachable);

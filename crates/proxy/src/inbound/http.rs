@@ -62,7 +62,7 @@ impl Engine {
             };
         let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
             return Box::pin(ready(
-                record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request names no port")),
+                record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request does not specify a port")),
             ));
         };
         let (decision, admitted) = caller.port.get(&view, &port, || {

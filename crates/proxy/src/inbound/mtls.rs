@@ -59,7 +59,7 @@ impl Engine {
                     Some((stream, peer, datagrams))
                 }
                 Err(error) => {
-                    tracing::info!(peer = %source, error = chain(&error), "a peer was refused");
+                    tracing::info!(peer = %source, error = chain(&error), "rejected a peer connection");
                     telemetry::record_shed_connection(limits.listener, "handshake");
                     None
                 }
@@ -102,7 +102,7 @@ impl Engine {
             never = when_woken(terminating) => never,
             result = serve.as_mut() => result,
             reason = when_woken(self.config.credentials.wait_for_expiry(&peer)) => {
-                tracing::info!(peer = %peer.id, ?reason, "a connection must end");
+                tracing::info!(peer = %peer.id, ?reason, "closing a peer connection");
                 // GOAWAY, a grace period for requests in flight, then close.
                 drain.cancel();
                 tokio::time::timeout(reason.grace_period(END_GRACE), serve).await.unwrap_or(Ok(()))

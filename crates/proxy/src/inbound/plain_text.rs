@@ -30,9 +30,9 @@ struct Seen {
 /// The answer of `/debug/plain-text`.
 #[derive(Debug, Serialize)]
 pub struct PlainTextReport {
-    /// For how long the sidecar has been looking.
+    /// How long the sidecar has been recording plain-text clients, in seconds.
     pub observed_seconds: u64,
-    /// At most 1,024.
+    /// The recorded clients; at most 1,024.
     pub clients: Vec<PlainTextClient>,
 }
 
@@ -43,7 +43,7 @@ pub struct PlainTextClient {
     pub address: IpAddr,
     /// The workload's port.
     pub port: u16,
-    /// Its connections that are open now.
+    /// Number of this client's connections that are open now.
     pub open: u64,
     /// All that were accepted.
     pub connections: u64,

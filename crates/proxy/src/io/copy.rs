@@ -161,7 +161,7 @@ impl BidirectionalCopy {
 
     fn time_out(&mut self) -> Option<io::Error> {
         self.closed_by = Some(Side::Us);
-        Some(io::Error::new(io::ErrorKind::TimedOut, "no byte moved for the idle time"))
+        Some(io::Error::new(io::ErrorKind::TimedOut, "idle timeout: no data was transferred"))
     }
 
     fn outcome(self, error: Option<io::Error>) -> CopyOutcome {

@@ -101,11 +101,14 @@ pub async fn sniff<T: AsyncRead + Unpin>(io: &mut T, detection_timeout: Duration
             false => PROTOCOL_DETECTION_TIMEOUT,
         };
         if first.len() - line.len() > EMPTY_LINES_MAX {
-            return Err(io::Error::new(io::ErrorKind::InvalidData, "nothing but empty lines"));
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "the client sent only empty lines"));
         }
         match tokio::time::timeout(timeout, io.read_buf(&mut first)).await {
             Err(_) if like_http => {
-                return Err(io::Error::new(io::ErrorKind::TimedOut, "the client stopped within a request's method"));
+                return Err(io::Error::new(
+                    io::ErrorKind::TimedOut,
+                    "the client stopped sending in the middle of the request method",
+                ));
             }
             Err(_) => {
                 return Ok(SniffResult { protocol: DetectedProtocol::Opaque, first: first.freeze(), closed: false });
@@ -185,7 +188,7 @@ impl<T: AsyncRead + Unpin> AsyncRead for Rewind<T> {
 delegate_async_write!(Rewind);
 
 impl Rewind<BoxedStream> {
-    /// As [`Rewind::new`], for those that take any stream.
+    /// Like [`Rewind::new`], for callers that take a boxed stream.
     pub(crate) fn boxed(first: Bytes, inner: BoxedStream) -> BoxedStream {
         Box::new(Self::new(first, inner))
     }

@@ -200,7 +200,7 @@ fn admit_source(
 ) -> Option<SourceConnectionPermit> {
     let permit = sources.try_acquire(peer, limits.max_connections_per_source);
     if permit.is_none() {
-        tracing::debug!(%peer, "too many connections of one address");
+        tracing::debug!(%peer, "too many connections from one address");
         telemetry::record_shed_connection(limits.listener, "per-source");
     }
     permit
@@ -217,7 +217,7 @@ where
     // Connections inherit it. They may be quiet for long, and those of clients that vanished must not use up the limits.
     let probes = socket2::TcpKeepalive::new().with_time(KEEP_ALIVE_AFTER);
     if let Err(error) = socket2::SockRef::from(&listener).set_tcp_keepalive(&probes) {
-        tracing::warn!(%error, "a listener has no TCP keep-alive");
+        tracing::warn!(%error, "cannot enable TCP keep-alive on a listener");
     }
     loop {
         let next = async {
@@ -237,7 +237,7 @@ where
             accepted = next => match accepted {
                 Ok(Some(accepted)) => {
                     if let Err(error) = life.spawn_connection(|| accepted.register_here().map(&handle)) {
-                        tracing::warn!(%error, "a worker cannot take a connection");
+                        tracing::warn!(%error, "cannot hand a connection to a worker thread");
                     }
                 }
                 Ok(None) => {}

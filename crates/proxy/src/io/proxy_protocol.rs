@@ -60,7 +60,7 @@ pub async fn read(io: &mut (impl AsyncRead + Unpin)) -> Result<(Option<ReportedA
 }
 
 struct Parsed {
-    /// Of the header, in bytes.
+    /// Length of the header in bytes.
     length: usize,
     addresses: Option<ReportedAddresses>,
 }

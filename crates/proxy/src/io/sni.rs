@@ -26,7 +26,7 @@ pub enum SniResult {
     NoServerName,
     /// The beginning of a ClientHello: more bytes are needed.
     Partial,
-    /// Something else.
+    /// The bytes are not a TLS handshake.
     NotTls,
 }
 

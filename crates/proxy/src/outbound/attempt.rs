@@ -35,9 +35,9 @@ pub(super) struct Attempts<'a> {
     began: Instant,
     /// Deadline of the wait for a healthy upstream, once it has begun.
     upstream_wait_deadline: Option<Instant>,
-    /// All attempts.
+    /// Number of attempts made.
     pub(super) made: u32,
-    /// Those that count against the retry policy ([`mesh::request::counts_as_attempt`]).
+    /// Number of attempts that count against the retry policy ([`mesh::request::counts_as_attempt`]).
     counted: u32,
 }
 
@@ -338,7 +338,7 @@ fn targets(decision: &RouteDecision) -> impl Iterator<Item = &Target> {
 /// The error of a decision that has no target, or none that is healthy.
 pub(super) fn refusal_error(decision: &RouteDecision) -> UpstreamError {
     let why: Vec<String> = decision.reasons.iter().map(ToString::to_string).collect();
-    let message = format!("nothing can serve this: {}", why.join("; "));
+    let message = format!("no destination is available: {}", why.join("; "));
     let refused = decision.outcome == RouteOutcome::Refuse;
     if refused && decision.reasons.contains(&mesh::model::Reason::NotInMesh) {
         return UpstreamError::black_hole(message);

@@ -25,7 +25,7 @@ use crate::udp::side_channel::DatagramChannel;
 
 /// An open connection to a server, over which nothing but [`EarlyData`] was sent yet.
 pub(super) struct Connected {
-    /// Of a UDP flow it has datagrams as capsules.
+    /// The upstream stream. For a UDP flow it carries datagrams as capsules.
     pub(super) upstream: BoxedStream,
     /// The side channel of a UDP flow to another cluster.
     pub(super) datagrams: Option<Box<DatagramChannel>>,

@@ -85,7 +85,7 @@ impl ExplainRequest {
 pub struct EndpointRow {
     /// The service, with its subset and port: `default/reviews v1 9080`.
     pub service: String,
-    /// Its address, or cluster and group.
+    /// The endpoint's address, or its cluster and group.
     pub endpoint: String,
     /// Requests and connections in flight.
     pub active: u32,
@@ -105,7 +105,7 @@ pub struct OriginalDestination {
     pub host: String,
     /// The port.
     pub port: u16,
-    /// The workload.
+    /// The address of the client workload.
     pub source: Option<SocketAddr>,
     /// The kernel redirected the connection, and the application does not know the proxy: a request goes to the host that it
     /// names, if the mesh knows it, as with Istio's listeners for HTTP.

@@ -28,7 +28,8 @@ impl DebugRequest {
     /// Reads `host`, `port`, `method`, `path`, `headers` (one `name: value` a line), `sni`, `transport` (`udp`, else TCP),
     /// `peer` and `claims` (a JSON object). The path is normalised as that of a request would be.
     pub fn from_query(query: &Query, paths: PathNormalization) -> Result<Self, String> {
-        let port = query.get("port").and_then(|port| port.parse().ok()).ok_or("port is needed, as a number")?;
+        let port =
+            query.get("port").and_then(|port| port.parse().ok()).ok_or("port is required and must be a number")?;
         let peer = query.get("peer").filter(|peer| !peer.is_empty()).map(str::parse::<SpiffeId>).transpose();
         let claims = query.get("claims").map(serde_json::from_str).transpose();
         let request = ExplainRequest {
@@ -70,7 +71,9 @@ pub fn describe_route(debug_request: &DebugRequest, decision: &RouteDecision, ht
 
 /// What a sidecar would decide: the transport it requires, the verdict of the policies, the limits that apply.
 pub fn describe_authorization(view: &View, debug_request: &DebugRequest, scope: PortScope) -> Value {
-    let Some(workload) = view.workload.as_deref() else { return error_response("there is no view yet", "") };
+    let Some(workload) = view.workload.as_deref() else {
+        return error_response("the proxy has not received its configuration yet", "");
+    };
     let (peer, port) = (debug_request.peer.as_ref(), debug_request.request.port);
     let inbound_peer = peer.map_or(InboundPeer::Plain, InboundPeer::Mutual);
     let transport = match debug_request.udp {
@@ -154,9 +157,10 @@ fn path(query: &Query, paths: PathNormalization) -> Result<String, String> {
 fn headers(query: &Query) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
     for line in query.get("headers").unwrap_or_default().lines().filter(|line| !line.trim().is_empty()) {
-        let (name, value) = line.split_once(':').ok_or_else(|| format!("{line:?} is not `name: value`"))?;
-        let name: HeaderName = name.trim().parse().map_err(|_| format!("{name:?} is no header name"))?;
-        let value: HeaderValue = value.trim().parse().map_err(|_| format!("{value:?} is no header value"))?;
+        let (name, value) =
+            line.split_once(':').ok_or_else(|| format!("invalid header {line:?}: expected `name: value`"))?;
+        let name: HeaderName = name.trim().parse().map_err(|_| format!("invalid header name {name:?}"))?;
+        let value: HeaderValue = value.trim().parse().map_err(|_| format!("invalid header value {value:?}"))?;
         headers.append(name, value);
     }
     Ok(headers)

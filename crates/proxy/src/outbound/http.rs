@@ -188,7 +188,7 @@ impl Outbound {
             Err(ForwardError { error, attempts, why }) => {
                 record.update(|record| {
                     record.attempts = attempts;
-                    record.error = why.map(|why| format!("{error}; not repeated: {why}"));
+                    record.error = why.map(|why| format!("{error}; not retried: {why}"));
                 });
                 error_reply(&error, record, ingress, reply::is_grpc(&head.headers))
             }
@@ -241,7 +241,7 @@ impl Outbound {
 fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord) -> Response<Body> {
     let ForwardedResponse { flag, attempts, why, exchange: Exchange { server, .. }, .. } = &answered;
     let (flag, attempts, server) = (*flag, *attempts, server.clone());
-    let error = why.map(|why| format!("the server is not available; not repeated: {why}"));
+    let error = why.map(|why| format!("the server is not available; not retried: {why}"));
     let deferred_outcome = answered.deferred_outcome.take();
     let (response, hold) = answered.into_parts();
     let (mut head, body) = response.into_parts();

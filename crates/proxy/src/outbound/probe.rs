@@ -18,7 +18,7 @@ use crate::io::stream::BoxFuture;
 use crate::policy::open_flow::never_denied;
 
 impl Outbound {
-    /// Whether a host is that of a probe.
+    /// Whether a host is the target of a probe.
     pub fn is_probe(&self, host: &str) -> bool {
         self.0.host(&self.0.view(), host).probed().is_some()
     }

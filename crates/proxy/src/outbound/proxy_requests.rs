@@ -61,7 +61,7 @@ impl Outbound {
         port: u16,
     ) -> Result<Response<Body>, UpstreamError> {
         let authority = headers::authority(&request)
-            .ok_or_else(|| UpstreamError::connect("a request of the proxy names no host"))?;
+            .ok_or_else(|| UpstreamError::connect("a request sent by the proxy itself has no host"))?;
         let (head, body) = request.into_parts();
         let query = RouteQuery {
             host: destination.host.clone(),
@@ -114,7 +114,7 @@ impl Outbound {
     async fn fetch_untimed(&self, url: &str) -> Result<Bytes, UpstreamError> {
         let uri: Uri = url.parse().map_err(|_| UpstreamError::connect(format!("{url} is not a URL")))?;
         let (Some(scheme), Some(authority)) = (uri.scheme_str(), uri.authority()) else {
-            return Err(UpstreamError::connect(format!("{url} names no host")));
+            return Err(UpstreamError::connect(format!("{url} has no host")));
         };
         let port = authority.port_u16().unwrap_or(if scheme == "https" { 443 } else { 80 });
         let request = Request::get(uri.clone())
@@ -190,8 +190,9 @@ impl Outbound {
 async fn collect(mut body: Body, url: &str) -> Result<Bytes, UpstreamError> {
     let mut document = BytesMut::new();
     while let Some(frame) = body.frame().await {
-        let frame =
-            frame.map_err(|error| UpstreamError::connect(format!("{url} broke off: {}", body::chain(&error))))?;
+        let frame = frame.map_err(|error| {
+            UpstreamError::connect(format!("the response from {url} was interrupted: {}", body::chain(&error)))
+        })?;
         if let Some(data) = frame.data_ref() {
             if document.len() + data.len() > FETCH_MAX {
                 return Err(UpstreamError::connect(format!("{url} is longer than {FETCH_MAX} bytes")));

@@ -140,7 +140,7 @@ impl Engine {
         };
         record.attempts = attempts;
         self.relay(io, (connected, of_server), record, &decision, denied).await;
-        // Until here the target counted as busy.
+        // The target counted as busy until this point.
         drop((chosen, permit));
     }
 
@@ -178,7 +178,7 @@ impl Engine {
             }
             None => {
                 record.closed_by = ClosedBy::Us;
-                record.error = Some("the connection was open for as long as its policy allows".to_owned());
+                record.error = Some("the connection reached the maximum duration that its policy allows".to_owned());
             }
         }
         self.config.recorder.connection_closed(record);

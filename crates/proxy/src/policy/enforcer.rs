@@ -85,7 +85,7 @@ pub struct Admission {
 pub struct Refusal {
     /// The response to the client, headers complete.
     pub response: Response<Body>,
-    /// Why.
+    /// The reason for the denial.
     pub denial: Denial,
     /// The response flag of the access log.
     pub flag: &'static str,
@@ -125,7 +125,7 @@ pub struct ConnectionAdmission {
 /// A connection that is refused.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConnectionRefusal {
-    /// Why.
+    /// The reason for the denial.
     pub denial: Denial,
     /// The response flag of the access log.
     pub flag: &'static str,

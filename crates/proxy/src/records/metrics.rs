@@ -37,33 +37,33 @@ const SIZE_BUCKETS: [f64; 8] = [256.0, 1024.0, 4096.0, 16384.0, 131_072.0, 1_048
 struct ConnectionLabels {
     /// `source`: the client's proxy. `destination`: the server's proxy.
     reporter: &'static str,
-    /// The client's workload: the name of its pod without what a controller added.
+    /// The client's workload: the pod name without the suffix that its controller added.
     source_workload: String,
-    /// Its namespace.
+    /// Namespace of the client's workload.
     source_workload_namespace: String,
-    /// SPIFFE id that the client authenticated with.
+    /// SPIFFE ID that the client authenticated with.
     source_principal: String,
-    /// Label `app` of the client.
+    /// The client's `app` label.
     source_app: String,
-    /// Label `version` of the client.
+    /// The client's `version` label.
     source_version: String,
     /// Cluster of the client.
     source_cluster: String,
-    /// Canonical service of the client: label `service.istio.io/canonical-name`, `app.kubernetes.io/name` or `app`, else the
-    /// workload.
+    /// Canonical service of the client: the label `service.istio.io/canonical-name`, `app.kubernetes.io/name` or `app`,
+    /// or else the workload name.
     source_canonical_service: String,
-    /// Canonical revision of the client: label `service.istio.io/canonical-revision`, `app.kubernetes.io/version` or
-    /// `version`, else `latest`.
+    /// Canonical revision of the client: the label `service.istio.io/canonical-revision`, `app.kubernetes.io/version`
+    /// or `version`, or else `latest`.
     source_canonical_revision: String,
     /// The server's workload.
     destination_workload: String,
-    /// Its namespace.
+    /// Namespace of the server's workload.
     destination_workload_namespace: String,
-    /// SPIFFE id that the server authenticated with.
+    /// SPIFFE ID that the server authenticated with.
     destination_principal: String,
-    /// Label `app` of the server.
+    /// The server's `app` label.
     destination_app: String,
-    /// Label `version` of the server.
+    /// The server's `version` label.
     destination_version: String,
     /// Cluster of the server.
     destination_cluster: String,
@@ -80,7 +80,7 @@ struct ConnectionLabels {
     destination_service_namespace: String,
     /// `http`, `grpc`, `tcp` or `udp`.
     request_protocol: &'static str,
-    /// The [flags](access-log.md#response-flags) of the access log.
+    /// The [response flags](../troubleshooting/response-flags.md), as in the access log.
     response_flags: &'static str,
     /// `mutual_tls`; `none`: plain text; `unknown`: plain text, reported by the client's proxy.
     connection_security_policy: &'static str,
@@ -102,7 +102,7 @@ struct DatagramLabels {
     reporter: &'static str,
     /// `to_server` or `to_client`.
     direction: &'static str,
-    /// `carried`: forwarded. `dropped`: too many waited.
+    /// `carried`: forwarded. `dropped`: the queue was full.
     result: &'static str,
 }
 
@@ -139,7 +139,7 @@ pub struct Metrics {
     message_series: Arc<SeriesCache<[Counter; 2]>>,
 }
 
-/// What one request adds to.
+/// The time series that one request updates.
 struct RequestSeries {
     requests: Counter,
     duration: Histogram,
@@ -174,16 +174,16 @@ impl Default for Metrics {
 impl Metrics {
     /// Adds the metrics to what the process exposes. Counters get their `_total` from the encoder.
     pub fn register(&self, registry: &telemetry::Registry) {
-        registry.register("istio_requests", "HTTP and gRPC requests that have ended", self.requests.clone());
+        registry.register("istio_requests", "Completed HTTP and gRPC requests", self.requests.clone());
         registry.register(
             "istio_request_duration_milliseconds",
             "Duration of requests, from the first byte to the last",
             self.duration.clone(),
         );
-        registry.register("istio_request_bytes", "Bytes of request bodies", self.request_bytes.clone());
-        registry.register("istio_response_bytes", "Bytes of response bodies", self.response_bytes.clone());
-        registry.register("istio_request_messages", "gRPC messages of clients", self.request_messages.clone());
-        registry.register("istio_response_messages", "gRPC messages of servers", self.response_messages.clone());
+        registry.register("istio_request_bytes", "Size of request bodies in bytes", self.request_bytes.clone());
+        registry.register("istio_response_bytes", "Size of response bodies in bytes", self.response_bytes.clone());
+        registry.register("istio_request_messages", "gRPC messages sent by clients", self.request_messages.clone());
+        registry.register("istio_response_messages", "gRPC messages sent by servers", self.response_messages.clone());
         registry.register(
             "istio_tcp_sent_bytes",
             "Bytes sent to clients on TCP connections and UDP flows",
@@ -196,8 +196,8 @@ impl Metrics {
         );
         registry.register("istio_tcp_connections_opened", "TCP connections and UDP flows opened", self.opened.clone());
         registry.register("istio_tcp_connections_closed", "TCP connections and UDP flows closed", self.closed.clone());
-        registry.register("isthmus_udp_datagrams", "UDP datagrams of flows", self.datagrams.clone());
-        let build: Family<BuildLabels, Gauge> = registry.make("istio_build", "1 for each proxy");
+        registry.register("isthmus_udp_datagrams", "Datagrams of UDP flows", self.datagrams.clone());
+        let build: Family<BuildLabels, Gauge> = registry.make("istio_build", "Always 1; one series for each proxy");
         build.get_or_create(&BuildLabels { component: "proxy", tag: env!("CARGO_PKG_VERSION") }).set(1);
         self.policy.register(registry);
     }

@@ -51,7 +51,9 @@ impl MaterialLoader {
     /// The current certificates and keys, none for [`TlsMaterial::System`]. The name is for error messages.
     pub(crate) fn load(&self, material: &TlsMaterial, view: &View) -> Result<Arc<Secret>, MaterialError> {
         match material {
-            TlsMaterial::System => Ok(Arc::new(Secret { name: "the system's roots".to_owned(), ..Secret::default() })),
+            TlsMaterial::System => {
+                Ok(Arc::new(Secret { name: "the system root certificates".to_owned(), ..Secret::default() }))
+            }
             TlsMaterial::Secret(name) => secret(name, view),
             TlsMaterial::Files { certificate, private_key, ca, crl } => {
                 let paths = [certificate, private_key, ca, crl];
@@ -89,7 +91,7 @@ impl MaterialLoader {
 /// A Secret of the view; its roots may be in a Secret of their own.
 fn secret(name: &str, view: &View) -> Result<Arc<Secret>, MaterialError> {
     let Some(secret) = view.secrets.get(name) else {
-        return Err(MaterialError::new(format!("secret {name}"), "it is not there, or may not be used here"));
+        return Err(MaterialError::new(format!("secret {name}"), "not found, or this proxy is not allowed to use it"));
     };
     let mut secret = Secret::clone(secret);
     if secret.ca.is_empty()

@@ -54,7 +54,7 @@ impl TlsOriginator {
     ) -> Result<TlsStream<TcpStream>, UpstreamError> {
         let name = tls.sni.as_deref().unwrap_or(host).trim_start_matches('[').trim_end_matches(']');
         let server = ServerName::try_from(name.to_owned())
-            .map_err(|_| UpstreamError::connect(format!("TLS with {host}: {name:?} is no name of a server")))?;
+            .map_err(|_| UpstreamError::connect(format!("TLS with {host}: invalid server name {name:?}")))?;
         let config = self
             .config(tls, view, alpn)
             .map_err(|error| UpstreamError::connect(format!("TLS with {host}: {error}")))?;

@@ -38,7 +38,7 @@ struct CachedConfig {
 }
 
 impl ServerConfigs {
-    /// The credentials are those of the mesh, for [`ServerTlsMode::IstioMutual`].
+    /// `credentials` are the mesh credentials, used for [`ServerTlsMode::IstioMutual`].
     pub fn new(credentials: Credentials) -> Self {
         let (materials, configs) = (MaterialLoader::default(), Mutex::default());
         Self(Arc::new(ServerConfigCache { credentials, materials, configs }))
@@ -82,7 +82,7 @@ impl ServerConfigs {
                 return config.map_err(|error| refused(error.to_string()));
             }
             ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => {
-                return Err(refused("TLS does not end here".to_owned()));
+                return Err(refused("a passthrough server does not terminate TLS".to_owned()));
             }
             ServerTlsMode::Simple | ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual => {}
         }

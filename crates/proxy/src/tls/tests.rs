@@ -369,7 +369,7 @@ fn broken_material_is_named() {
         Secret { name: "ns/no-roots".to_owned(), ca: Vec::new(), ..good },
     ]);
     let cases = [
-        ("ns/missing", ServerTlsMode::Simple, "not there"),
+        ("ns/missing", ServerTlsMode::Simple, "not found"),
         ("ns/empty", ServerTlsMode::Simple, "tls.crt"),
         ("ns/mixed", ServerTlsMode::Simple, "does not belong"),
         ("ns/no-roots", ServerTlsMode::Mutual, "ca.crt"),

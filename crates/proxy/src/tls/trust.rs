@@ -15,11 +15,11 @@ use super::material::MaterialError;
 static SYSTEM_ROOTS: LazyLock<Arc<RootCertStore>> = LazyLock::new(|| {
     let found = rustls_native_certs::load_native_certs();
     for error in &found.errors {
-        tracing::warn!(%error, "some of the system's roots cannot be read");
+        tracing::warn!(%error, "cannot read some of the system root certificates");
     }
     let mut roots = RootCertStore::empty();
     let (taken, _) = roots.add_parsable_certificates(found.certs);
-    tracing::debug!(taken, "the system's roots were read");
+    tracing::debug!(taken, "loaded the system root certificates");
     Arc::new(roots)
 });
 
@@ -44,11 +44,11 @@ impl TrustStore {
     /// The roots of the Secret.
     pub(super) fn from_secret(material: &Secret) -> Result<Self, MaterialError> {
         let certificates = certificates(&material.ca)
-            .ok_or_else(|| MaterialError::new(&material.name, "it has no roots in PEM (ca.crt)"))?;
+            .ok_or_else(|| MaterialError::new(&material.name, "no PEM root certificates found (ca.crt)"))?;
         let mut roots = RootCertStore::empty();
         for certificate in &certificates {
             let added = roots.add(certificate.clone());
-            added.map_err(|error| MaterialError::new(&material.name, format!("a root is not usable: {error}")))?;
+            added.map_err(|error| MaterialError::new(&material.name, format!("invalid root certificate: {error}")))?;
         }
         Ok(Self { roots: Arc::new(roots), certificates, crls: revocations(material)? })
     }
@@ -58,7 +58,7 @@ fn revocations(material: &Secret) -> Result<Vec<CertificateRevocationListDer<'st
     let lists = CertificateRevocationListDer::pem_slice_iter(&material.crl).collect::<Result<Vec<_>, _>>();
     match lists {
         Ok(lists) if material.crl.is_empty() || !lists.is_empty() => Ok(lists),
-        _ => Err(MaterialError::new(&material.name, "its revocation list is not PEM (ca.crl)")),
+        _ => Err(MaterialError::new(&material.name, "the revocation list is not valid PEM (ca.crl)")),
     }
 }
 

@@ -44,7 +44,7 @@ pub async fn serve<P: PeerHandler>(
         let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;
         let accepted = renewal::accept_tls(credentials, config, ReadAhead::new(stream), limits.handshake_timeout).await;
         let refused = |error: &identity::TlsError| {
-            tracing::info!(error = chain(error), "a peer was refused");
+            tracing::info!(error = chain(error), "rejected a peer connection");
             telemetry::record_shed_connection(limits.listener, "handshake");
         };
         accepted.inspect_err(refused).ok()
@@ -57,7 +57,7 @@ pub async fn serve<P: PeerHandler>(
     tokio::select! {
         () = serving.as_mut() => {}
         reason = credentials.wait_for_expiry(&peer) => {
-            tracing::info!(peer = %peer.id, ?reason, "a connection must end");
+            tracing::info!(peer = %peer.id, ?reason, "closing a peer connection");
             // GOAWAY, a grace period for requests in flight, then close.
             drain.cancel();
             let _ = tokio::time::timeout(reason.grace_period(END_GRACE), serving).await;

@@ -22,14 +22,14 @@ pub enum DecodeError {
     /// The message is longer than [`api::TUNNEL_HEADER_MAX`].
     #[error("a tunnel message of {length} bytes is longer than the {} allowed", api::TUNNEL_HEADER_MAX)]
     TooLong {
-        /// Its claimed or actual length in bytes.
+        /// The message's claimed or actual length in bytes.
         length: usize,
     },
     /// The header value is not base64.
     #[error("the header value is not base64 without padding")]
     Base64,
     /// The bytes are not the protobuf message.
-    #[error("the bytes are not the message that they should be")]
+    #[error("cannot decode the tunnel message")]
     Protobuf(#[from] prost::DecodeError),
     /// The stream failed or ended before the message did.
     #[error("the stream ended before the message did")]
@@ -40,7 +40,7 @@ pub enum DecodeError {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 #[error("a tunnel message of {length} bytes is longer than the {} allowed", api::TUNNEL_HEADER_MAX)]
 pub struct TooLong {
-    /// Its length in bytes.
+    /// The message's length in bytes.
     pub length: usize,
 }
 

@@ -24,7 +24,7 @@ const CONTEXT_MAX: u64 = 8;
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum CapsuleError {
     /// A datagram that is too long for UDP, or another capsule that is too long to keep.
-    #[error("a capsule of {0} bytes is longer than a datagram of UDP can be")]
+    #[error("a capsule of {0} bytes exceeds the maximum size of a UDP datagram")]
     TooLong(u64),
     /// A datagram without a context id.
     #[error("a datagram capsule has no context id")]
@@ -46,9 +46,9 @@ pub fn put_datagram(payload: &[u8], into: &mut BytesMut) -> bool {
 /// A capsule as it is on the stream.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Capsule {
-    /// Its type.
+    /// The capsule type.
     pub kind: u64,
-    /// Its value.
+    /// The capsule payload.
     pub value: Bytes,
 }
 
@@ -102,7 +102,7 @@ impl CapsuleDecoder {
                 None => return Err(CapsuleError::NoContext),
                 Some(0) if value.len() > PAYLOAD_MAX => return Err(too_long),
                 Some(0) => return Ok(Some(value)),
-                // Of another context: ignored.
+                // Ignore datagrams with another context ID.
                 Some(_) => {}
             }
         }

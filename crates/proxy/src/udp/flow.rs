@@ -55,7 +55,7 @@ impl DatagramCounters {
         self.sent[0].load(Ordering::Relaxed)
     }
 
-    /// Their bytes.
+    /// Total bytes of the datagrams sent.
     pub fn sent_bytes(&self) -> u64 {
         self.sent[1].load(Ordering::Relaxed)
     }
@@ -65,7 +65,7 @@ impl DatagramCounters {
         self.received[0].load(Ordering::Relaxed)
     }
 
-    /// Their bytes.
+    /// Total bytes of the datagrams received.
     pub fn received_bytes(&self) -> u64 {
         self.received[1].load(Ordering::Relaxed)
     }
@@ -88,9 +88,9 @@ impl DatagramCounters {
 /// Who ended a flow.
 #[derive(Debug)]
 pub enum FlowEnd {
-    /// The local end.
+    /// The local end closed the flow or failed.
     Local(Option<io::Error>),
-    /// The stream.
+    /// The stream closed or failed.
     Stream(Option<io::Error>),
     /// Nobody: no datagram moved for the idle time.
     Idle,
@@ -191,7 +191,7 @@ async fn send_protected(
             Err(error) => return FlowEnd::Local(Some(error)),
         };
         let Some(sealed) = sealer.seal(&payload) else {
-            return FlowEnd::Stream(Some(io::Error::other("the key has protected as much as it may")));
+            return FlowEnd::Stream(Some(io::Error::other("the datagram key has reached its usage limit")));
         };
         outgoing.put(sealed);
         DatagramCounters::add(&counts.sent, payload.len());

@@ -74,7 +74,7 @@ pub(crate) fn split_side_channel<S: AsyncRead + AsyncWrite + Send + 'static>(
     let raw = RawDatagramChannel { outgoing: Arc::clone(&outgoing), incoming: Arc::clone(&incoming) };
     tokio::spawn(async move {
         if let Err(error) = relay_capsules(io, remote, &outgoing, &incoming).await {
-            tracing::debug!(%error, "a stream with datagrams broke");
+            tracing::debug!(%error, "a datagram stream failed");
         }
         outgoing.close();
         incoming.close();
@@ -150,7 +150,7 @@ async fn read_capsules(
             match kind {
                 TLS => tls.write_all(&value).await?,
                 DATAGRAM => _ = incoming.put(value),
-                // Of a later version: ignored.
+                // Ignore types that a later version added.
                 _ => {}
             }
         }

@@ -10,7 +10,7 @@ pub(super) enum Phase {
     Startup {
         /// The last rate that was a quarter more than the one before.
         best: f64,
-        /// Rounds since.
+        /// Number of rounds since `best` last grew.
         flat: u32,
     },
     /// The queue drains.

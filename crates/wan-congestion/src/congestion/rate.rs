@@ -145,7 +145,7 @@ impl AckAggregation {
         self.most.next_cycle();
     }
 
-    /// Bytes.
+    /// The current maximum, in bytes.
     pub(super) fn most(&self) -> f64 {
         self.most.get()
     }

@@ -37,7 +37,7 @@ impl RttEstimator {
         self.min_rtt.map_or(Duration::ZERO, |(min_rtt, _)| min_rtt)
     }
 
-    /// With the queue of others.
+    /// The RTT including the queueing delay that other flows cause.
     pub(super) fn base_rtt(&self) -> Duration {
         self.base_rtt
     }

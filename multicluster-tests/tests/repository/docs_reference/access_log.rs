@@ -10,40 +10,54 @@ use crate::docs_reference::source::{doc, items, name_of, serde_options, structs,
 const INTRODUCTION: &str = "\
 # Access log
 
-Sidecars and gateways write one JSON object a line to standard output when a request, a connection or a UDP flow has ended. The log is always on.
-Other messages go to standard error. In a fleet both are in `logs/` of the fleet's directory, and `hubctl fleet logs east/web` prints
-them.
+Sidecars and gateways write one JSON object per line to standard output when a request, connection or UDP flow ends. The
+access log is always enabled. All other log messages go to standard error.
 
-Lines are written together, about every 10 ms. If 2 MiB of them wait for the reader of standard output, further ones are dropped rather than
-requests delayed; `isthmus_access_log_dropped_total` counts them, and lines of more than 16 KiB.
+In a fleet, both streams are stored under `logs/` in the fleet's directory. To print them, pass a process name from
+`hubctl fleet status`, for example `hubctl fleet logs east/web-1/sidecar`.
+
+Lines are written in batches, about every 10 ms. If standard output is read too slowly and 2 MiB of lines are waiting,
+the proxy drops new lines instead of delaying requests. It also drops lines longer than 16 KiB. The metric
+`isthmus_access_log_dropped_total` counts both cases.
 
 ## Istio's keys
 
-With `isthmus: {accessLogKeys: istio}` in [MeshConfig](coming-from-istio.md#meshconfig), sidecars and ingress and egress gateways write the keys of
-Istio's `accessLogEncoding: JSON` in place of those below, without a restart. `path` has no query, `route_name` is `route`, and
-`upstream_transport_failure_reason` is `error`. These are always null: `connection_termination_details`, `downstream_local_address`,
-`requested_server_name`, `upstream_local_address`, `upstream_service_time`.
+Set `isthmus: {accessLogKeys: istio}` in [MeshConfig](../migrate/differences.md#meshconfig) to make sidecars, ingress
+gateways and egress gateways write the keys of Istio's `accessLogEncoding: JSON` instead of the fields below. The change
+needs no restart. In this format:
+
+- `path` does not include the query string.
+- `route_name` has the value of `route`, and `upstream_transport_failure_reason` has the value of `error`.
+- `connection_termination_details`, `downstream_local_address`, `requested_server_name`, `upstream_local_address` and
+  `upstream_service_time` are always null.
 
 ";
 const REQUESTS: &str = "\
 ## Requests and connections
 
-Written by sidecars, by ingress and egress gateways, and by east-west gateways for [unmeshed workloads](unmeshed.md). A request between two sidecars has
-a line at each. The duration of a request includes the time for policies, such as external authorization, and a request whose client leaves during
-that time is logged with the flag `DC`. *Optional* fields are left out if they are empty or do not apply.
+Sidecars, ingress gateways and egress gateways write these fields. East-west gateways also write them for
+[unmeshed workloads](../concepts/unmeshed.md). A request between two sidecars is logged by both.
+
+The duration of a request includes the time spent on policies, such as external authorization. If the client disconnects
+during that time, the request is logged with the flag `DC`. Fields marked *optional* are omitted when they are empty or
+do not apply.
 
 ";
 const FLOWS: &str = "\
 ## Flows between clusters
 
-Written by both east-west gateways of a flow. They forward mutual TLS that they cannot read, so there are no fields of requests.
+Both east-west gateways of a flow write these fields. The gateways forward mutual TLS traffic that they cannot decrypt,
+so there are no request fields.
 
 ";
 const FLAGS: &str = "\
 ## Response flags
 
-`flags` has Envoy's response flags. An injected delay is combined with the flag of the response, such as `DI,FI` or `UT,DI`. `response_code_details` says
-more, for example [why a request was invalid](hygiene.md#requests-that-are-refused).
+The `flags` field contains Envoy's response flags. For causes and fixes, see
+[Troubleshooting by response flag](../troubleshooting/response-flags.md).
+
+An injected delay is combined with the flag of the response, as in `DI,FI` or `UT,DI`. The `response_code_details` field
+gives more detail, such as [why a request was rejected as invalid](http-validation.md).
 
 | flag | meaning |
 |---|---|
@@ -51,7 +65,8 @@ more, for example [why a request was invalid](hygiene.md#requests-that-are-refus
 const REASONS: &str = "\
 ## Reasons
 
-`reasons` explains the decision on a request or flow, as `hubctl explain` does. Each element has the name of the reason in `reason`, and its fields.
+The `reasons` field explains the decision for a request or flow, as `hubctl explain` does. Each element has a `reason`
+key with the name of the reason, plus the fields listed here.
 
 | reason | fields | meaning |
 |---|---|---|
@@ -59,7 +74,8 @@ const REASONS: &str = "\
 const DENIALS: &str = "\
 ## Denials
 
-Why a proxy refused a request or flow: `result` of a flow, and `denial` in the reason `denied`.
+A denial says why a proxy rejected a request or flow. It appears in the `result` field of a flow, and in the `denial`
+field of the reason `denied`.
 
 | denial | meaning |
 |---|---|
@@ -95,7 +111,7 @@ pub(crate) fn page() -> String {
     for variant in &enumeration(&all, "Denial").expect("the denials").variants {
         writeln!(page, "| `{}` | {} |", kebab(&variant.ident.to_string()), doc(&variant.attrs)).expect("written");
     }
-    page.push_str(&format!("\nMade from the code; {}.\n", crate::docs_reference::COMMAND));
+    page.push_str(&format!("\nThis page is generated from the code; {}.\n", crate::docs_reference::COMMAND));
     page
 }
 

@@ -8,9 +8,11 @@ use settings::Key;
 const INTRODUCTION: &str = "\
 # Configuration files
 
-Each process reads one YAML file when it starts, for example `isthmus-agent --config agent.yaml`. With an unknown key, a missing key or an invalid value it
-does not start, and the error names the key. `hubctl fleet up` writes these files, and the credentials of the proxies, for all processes of a fleet.
-Routing, security and exports are configured with [Kubernetes objects](config/support.md).
+Each process reads one YAML file at startup, for example `isthmus-agent --config agent.yaml`. If the file has an unknown
+key, a missing key or an invalid value, the process exits with an error that reports the key.
+
+`hubctl fleet up` writes these files and the proxy credentials for every process of a fleet. Routing, security and
+service exports are configured with [Kubernetes objects](../config/support.md), not in these files.
 
 [Hub](#hub) · [Agent](#agent) · [Gateway](#gateway) · [Sidecar](#sidecar) · [DNS shim](#dns-shim) · [Environment variables](#environment-variables)
 
@@ -30,8 +32,8 @@ struct Process {
 const PROCESSES: [Process; 5] = [
     Process {
         title: "Hub",
-        introduction: "`isthmus-hub` is one node of the hub, which replicates the state of the mesh. `hubctl hub init` makes `data_dir` and the \
-                       certificates in it.",
+        introduction: "`isthmus-hub` runs one node of the hub, which replicates the state of the mesh. \
+                       `hubctl hub init` creates `data_dir` and the certificates in it.",
         examples: &[(
             "",
             "node_id: 1
@@ -49,8 +51,8 @@ members:
     },
     Process {
         title: "Agent",
-        introduction: "`isthmus-agent` is the control plane and certificate authority of one cluster. `hubctl join-cluster` makes the cluster a \
-                       member of the mesh and writes `data_dir`.",
+        introduction: "`isthmus-agent` is the control plane and certificate authority of one cluster. \
+                       `hubctl join-cluster` adds the cluster to the mesh and writes `data_dir`.",
         examples: &[(
             "",
             "cluster: east
@@ -95,7 +97,7 @@ listen: {mtls: '10.1.0.3:15008', admin: '10.1.0.3:15020'}
         introduction: "`isthmus-sidecar` is the proxy of one workload.",
         examples: &[
             (
-                "With [transparent capture](capture.md):",
+                "With [transparent capture](../concepts/capture.md):",
                 "credential: /etc/isthmus/credential.json
 cache_dir: /var/lib/isthmus/cache
 listen: {mtls: '[::]:15008', admin: '10.1.1.5:15020'}
@@ -119,7 +121,8 @@ ports: [{number: 9080, protocol: http, app: '127.0.0.1:9080'}]
     },
     Process {
         title: "DNS shim",
-        introduction: "`isthmus-dns` answers names of services in the mesh and forwards all others ([details](dns.md)).",
+        introduction: "`isthmus-dns` answers queries for mesh services and forwards all other queries. \
+                       See [DNS](../concepts/dns.md).",
         examples: &[(
             "",
             "credential: /etc/isthmus/credential.json
@@ -136,7 +139,7 @@ fn outcome<C, E: Display>(loaded: Result<C, E>) -> Result<(), String> {
     loaded.map(drop).map_err(|error| error.to_string())
 }
 
-/// The page; fails if an example is no valid file.
+/// The page; fails if an example is not a valid file.
 pub(crate) fn page() -> String {
     let file = tempfile::NamedTempFile::new().expect("a file");
     let mut page = INTRODUCTION.to_owned();
@@ -154,13 +157,17 @@ pub(crate) fn page() -> String {
         page,
         "## Environment variables\n\n\
          | variable | read by | meaning |\n|---|---|---|\n\
-         | `{}` | all | what is logged to standard error, such as `info,gateway=debug`; `info` by default |\n\
-         | `{}` | sidecar, gateway | number of worker threads, 1 to 64; 2 by default. Envoy calls it `concurrency` |\n\
-         | `ISTHMUS_CLUSTER_PROFILES` | hub | the namespace in which it lists the members as [ClusterProfiles](conformance/README.md#clusterprofiles) |\n\
-         | `SSL_CERT_FILE`, `SSL_CERT_DIR` | sidecar, gateway | root certificates for servers outside the mesh, instead of those of the system |\n\
-         | `{}`, `{}` | sidecar, gateway, DNS shim | namespace and name of the pod, for a credential file without `workload` |\n\n\
-         Those of `hubctl` are in [its reference](hubctl.md).\n\n\
-         Made from the code; {}.",
+         | `{}` | all | Log filter for standard error, such as `info,gateway=debug`. The default is `info` |\n\
+         | `{}` | sidecar, gateway | Number of worker threads, like Envoy's `concurrency`: 1 to 64. \
+         The default is 2 |\n\
+         | `ISTHMUS_CLUSTER_PROFILES` | hub | Namespace in which the hub publishes member clusters as \
+         [ClusterProfiles](../conformance/README.md#clusterprofiles) |\n\
+         | `SSL_CERT_FILE`, `SSL_CERT_DIR` | sidecar, gateway | Root certificates for servers outside the mesh, \
+         used instead of the system roots |\n\
+         | `{}`, `{}` | sidecar, gateway, DNS shim | Namespace and name of the pod, used if the credential file has no \
+         `workload` |\n\n\
+         For the variables that `hubctl` reads, see the [hubctl reference](hubctl.md).\n\n\
+         This page is generated from the code; {}.",
         telemetry::LOG_VARIABLE,
         telemetry::WORKERS_VARIABLE,
         identity::bootstrap::POD_NAMESPACE_VARIABLE,

@@ -11,9 +11,12 @@ use crate::docs_reference::source::{doc, items, name_of, root, structs, text};
 const INTRODUCTION: &str = "\
 # Metrics
 
-`GET /metrics` on the admin port of every process (15020 in a fleet) returns them, and so does Istio's path `/stats/prometheus`. The format is
-OpenMetrics if the header `Accept` prefers it, and at `/metrics` without that header; else it is Prometheus' text format 0.0.4. Names and labels are
-[stable](compatibility.md). A histogram has the suffixes `_bucket`, `_sum` and `_count`. A metric with labels appears with its first value.
+Every process serves metrics on its admin port (15020 in a fleet), at `/metrics` and at Istio's path
+`/stats/prometheus`. The response is in OpenMetrics format if the `Accept` header prefers it, or if a request for
+`/metrics` has no `Accept` header. Otherwise it is in the Prometheus text format 0.0.4.
+
+Metric names and labels are [stable](../operations/compatibility.md). Histograms have the suffixes `_bucket`, `_sum` and
+`_count`. A metric with labels appears only after its first value is recorded.
 
 ";
 
@@ -35,9 +38,10 @@ const SECTIONS: [Section; 8] = [
     },
     Section {
         title: "Requests and connections",
-        introduction: "Sidecars and gateways have Istio's standard metrics, so that its dashboards and alerts work. East-west gateways count here \
-                       only\nconnections of [unmeshed workloads](unmeshed.md). After 1000 label sets in a process, new ones have `unknown` in \
-                       all labels that identify\nclient or server.",
+        introduction: "Sidecars and gateways export Istio's standard metrics, so Istio's dashboards and alerts work. \
+                       East-west gateways\nreport these metrics only for connections of \
+                       [unmeshed workloads](../concepts/unmeshed.md). Once a process has\n1000 label sets, new label \
+                       sets have `unknown` in every label that identifies the client or server.",
         files: &[
             "crates/proxy/src/records/metrics.rs",
             "crates/proxy/src/records/metrics/policy.rs",
@@ -46,12 +50,12 @@ const SECTIONS: [Section; 8] = [
     },
     Section {
         title: "Configuration and certificates",
-        introduction: "Sidecars, gateways and DNS shims get both from the agent of their cluster.",
+        introduction: "Sidecars, gateways and DNS shims get their configuration and certificates from the agent.",
         files: &["crates/discovery/src/client/metrics.rs"],
     },
     Section {
         title: "East-west gateways",
-        introduction: "Flows between clusters, and the [paths](tunnels.md) that they take.",
+        introduction: "Flows between clusters, and the [paths](../concepts/tunnels.md) that they take.",
         files: &["gateway/src/metrics.rs", "gateway/src/clusters.rs"],
     },
     Section { title: "Ingress and egress gateways", introduction: "", files: &["gateway/src/edge.rs"] },
@@ -92,14 +96,14 @@ pub(crate) fn page() -> String {
             let mut names: Vec<_> =
                 labels.iter().filter(|label| !label.of_connection).map(|label| format!("`{}`", label.name)).collect();
             if labels.iter().any(|label| label.of_connection) {
-                names.insert(0, "[of the connection](#labels-of-a-connection)".to_owned());
+                names.insert(0, "[connection labels](#connection-labels)".to_owned());
             }
             writeln!(page, "| `{name}` | {kind} | {} | {help} |", names.join(", ")).expect("written");
         }
         page.push('\n');
         add_labels(&metrics, &mut page);
     }
-    writeln!(page, "Made from the code; {}.", crate::docs_reference::COMMAND).expect("written");
+    writeln!(page, "This page is generated from the code; {}.", crate::docs_reference::COMMAND).expect("written");
     page
 }
 
@@ -115,7 +119,7 @@ fn add_labels(metrics: &[Metric], page: &mut String) {
         }
     }
     let (of_connection, others): (Vec<_>, Vec<_>) = known.iter().partition(|(label, _)| label.of_connection);
-    for (heading, labels) in [("", others), ("### Labels of a connection\n\n", of_connection)] {
+    for (heading, labels) in [("", others), ("### Connection labels\n\n", of_connection)] {
         if labels.is_empty() {
             continue;
         }
@@ -278,7 +282,7 @@ impl Finder {
             "Histogram" => ("histogram", Vec::new()),
             "Info" => ("info", self.labels(arguments[0])),
             "Family" => (self.kind(arguments[1]).0, self.labels(arguments[0])),
-            other => panic!("{other} is no metric"),
+            other => panic!("{other} is not a metric"),
         }
     }
 

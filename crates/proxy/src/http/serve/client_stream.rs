@@ -24,7 +24,7 @@ const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 
 /// The client took too long for a head.
 #[derive(Debug, thiserror::Error)]
-#[error("the head of a request took too long")]
+#[error("timed out reading the request headers")]
 pub(super) struct SlowHead;
 
 /// One entry for each request that was read and not yet handled: its target, if that was escaped.
@@ -36,7 +36,7 @@ impl RawTargets {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// That of the next request.
+    /// Removes and returns the raw target of the next request.
     pub(super) fn pop(&self) -> Option<RawTarget> {
         self.lock().pop_front().flatten()
     }

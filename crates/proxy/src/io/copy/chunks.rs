@@ -39,7 +39,7 @@ impl ChunkStream for hyper_util::rt::TokioIo<hyper::upgrade::Upgraded> {}
 pub struct ChunkBuffer {
     /// Nothing before the first read.
     room: BytesMut,
-    /// In bytes.
+    /// Chunk size in bytes.
     size: usize,
 }
 

@@ -97,7 +97,7 @@ pub(super) async fn check_connection(
 }
 
 async fn with_timeout(authorizer: &ExternalAuthorizer, check: impl Future<Output = Verdict>) -> Verdict {
-    let late = || Verdict::Failed(format!("no answer within {} ms", authorizer.timeout.as_millis()));
+    let late = || Verdict::Failed(format!("no response within {} ms", authorizer.timeout.as_millis()));
     tokio::time::timeout(authorizer.timeout, Box::pin(check)).await.unwrap_or_else(|_| late())
 }
 

@@ -13,7 +13,7 @@ use crate::policy::open_flow::{FlowDenial, UntilDenied, relevant_changes};
 
 /// What is needed to authorize a flow again.
 pub struct OpenFlow {
-    /// Its client.
+    /// The client of the request or connection.
     pub downstream: DownstreamInfo,
     /// At a sidecar: the port that was opened, and the number by which the peer requested it.
     pub port: Option<(WorkloadPort, u16)>,

@@ -46,7 +46,7 @@ impl TokenError {
 /// A token that was accepted.
 #[derive(Debug)]
 pub(super) struct VerifiedToken {
-    /// Its claims.
+    /// The token's claims.
     pub(super) claims: Claims,
     /// The rule that accepted it.
     pub(super) rule: Arc<TokenRule>,

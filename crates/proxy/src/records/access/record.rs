@@ -41,9 +41,9 @@ impl Reporter {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ClosedBy {
-    /// The server, or a proxy before it.
+    /// The server, or a proxy on the server's side.
     Upstream,
-    /// The client, or a proxy before it.
+    /// The client, or a proxy on the client's side.
     Downstream,
     /// This proxy.
     Us,
@@ -63,11 +63,11 @@ impl ClosedBy {
 /// The path between clusters.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct GatewayPath {
-    /// The gateway of the client's cluster.
+    /// The east-west gateway in the client's cluster.
     pub source_gateway: String,
-    /// The gateway of the server's cluster.
+    /// The east-west gateway in the server's cluster.
     pub gateway: String,
-    /// The connection between the two, such as `gateway-1/west/gateway-2#quic-1`.
+    /// The connection between the two gateways, such as `gateway-1/west/gateway-2#quic-1`.
     pub path: String,
 }
 
@@ -106,37 +106,37 @@ impl Serialize for Timestamp {
 /// Everything that is recorded of one request or connection.
 #[derive(Debug, Clone, Serialize)]
 pub struct Record {
-    /// Start of the request or connection, RFC 3339 in UTC.
+    /// Start time of the request or connection, in RFC 3339 format and UTC.
     pub time: Timestamp,
-    /// Which proxy reports.
+    /// The proxy that wrote the line.
     pub reporter: Reporter,
-    /// `http`, `grpc` or `tcp`, as in Istio's `request_protocol`; `udp` for flows of datagrams.
+    /// `http`, `grpc` or `tcp`, as in Istio's `request_protocol`, or `udp` for UDP flows.
     pub protocol: &'static str,
     /// HTTP method.
     #[serde(skip_serializing_if = "Option::is_none", serialize_with = "as_text")]
     pub method: Option<Method>,
-    /// `host` or `:authority` of the request; of a connection the destination that the client named.
+    /// The `host` or `:authority` of the request. For a connection, the destination that the client asked for.
     pub authority: String,
-    /// Path of the request, without the query, which may contain secrets.
+    /// Request path. The query string is omitted because it may contain secrets.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub path: String,
-    /// HTTP status; 0 for connections, and if there was no response.
+    /// HTTP status code; 0 for connections and for requests that got no response.
     pub status: u16,
-    /// gRPC status.
+    /// gRPC status code.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub grpc_status: Option<String>,
     /// The [response flags](#response-flags).
     pub flags: &'static str,
-    /// Who made the response, and why, as in Envoy: `via_upstream`, `route_not_found`, …
+    /// What produced the response and why, as in Envoy, such as `via_upstream` or `route_not_found`.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub response_code_details: Cow<'static, str>,
-    /// `ip:port` of the client: the peer, or the client that trusted proxies report, with port 0.
+    /// `ip:port` of the client. This is the peer's address, or the address that trusted proxies report, with port 0.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub downstream_remote_address: Option<SocketAddr>,
-    /// Header `x-forwarded-for` of the request.
+    /// The `x-forwarded-for` request header.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub x_forwarded_for: String,
-    /// Header `user-agent` of the request.
+    /// The `user-agent` request header.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub user_agent: String,
     /// Milliseconds from the first byte to the last.
@@ -145,12 +145,12 @@ pub struct Record {
     pub bytes_sent: u64,
     /// Bytes received from the client.
     pub bytes_received: u64,
-    /// Header `x-request-id`, the same at all proxies of a request.
+    /// The `x-request-id` header, which is the same at every proxy that handles the request.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub request_id: String,
     /// The client's workload, as far as it is known.
     pub source: Party,
-    /// The server's workload, with the fields of `source`.
+    /// The server's workload. It has the same fields as `source`.
     pub destination: Party,
     /// The service, such as `default/reviews`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -158,10 +158,10 @@ pub struct Record {
     /// The rule that matched, such as `VirtualService default/reviews spec.http[0]`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub route: String,
-    /// Istio's name of the destination, such as `outbound|9080|v1|reviews.default.svc.cluster.local`.
+    /// Istio's cluster name for the destination, such as `outbound|9080|v1|reviews.default.svc.cluster.local`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub upstream_cluster: String,
-    /// The endpoint that was connected to.
+    /// The endpoint that the proxy connected to.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub upstream: Arc<str>,
     /// The east-west gateways, if the server is in another cluster.
@@ -176,25 +176,25 @@ pub struct Record {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "server")]
     pub unmeshed_server: Option<Arc<str>>,
-    /// Attempts to reach an endpoint, with retries.
+    /// Number of attempts to reach an endpoint, including retries.
     pub attempts: u32,
     /// Whether client and server authenticated with mutual TLS.
     pub mutual_tls: bool,
     /// Revision of the proxy's configuration.
     pub revision: u64,
-    /// The [reasons](#reasons) of the decision, in order.
+    /// The [reasons](#reasons) for the decision, in order.
     pub reasons: Vec<Reason>,
     /// `true` if an AuthorizationPolicy with action `AUDIT` matched.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub audit: bool,
-    /// Who ended the request or connection.
+    /// The side that closed the request or connection.
     pub closed_by: ClosedBy,
     /// Whether a client can safely retry a failed request.
     pub retriable: bool,
-    /// The error, as text.
+    /// The error message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
-    /// Of the request; `None` for connections.
+    /// HTTP version of the request; `None` for connections.
     #[serde(skip)]
     pub(super) http_version: Option<http::Version>,
     #[serde(skip)]

@@ -9,19 +9,19 @@ pub struct WorkloadMetadata {
     /// Name of the pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub workload: String,
-    /// Its namespace.
+    /// Namespace of the pod.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub namespace: String,
-    /// The SPIFFE id that it authenticated with.
+    /// The SPIFFE ID that the workload authenticated with.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub identity: String,
-    /// Its cluster.
+    /// Cluster of the workload.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub cluster: String,
-    /// Label `app`.
+    /// The pod's `app` label.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub app: String,
-    /// Label `version`.
+    /// The pod's `version` label.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub version: String,
     /// Istio's canonical service.

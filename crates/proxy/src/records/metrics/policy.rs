@@ -7,7 +7,7 @@ use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 
-/// Further services are counted together.
+/// Maximum number of services with their own label value. Additional services are counted as `other`.
 const SERVICES_MAX: usize = 500;
 
 /// An event of a traffic policy.
@@ -54,13 +54,14 @@ impl MetricEvent {
 
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct Labels {
-    /// Host of the service; `other` for those beyond the first 500.
+    /// Host of the service; `other` for services after the first 500.
     destination_service: String,
-    /// `retry`; `retry_overflow`: a retry beyond a limit; `timeout`: of a request; `per_try_timeout`: of an attempt;
-    /// `overflow`: a request or connection beyond a limit; `ejection` of an endpoint; `fault_delay` and `fault_abort`:
-    /// injected; `mirror`; `mirror_skipped`: the body is too large, or too many copies are in flight.
+    /// `retry`: a retry. `retry_overflow`: a retry exceeded a limit. `timeout`: a request timed out. `per_try_timeout`:
+    /// an attempt timed out. `overflow`: a request or connection exceeded a limit. `ejection`: an endpoint was ejected.
+    /// `fault_delay`, `fault_abort`: a fault was injected. `mirror`: a request was mirrored. `mirror_skipped`: a
+    /// request was not mirrored because its body is too large or too many mirrored requests are in flight.
     event: &'static str,
-    /// Of an `ejection`: the rule of `outlierDetection` that caused it.
+    /// For an `ejection`, the `outlierDetection` rule that caused it.
     detector: &'static str,
 }
 
@@ -73,7 +74,11 @@ pub struct PolicyMetrics {
 
 impl PolicyMetrics {
     pub(super) fn register(&self, registry: &telemetry::Registry) {
-        registry.register("isthmus_policy_events", "Events of traffic policies", self.events.clone());
+        registry.register(
+            "isthmus_policy_events",
+            "Traffic policy events, such as retries, timeouts and ejections",
+            self.events.clone(),
+        );
     }
 
     pub(super) fn count(&self, metric_event: MetricEvent, service: &str) {

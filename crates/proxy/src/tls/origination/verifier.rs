@@ -35,7 +35,7 @@ impl ServerVerifier {
         if !trust.crls.is_empty() {
             builder = builder.with_crls(trust.crls).only_check_end_entity_revocation().enforce_revocation_expiration();
         }
-        let chain = builder.build().map_err(|error| format!("its roots are not usable: {error}"))?;
+        let chain = builder.build().map_err(|error| format!("invalid root certificates: {error}"))?;
         Ok(Self { chain: Some(chain), pinned: trust.certificates, names })
     }
 

@@ -25,7 +25,7 @@ impl Certificates {
         };
         let mut all = material.iter().map(read).collect::<Result<Vec<_>, _>>()?;
         if all.is_empty() {
-            return Err(MaterialError::new("the TLS settings", "no certificate is named (credentialName)"));
+            return Err(MaterialError::new("the TLS settings", "no certificate is configured (credentialName)"));
         }
         all.sort_by_key(|(_, certified)| certified.key.algorithm() == SignatureAlgorithm::RSA);
         Ok(Self(all))

@@ -36,7 +36,8 @@ pub(super) fn verifier(
         Some(_) => material.last(),
         None => material.iter().find(|secret| !secret.ca.is_empty()).or(material.first()),
     };
-    let missing = || MaterialError::new("the TLS settings", "no roots for client certificates are named");
+    let missing =
+        || MaterialError::new("the TLS settings", "no root certificates are configured to verify client certificates");
     let source = source.ok_or_else(missing)?;
     let trust = TrustStore::from_secret(source)?;
     let mut builder = WebPkiClientVerifier::builder_with_provider(trust.roots, identity::provider());
@@ -49,7 +50,7 @@ pub(super) fn verifier(
     }
     let chain = builder.build();
     let chain =
-        chain.map_err(|error| MaterialError::new(&source.name, format!("its roots are not usable: {error}")))?;
+        chain.map_err(|error| MaterialError::new(&source.name, format!("invalid root certificates: {error}")))?;
     Ok(Arc::new(ClientVerifier {
         chain,
         roots: trust.certificates,

@@ -28,7 +28,7 @@ pub enum HandshakeError {
     #[error("the HTTP/2 handshake failed")]
     Http2(#[source] h2::Error),
     /// The peer did not respond.
-    #[error("the HTTP/2 handshake took too long")]
+    #[error("the HTTP/2 handshake timed out")]
     Timeout,
 }
 
@@ -47,7 +47,7 @@ pub enum RequestError {
 #[derive(Debug, thiserror::Error)]
 pub enum ResponseError {
     /// The peer responded with something else than 2xx; the headers contain the reason.
-    #[error("the peer refused with status {}", .0.status.as_u16())]
+    #[error("the peer rejected the request with status {}", .0.status.as_u16())]
     Refused(Box<response::Parts>),
     /// The stream or its connection failed before the response.
     #[error("the stream failed before the response")]

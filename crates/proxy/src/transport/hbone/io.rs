@@ -168,7 +168,7 @@ impl H2Reader {
                 },
                 Source::Ended => return Poll::Ready(Ok(None)),
                 Source::Failed => {
-                    let message = "the peer refused the stream or the connection failed";
+                    let message = "the peer rejected the stream or the connection failed";
                     return Poll::Ready(Err(io::Error::new(io::ErrorKind::ConnectionReset, message)));
                 }
             }

@@ -70,7 +70,7 @@ where
                     return Ok(());
                 }
                 Some(Ok(_)) if streams.count() >= most => {
-                    tracing::info!("an HTTP/2 peer resets its streams faster than they end");
+                    tracing::info!("an HTTP/2 peer is resetting streams faster than the proxy can finish them");
                     telemetry::record_shed_connection(settings.listener, "resets");
                     connection.abrupt_shutdown(Reason::ENHANCE_YOUR_CALM);
                 }

@@ -54,8 +54,11 @@ fn publish() {
         if has_changed {
             *state = !*state;
             match *state {
-                true => tracing::warn!(bytes, "applications leave many bytes unread: all flows get smaller windows"),
-                false => tracing::info!(bytes, "flows have their full windows again"),
+                true => tracing::warn!(
+                    bytes,
+                    "applications are not reading buffered data; reducing the flow-control windows of all flows"
+                ),
+                false => tracing::info!(bytes, "restored the full flow-control windows of all flows"),
             }
         }
         has_changed

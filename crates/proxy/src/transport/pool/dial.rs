@@ -35,7 +35,7 @@ const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
 /// A sidecar in the local cluster: its address and its identity.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub struct LocalKey {
-    /// Its mTLS port.
+    /// The address of the peer's mTLS port.
     pub address: SocketAddr,
     /// The identity that it must authenticate as.
     pub expected: SpiffeId,

@@ -18,7 +18,7 @@ pub(crate) fn end_with_identity(hbone: &HboneConnection, credentials: &Credentia
     let credentials = credentials.clone();
     hbone.limit_lifetime(old, async move {
         let reason = credentials.wait_for_expiry(&peer).await;
-        tracing::info!(peer = %peer.id, ?reason, "connection to a peer must end");
+        tracing::info!(peer = %peer.id, ?reason, "closing a peer connection");
         tokio::time::sleep(reason.grace_period(END_GRACE)).await;
     });
 }

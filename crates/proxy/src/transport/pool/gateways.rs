@@ -219,11 +219,11 @@ async fn read_events(hbone: &HboneConnection, gateway: &str, mut on_event: impl 
     let response = match hbone.get(PATHS).await {
         Ok(response) if response.status().is_success() => response,
         Ok(response) => {
-            tracing::debug!(gateway, status = response.status().as_u16(), "the gateway has no path events");
+            tracing::debug!(gateway, status = response.status().as_u16(), "the gateway does not provide path events");
             return;
         }
         Err(error) => {
-            tracing::debug!(gateway, error = chain(&error), "cannot follow the paths of a gateway");
+            tracing::debug!(gateway, error = chain(&error), "cannot watch the paths of a gateway");
             return;
         }
     };

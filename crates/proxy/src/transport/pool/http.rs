@@ -185,7 +185,7 @@ impl HttpConnection {
                         tracing::debug!(error = chain(&error), "connection to a peer failed");
                     }
                 }
-                () = when_woken(pinged) => drop(state.aborted.set("it does not answer pings".to_owned())),
+                () = when_woken(pinged) => drop(state.aborted.set("the peer does not answer pings".to_owned())),
                 reason = when_woken(until_untrusted(watched, &credentials, &state)) => drop(state.aborted.set(reason)),
             }
             state.retired.store(true, Ordering::Release);
@@ -257,7 +257,7 @@ async fn until_untrusted(
         never = retire => never,
     };
     shared.retired.store(true, Ordering::Release);
-    tracing::info!(?reason, peer = %peer.id, "connection to a peer must end");
+    tracing::info!(?reason, peer = %peer.id, "closing a peer connection");
     tokio::time::sleep(reason.grace_period(END_GRACE)).await;
     reason.to_string()
 }
@@ -301,7 +301,7 @@ mod tests {
             begun.elapsed().as_secs()
         };
         let (sent, lost_after) = tokio::join!(connection.send(post("/"), &"a"), lost);
-        assert_eq!(sent.unwrap_err().message, "a failed: it does not answer pings");
+        assert_eq!(sent.unwrap_err().message, "a failed: the peer does not answer pings");
         assert_eq!((lost_after, begun.elapsed().as_secs()), (20, 130));
     }
 

@@ -88,7 +88,9 @@ impl<K: Eq + Hash> Http1Pool<K> {
             let mut connection = match take(&unused, limits).await {
                 Some(connection) => connection,
                 None => {
-                    let dial = dial.take().ok_or_else(|| UpstreamError::connect(format!("{upstream} has closed")))?;
+                    let dial = dial
+                        .take()
+                        .ok_or_else(|| UpstreamError::connect(format!("{upstream} closed the connection")))?;
                     Box::pin(handshake(dial(), upstream)).await?
                 }
             };

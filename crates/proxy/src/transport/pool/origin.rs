@@ -147,7 +147,7 @@ where
         return Ok(io);
     }
     let line = response.split(|byte| *byte == b'\r').next().map(String::from_utf8_lossy).unwrap_or_default();
-    Err(UpstreamError::connect(format!("{tunnel_name} was refused: {line}")))
+    Err(UpstreamError::connect(format!("{tunnel_name} was rejected: {line}")))
 }
 
 /// Sets keep-alive probes as a policy says.

@@ -52,7 +52,7 @@ impl std::fmt::Display for AppTarget {
 pub enum ConnectionLease {
     /// Returns to the pool on drop.
     Http1(Http1Lease),
-    /// Shared.
+    /// An HTTP/2 connection, shared between requests.
     Http2(Lease<HttpConnection>),
     /// Ends with the response.
     Unpooled,

@@ -14,7 +14,7 @@ use crate::http::body::{self, Body, BodyError};
 /// The part of a body that an authorizer gets.
 #[derive(Debug, Clone, Default)]
 pub(in crate::policy::enforcer) struct BodyPrefix {
-    /// At most as much as was configured.
+    /// The start of the body, up to the configured size.
     pub(super) bytes: Bytes,
     /// The body is longer.
     pub(super) partial: bool,

@@ -19,7 +19,7 @@ pub(super) async fn check(
     body_prefix: &BodyPrefix,
 ) -> Verdict {
     let Some(call) = check_request(authorizer, downstream, request, body_prefix) else {
-        return Verdict::Failed("the request cannot be sent to it".into());
+        return Verdict::Failed("cannot build the check request".into());
     };
     let response = match super::call(outbound, authorizer, call).await {
         Ok(response) => response,
@@ -27,7 +27,7 @@ pub(super) async fn check(
     };
     let (head, body) = response.into_parts();
     if head.status.is_server_error() {
-        return Verdict::Failed(format!("it answered {}", head.status.as_u16()));
+        return Verdict::Failed(format!("the authorizer responded with {}", head.status.as_u16()));
     }
     match super::read(body).await {
         Ok((body, _)) => verdict(&authorizer.protocol, head.status, &head.headers, body),
@@ -92,7 +92,7 @@ pub(super) fn verdict(
         ..
     } = protocol
     else {
-        return Verdict::Failed("it does not use HTTP".into());
+        return Verdict::Failed("the authorizer does not use HTTP".into());
     };
     let chosen = |patterns: &[StringMatch]| -> Vec<HeaderEdit> {
         let names = headers.keys().filter(|name| any(patterns, name));

@@ -183,7 +183,12 @@ impl RemoteKeySet {
                 state.last_fetch = Some(now);
             }
             Err(error) => {
-                tracing::warn!(source = ?self.source, error, kept = state.keys.is_some(), "no keys of an issuer");
+                tracing::warn!(
+                    source = ?self.source,
+                    error,
+                    kept = state.keys.is_some(),
+                    "cannot fetch the keys of a JWT issuer"
+                );
             }
         }
     }
@@ -205,11 +210,11 @@ impl RemoteKeySet {
 /// The keys' URL in an issuer's configuration, which must be that issuer's (OpenID Connect Discovery 1.0 §4.3).
 fn keys_url(document: &[u8], issuer: &str) -> Result<String, String> {
     let configuration: Value =
-        serde_json::from_slice(document).map_err(|_| "the issuer's openid-configuration is no JSON")?;
+        serde_json::from_slice(document).map_err(|_| "the issuer's openid-configuration is not valid JSON")?;
     let text = |name: &str| configuration.get(name).and_then(Value::as_str);
     let own = text("issuer").ok_or("the issuer's openid-configuration has no issuer")?;
     if own.trim_end_matches('/') != issuer.trim_end_matches('/') {
-        return Err(format!("the openid-configuration is of the issuer {own:?}"));
+        return Err(format!("the openid-configuration belongs to a different issuer, {own:?}"));
     }
     text("jwks_uri").map(str::to_owned).ok_or_else(|| "the issuer's openid-configuration has no jwks_uri".to_owned())
 }
