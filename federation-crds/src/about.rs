@@ -10,7 +10,7 @@ pub const CLUSTER_ID: &str = "cluster.clusterset.k8s.io";
 /// The property with the name of the clusterset.
 pub const CLUSTERSET_ID: &str = "clusterset.k8s.io";
 
-/// One fact about the cluster; the name of the object says which.
+/// One property of the cluster. The name of the object identifies the property.
 #[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[kube(
     group = "about.k8s.io",
@@ -18,12 +18,12 @@ pub const CLUSTERSET_ID: &str = "clusterset.k8s.io";
     kind = "ClusterProperty",
     plural = "clusterproperties",
     category = "multicluster",
-    doc = "ClusterProperty is one fact about this cluster, such as its name in a ClusterSet.",
+    doc = "ClusterProperty holds one property of this cluster, such as its name in a ClusterSet.",
     printcolumn = r#"{"name": "Value", "type": "string", "jsonPath": ".spec.value"}"#,
     printcolumn = r#"{"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}"#
 )]
 pub struct ClusterPropertySpec {
-    /// The fact.
+    /// Value of the property.
     #[schemars(length(min = 1))]
     pub value: String,
 }

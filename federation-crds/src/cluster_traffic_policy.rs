@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::istio::IstioStatus;
 
-/// The specification of a ClusterTrafficPolicy. It is for clients in the cluster where it stands.
+/// The specification of a ClusterTrafficPolicy. The policy applies to clients in the cluster where it is created.
 #[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -19,32 +19,33 @@ use crate::istio::IstioStatus;
     status = "IstioStatus",
     shortname = "ctp",
     derive = "PartialEq",
-    doc = "ClusterTrafficPolicy divides the requests for services between clusters."
+    doc = "ClusterTrafficPolicy distributes the requests for services between clusters."
 )]
 pub struct ClusterTrafficPolicySpec {
-    /// Services of the own namespace; absent = all of the namespace, or of the mesh in the root namespace.
+    /// Services in the policy's namespace. If omitted, the policy applies to all services in the namespace, or to the
+    /// whole mesh if it is in the root namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub services: Vec<String>,
     /// `local-first` (the default), `weighted` or `local-only`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mode: Option<String>,
-    /// Clusters whose exports are imported; absent = all.
+    /// Clusters to import from. Defaults to all clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub import_from: Option<Vec<String>>,
-    /// The order of clusters; those that no tier names come last, together.
+    /// Clusters in order of preference. Clusters that are not listed form one last tier.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tiers: Vec<Tier>,
     /// When requests spill over to other clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub overflow: Option<Overflow>,
-    /// When they return.
+    /// When requests fail back to the local cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hysteresis: Option<Hysteresis>,
-    /// How many may leave.
+    /// Limits on the requests that are sent to other clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cap: Option<Cap>,
-    /// `allow`: gateways of this cluster take connections of clients without a sidecar for the services, and send them as
-    /// their own. `deny` if absent.
+    /// With `allow`, this cluster's gateways accept connections to the services from clients without a sidecar, and
+    /// forward them under the gateway's own identity. Defaults to `deny`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unmeshed_clients: Option<String>,
 }
@@ -53,7 +54,7 @@ pub struct ClusterTrafficPolicySpec {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Tier {
-    /// The clusters.
+    /// The clusters in the tier.
     pub clusters: Vec<TierCluster>,
 }
 
@@ -61,43 +62,45 @@ pub struct Tier {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct TierCluster {
-    /// Its name.
+    /// Cluster name.
     pub name: String,
-    /// Its share of the tier, for all clusters of a tier or for none; without weights their healthy endpoints decide.
+    /// Relative weight within the tier. Set it for all clusters in the tier or for none. Without weights, traffic is
+    /// distributed by the number of healthy endpoints.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub weight: Option<i64>,
 }
 
-/// When requests spill over.
+/// When requests spill over to other clusters.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Overflow {
-    /// Below this share of healthy local endpoints requests spill over in proportion, 0 to 100; 50 if absent, 0 = only
-    /// when no local endpoint is healthy.
+    /// Percentage of healthy local endpoints (0 to 100) below which requests spill over proportionally. Defaults to 50.
+    /// With 0, requests spill over only when no local endpoint is healthy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healthy_percent: Option<i64>,
 }
 
-/// When requests return.
+/// When requests fail back to the local cluster.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Hysteresis {
-    /// For how long the local endpoints must have been healthy, `0s` to `1h`; `5s` if absent.
+    /// How long the local endpoints must be healthy before requests fail back, from `0s` to `1h`. Defaults to `5s`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub return_after: Option<String>,
-    /// From this share of healthy local endpoints on all requests return; 80 if absent, at least the overflow's.
+    /// Percentage of healthy local endpoints at which all requests fail back. Defaults to 80, and is never lower than
+    /// `overflow.healthyPercent`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub healthy_percent: Option<i64>,
 }
 
-/// How many requests may leave.
+/// Limits on the requests that are sent to other clusters.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Cap {
-    /// At most this share of the requests spills over while a local endpoint is healthy, 0 to 100.
+    /// Maximum percentage of requests (0 to 100) that spill over while any local endpoint is healthy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_share_percent: Option<i64>,
-    /// At most so many requests and connections of one proxy are under way to other clusters.
+    /// Maximum number of concurrent requests and connections from each proxy to other clusters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_requests: Option<i64>,
 }

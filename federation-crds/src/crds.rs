@@ -50,7 +50,7 @@ pub fn istio_crds(strictness: Strictness) -> Vec<CustomResourceDefinition> {
     kinds.into_iter().map(|(kind, crd)| istio(kind, with_columns(crd), strictness)).collect()
 }
 
-/// Of each stored `spec`, the first field that an API server would drop or refuse once it has this CRD.
+/// For each stored `spec`, the first field that an API server would drop or reject once it has this CRD.
 pub fn misfits<'a>(crd: &CustomResourceDefinition, specs: impl IntoIterator<Item = &'a Value>) -> Vec<Option<String>> {
     let schema = spec_schema(crd);
     specs.into_iter().map(|spec| schema::misfit(&schema, spec, "spec").filter(|_| !spec.is_null())).collect()
@@ -79,7 +79,8 @@ pub fn cluster_property_crd() -> CustomResourceDefinition {
 pub fn to_yaml(crd: &CustomResourceDefinition) -> Result<String, serde_saphyr::ser::Error> {
     let body = serde_saphyr::to_string(crd)?;
     Ok(format!(
-        "# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.\n{body}"
+        "# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p \
+         isthmus-federation-crds\n{body}"
     ))
 }
 

@@ -31,7 +31,7 @@ pub struct Api {
 /// Who defines a kind.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ApiOwner {
-    /// It is built in. The others need a CRD.
+    /// The kind is built into Kubernetes. Other kinds need a CRD.
     Kubernetes,
     /// Istio, which may be installed in the same cluster.
     Istio,
@@ -46,7 +46,7 @@ pub enum ApiOwner {
 pub enum Scope {
     /// Each is in a namespace.
     Namespaced,
-    /// They belong to the cluster.
+    /// Objects of the kind are cluster-scoped.
     Cluster,
 }
 

@@ -73,14 +73,14 @@ macro_rules! kinds {
         }
 
         impl Manifest {
-            /// Its kind.
+            /// The kind of the object.
             pub fn kind(&self) -> Kind {
                 match self {
                     $(Self::$kind(_) => Kind::$kind,)+
                 }
             }
 
-            /// Its metadata.
+            /// The metadata of the object.
             pub fn metadata(&self) -> &ObjectMeta {
                 match self {
                     $(Self::$kind(object) => &object.metadata,)+
@@ -128,7 +128,7 @@ kinds! {
     Namespace: "Namespace", "namespaces", CORE, Cluster, None, "The labels of a namespace.";
     ServiceExport: "ServiceExport", "serviceexports", MCS, Namespaced, Export, "Exports a Service to other clusters.";
     ServiceImport: "ServiceImport", "serviceimports", MCS, Namespaced, Import, "A Service that other clusters export.";
-    VirtualService: "VirtualService", "virtualservices", NETWORKING, Namespaced, Programmed, "The routes of hosts.";
+    VirtualService: "VirtualService", "virtualservices", NETWORKING, Namespaced, Programmed, "Routing rules for hosts.";
     DestinationRule: "DestinationRule", "destinationrules", NETWORKING, Namespaced, Programmed,
         "How clients connect to a host.";
     Gateway: "Gateway", "gateways", NETWORKING, Namespaced, Programmed,
@@ -139,15 +139,15 @@ kinds! {
         "One workload outside of Kubernetes.";
     Sidecar: "Sidecar", "sidecars", NETWORKING, Namespaced, Programmed, "The hosts and ports of a sidecar.";
     PeerAuthentication: "PeerAuthentication", "peerauthentications", SECURITY, Namespaced, Programmed,
-        "Which transport workloads accept.";
+        "The mTLS mode that workloads accept.";
     RequestAuthentication: "RequestAuthentication", "requestauthentications", SECURITY, Namespaced, Programmed,
-        "Which tokens are verified.";
+        "JWT verification rules.";
     AuthorizationPolicy: "AuthorizationPolicy", "authorizationpolicies", SECURITY, Namespaced, Programmed,
-        "Who may do what.";
+        "Access control for workloads.";
     RateLimitPolicy: "RateLimitPolicy", "ratelimitpolicies", ISTHMUS, Namespaced, Programmed,
         "Rate limits of workloads and gateways.";
     ClusterTrafficPolicy: "ClusterTrafficPolicy", "clustertrafficpolicies", ISTHMUS, Namespaced, Programmed,
-        "How requests are divided between clusters.";
+        "How requests are distributed between clusters.";
 }
 
 impl Kind {
@@ -205,7 +205,7 @@ pub struct ManifestKey {
     pub kind: Kind,
     /// Its namespace; empty if its kind has none.
     pub namespace: String,
-    /// Its name.
+    /// Name of the object.
     pub name: String,
 }
 

@@ -19,9 +19,10 @@ pub const UNMESHED_ANNOTATION: &str = "isthmus.dev/unmeshed";
 /// = the pods' own.
 pub const UNMESHED_ACCOUNT_ANNOTATION: &str = "isthmus.dev/unmeshed-service-account";
 
-/// Entries of `exportedLabels`, and of `exportedAnnotations`.
+/// Maximum number of entries in `exportedLabels`, and in `exportedAnnotations`.
 const EXPORTED_ENTRIES_MAX: usize = 64;
-/// Bytes of the keys and values of both together. Importers of the first release refuse more.
+/// Maximum total size in bytes of exported label and annotation keys and values. Importers of the first release reject
+/// more.
 const EXPORTED_BYTES_MAX: usize = 16 * 1024;
 
 /// An export has too many labels or annotations, or too long ones.
@@ -29,7 +30,7 @@ const EXPORTED_BYTES_MAX: usize = 16 * 1024;
 pub struct ExportedSizeError {
     /// The field of the ServiceExport.
     pub field: &'static str,
-    /// Its size and the limit.
+    /// The actual size and the limit.
     pub message: String,
 }
 
@@ -42,9 +43,9 @@ pub fn check_exported_size(
     for (field, entries) in [("spec.exportedLabels", labels), ("spec.exportedAnnotations", annotations)] {
         bytes += entries.iter().map(|(key, value)| key.len() + value.len()).sum::<usize>();
         let message = if entries.len() > EXPORTED_ENTRIES_MAX {
-            format!("has {} entries, more than {EXPORTED_ENTRIES_MAX}", entries.len())
+            format!("has {} entries; at most {EXPORTED_ENTRIES_MAX} are allowed", entries.len())
         } else if bytes > EXPORTED_BYTES_MAX {
-            format!("exported labels and annotations have {bytes} bytes, more than {EXPORTED_BYTES_MAX}")
+            format!("exported labels and annotations total {bytes} bytes; at most {EXPORTED_BYTES_MAX} are allowed")
         } else {
             continue;
         };
@@ -77,7 +78,8 @@ pub fn unmeshed(export: &ServiceExport) -> Unmeshed<'_> {
     }
 }
 
-/// What stands beside the metadata of a ServiceExport. `spec` is optional in the standard, and most exports have none.
+/// The fields of a ServiceExport other than its metadata. `spec` is optional in the standard, and most exports have
+/// none.
 #[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[kube(
     group = "multicluster.x-k8s.io",
@@ -97,7 +99,7 @@ pub struct ServiceExportFields {
     pub spec: Option<ServiceExportSpec>,
 }
 
-/// Labels and annotations that travel with an export; those of the Service itself do not.
+/// Labels and annotations to export. The Service's own labels and annotations are not exported.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ServiceExportSpec {
@@ -109,7 +111,7 @@ pub struct ServiceExportSpec {
     pub exported_annotations: BTreeMap<String, String>,
 }
 
-/// What became of an export.
+/// The status of an export.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct ServiceExportStatus {
     /// `Valid`, `Ready` and `Conflict`.
@@ -118,7 +120,7 @@ pub struct ServiceExportStatus {
     pub conditions: Vec<Condition>,
 }
 
-/// A service of the cluster set: what all exports of one namespace and name amount to.
+/// A service in the cluster set, merged from all exports with the same namespace and name.
 #[derive(CustomResource, KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 #[kube(
@@ -139,21 +141,21 @@ pub struct ServiceImportSpec {
     /// The ports of the service.
     #[x_kube(merge_strategy = ListMerge::Atomic)]
     pub ports: Vec<ImportPort>,
-    /// Whether it has an address of its own.
+    /// Whether the service has a clusterset IP address or is headless.
     #[serde(rename = "type")]
     pub type_: ImportType,
-    /// The clusterset addresses; only of type ClusterSetIP, one for each family.
+    /// The clusterset IP addresses, one for each IP family. Set only when the type is ClusterSetIP.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 2))]
     pub ips: Vec<String>,
-    /// The families of the addresses, in their order.
+    /// The IP families of the addresses, in the same order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 2))]
     pub ip_families: Vec<IpFamily>,
     /// `ClientIP` or `None`; ignored when the type is Headless.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session_affinity: Option<String>,
-    /// How long an affinity lasts.
+    /// Session affinity settings.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session_affinity_config: Option<SessionAffinityConfig>,
     /// `Cluster` or `Local`.
@@ -168,7 +170,7 @@ pub struct ServiceImportSpec {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ImportPort {
-    /// Its name; optional if it is the only one.
+    /// Port name. Optional if the service has only one port.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
     /// `TCP` (the default), `UDP` or `SCTP`.
@@ -177,7 +179,7 @@ pub struct ImportPort {
     /// The application protocol, such as `http` or `kubernetes.io/h2c`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub app_protocol: Option<String>,
-    /// Its number.
+    /// Port number.
     pub port: i32,
 }
 
@@ -186,11 +188,11 @@ pub struct ImportPort {
 pub enum ImportType {
     /// One address for all endpoints.
     ClusterSetIP,
-    /// The name leads to the endpoints' own addresses.
+    /// The name resolves to the addresses of the endpoints.
     Headless,
 }
 
-/// A family of addresses.
+/// An IP address family.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum IpFamily {
     /// A records.
@@ -199,10 +201,10 @@ pub enum IpFamily {
     IPv6,
 }
 
-/// How long an affinity lasts.
+/// Session affinity settings.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct SessionAffinityConfig {
-    /// For affinity by client address.
+    /// Settings for session affinity by client IP address.
     #[serde(default, rename = "clientIP", skip_serializing_if = "Option::is_none")]
     pub client_ip: Option<ClientIpConfig>,
 }
@@ -211,12 +213,12 @@ pub struct SessionAffinityConfig {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClientIpConfig {
-    /// 1 to 86400; 10800 if absent.
+    /// Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout_seconds: Option<i32>,
 }
 
-/// Where an import comes from and whether it works.
+/// The source clusters and the conditions of an import.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 pub struct ServiceImportStatus {
     /// The exporting clusters.
@@ -235,7 +237,7 @@ pub struct ServiceImportStatus {
 /// Whether an import has EndpointSlices.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, schemars::JsonSchema)]
 pub enum EndpointSliceObjects {
-    /// They have the labels of the MCS API.
+    /// EndpointSlices exist and have the labels of the MCS API.
     Present,
     /// Endpoints are kept elsewhere.
     Absent,
@@ -244,6 +246,6 @@ pub enum EndpointSliceObjects {
 /// One exporting cluster.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ClusterStatus {
-    /// Its name.
+    /// Cluster name.
     pub cluster: String,
 }

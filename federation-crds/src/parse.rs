@@ -116,7 +116,7 @@ impl ManifestParser<'_> {
                 None => self.reading.manifests.push(manifest),
                 Some(first) => errors.add(
                     "metadata.name",
-                    format!("the same object stands in document {first}"),
+                    format!("the same object is already defined in document {first}"),
                     "remove one of the two",
                 ),
             }
@@ -160,7 +160,11 @@ pub(crate) fn typed<T: DeserializeOwned>(schema: &Value, value: &Value, errors: 
         Ok(object) => Some(Box::new(object)),
         // Constraints that a schema cannot express, such as the format of a time.
         Err(error) => {
-            errors.add("", error.to_string(), "times are written 2026-01-31T12:00:00Z, and data of Secrets in base64");
+            errors.add(
+                "",
+                error.to_string(),
+                "timestamps must have the form 2026-01-31T12:00:00Z, and Secret data must be base64-encoded",
+            );
             None
         }
     }
@@ -168,13 +172,13 @@ pub(crate) fn typed<T: DeserializeOwned>(schema: &Value, value: &Value, errors: 
 
 fn find_kind(value: &Value, errors: &mut FieldErrors) -> Option<Kind> {
     let Value::Object(members) = value else {
-        errors.add("", "is not an object", "a manifest begins with apiVersion: and kind:");
+        errors.add("", "is not an object", "a manifest must have the fields apiVersion and kind");
         return None;
     };
     let text = |name: &str, errors: &mut FieldErrors| {
         let found = members.get(name).and_then(Value::as_str);
         if found.is_none() {
-            errors.add(name, "is required, as a string", "a manifest begins with apiVersion: and kind:");
+            errors.add(name, "is required and must be a string", "a manifest must have the fields apiVersion and kind");
         }
         found
     };
@@ -189,15 +193,15 @@ fn find_kind(value: &Value, errors: &mut FieldErrors) -> Option<Kind> {
     match Kind::find(group, kind).or_else(by_name) {
         Some(found) if found.api_versions().contains(&api_version) => Some(found),
         Some(found) => {
-            let hint = format!("write apiVersion: {}", found.api_versions()[0]);
-            errors.add("apiVersion", format!("{api_version} of {kind} is not a version that exists here"), hint);
+            let hint = format!("set apiVersion: {}", found.api_versions()[0]);
+            errors.add("apiVersion", format!("version {api_version} of {kind} is not supported"), hint);
             None
         }
         None => {
             let names: Vec<&str> = Kind::ALL.iter().map(|kind| kind.as_str()).collect();
             let hint = match suggest::nearest(kind, names.iter().copied()) {
                 Some(nearest) => format!("did you mean {nearest}?"),
-                None => format!("supported are {}", names.join(", ")),
+                None => format!("supported kinds: {}", names.join(", ")),
             };
             errors.add("kind", format!("kind {kind} ({api_version}) is not supported yet"), hint);
             None

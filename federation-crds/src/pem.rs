@@ -7,8 +7,10 @@ pub fn certificates(text: &[u8]) -> Result<(), String> {
         .iter()
         .find(|label| !matches!(label.as_str(), "CERTIFICATE" | "X509 CERTIFICATE" | "TRUSTED CERTIFICATE"))
     {
-        Some(other) if other.ends_with("PRIVATE KEY") => Err("has a private key where certificates belong".to_owned()),
-        Some(other) => Err(format!("has a block {other:?} where certificates belong")),
+        Some(other) if other.ends_with("PRIVATE KEY") => {
+            Err("contains a private key where certificates are expected".to_owned())
+        }
+        Some(other) => Err(format!("contains a {other:?} block where certificates are expected")),
         None => Ok(()),
     }
 }
@@ -17,51 +19,51 @@ pub fn certificates(text: &[u8]) -> Result<(), String> {
 pub fn private_key(text: &[u8]) -> Result<(), String> {
     let labels = labels(text)?;
     if labels.iter().any(|label| label == "ENCRYPTED PRIVATE KEY") {
-        return Err("is encrypted; nobody is there to type a password".to_owned());
+        return Err("is encrypted; encrypted private keys are not supported".to_owned());
     }
     // `openssl ecparam -genkey` writes the parameters before the key.
     let keys =
         labels.iter().filter(|label| matches!(label.as_str(), "PRIVATE KEY" | "RSA PRIVATE KEY" | "EC PRIVATE KEY"));
     match keys.count() {
         1 => Ok(()),
-        0 => Err(format!("has no private key but {}", labels.join(", "))),
-        _ => Err("has several private keys".to_owned()),
+        0 => Err(format!("contains no private key, only {}", labels.join(", "))),
+        _ => Err("contains several private keys".to_owned()),
     }
 }
 
 /// One or more revocation lists.
 pub fn revocation_lists(text: &[u8]) -> Result<(), String> {
     match labels(text)?.iter().find(|label| *label != "X509 CRL") {
-        Some(other) => Err(format!("has a block {other:?} where revocation lists belong")),
+        Some(other) => Err(format!("contains a {other:?} block where revocation lists are expected")),
         None => Ok(()),
     }
 }
 
 /// The labels of all blocks; at least one.
 fn labels(text: &[u8]) -> Result<Vec<String>, String> {
-    let text = std::str::from_utf8(text).map_err(|_| "is not PEM but binary; convert it with openssl".to_owned())?;
+    let text = std::str::from_utf8(text).map_err(|_| "is binary, not PEM; convert it with openssl".to_owned())?;
     let mut labels = Vec::new();
     let mut open: Option<String> = None;
     for line in text.lines().map(str::trim) {
         if let Some(label) = line.strip_prefix("-----BEGIN ").and_then(|rest| rest.strip_suffix("-----")) {
             if let Some(open) = open.replace(label.to_owned()) {
-                return Err(format!("has a block {open:?} without an end"));
+                return Err(format!("has a {open:?} block without an END line"));
             }
         } else if let Some(label) = line.strip_prefix("-----END ").and_then(|rest| rest.strip_suffix("-----")) {
             if open.as_deref() != Some(label) {
-                return Err(format!("has an end of {label:?} without its beginning"));
+                return Err(format!("has an END line for {label:?} without a BEGIN line"));
             }
             labels.extend(open.take());
         } else if let Some(open) = &open {
             // Headers such as `Proc-Type:` belong to the legacy form of encrypted keys.
             let base64 = line.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'+' | b'/' | b'='));
             if !base64 {
-                return Err(format!("has a line in the block {open:?} that is not base64"));
+                return Err(format!("has a line that is not base64 in the {open:?} block"));
             }
         }
     }
     match open {
-        Some(open) => Err(format!("has a block {open:?} without an end")),
+        Some(open) => Err(format!("has a {open:?} block without an END line")),
         None if labels.is_empty() => Err("is not PEM: there is no -----BEGIN line".to_owned()),
         None => Ok(labels),
     }

@@ -28,71 +28,72 @@ pub use descriptor::{Descriptor, DescriptorKey};
     status = "IstioStatus",
     shortname = "rlp",
     derive = "PartialEq",
-    doc = "RateLimitPolicy limits how many requests workloads and gateways take."
+    doc = "RateLimitPolicy limits the rate of requests that workloads and gateways accept."
 )]
 pub struct RateLimitPolicySpec {
-    /// The workloads; absent = all of the namespace, or of the mesh in the root namespace.
+    /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+    /// it is in the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<WorkloadSelector>,
-    /// Services and Gateways of the own namespace instead of workloads.
+    /// Services and Gateways in the policy's namespace to target instead of workloads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub target_refs: Vec<PolicyTargetReference>,
-    /// The limits. Every one that a request matches counts it; one that is exceeded refuses it. They may be absent where
-    /// `maxBodyBytes` is there.
+    /// The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
+    /// exceeded. Optional if `maxBodyBytes` is set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub limits: Vec<Limit>,
-    /// The most bytes that the body of a request may have, 1 to 2^53. A larger one is answered with 413, at once if its
-    /// length is declared. Absent = bodies have no limit: they are passed on as they come, in bounded memory.
+    /// Maximum size of a request body in bytes, from 1 to 2^53. A larger request gets 413, immediately if it declares
+    /// its length. If omitted, bodies of any size are streamed in bounded memory.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_body_bytes: Option<i64>,
 }
 
-/// One limit: a bucket of tokens that fills at a steady rate, for each combination of `by`.
+/// One rate limit: a token bucket that refills at a steady rate, for each combination of the values in `by`.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Limit {
-    /// Its name in the header fields of answers and in logs; the policy's name if absent.
+    /// Name of the limit in response headers and logs. Defaults to the policy's name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The requests that it is about, any of these; absent = all.
+    /// The limit applies to requests that match any of these conditions. Defaults to all requests.
     #[serde(default, rename = "match", skip_serializing_if = "Vec::is_empty")]
     pub matches: Vec<LimitMatch>,
-    /// What has a bucket of its own: `path`, `method`, `host`, `identity`, `remoteIp`, `{header: name}`,
-    /// `{queryParameter: name}` or `{claim: name}`; absent = one bucket for all.
+    /// Request attributes whose values each get a separate bucket: `path`, `method`, `host`, `identity`, `remoteIp`,
+    /// `{header: name}`, `{queryParameter: name}` or `{claim: name}`. If omitted, all requests share one bucket.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub by: Vec<Descriptor>,
-    /// Requests in `per`.
+    /// Number of requests allowed in each `per` interval.
     pub requests: i64,
-    /// The time in which so many requests may come, `1s` to `24h`.
+    /// Length of the interval, from `1s` to `24h`.
     pub per: String,
-    /// The requests that may come at once; `requests` if absent.
+    /// Maximum burst of requests. Defaults to `requests`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub burst: Option<i64>,
 }
 
-/// Conditions of which all must hold, as in a VirtualService.
+/// Conditions that must all match, as in a VirtualService.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LimitMatch {
-    /// The path.
+    /// Match on the path.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub uri: Option<StringMatch>,
-    /// `exact` and `prefix` of `uri` ignore case.
+    /// Makes `exact` and `prefix` matches on `uri` case-insensitive.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ignore_uri_case: Option<bool>,
-    /// The method.
+    /// Match on the HTTP method.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub method: Option<StringMatch>,
-    /// The host that the client named, with its port if it wrote one.
+    /// Match on the host that the client requested, including the port if the client sent one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub authority: Option<StringMatch>,
-    /// Headers by name.
+    /// Headers that must match, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub headers: BTreeMap<String, StringMatch>,
     /// Headers that must not match.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub without_headers: BTreeMap<String, StringMatch>,
-    /// Query parameters by name.
+    /// Query parameters that must match, by name.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub query_params: BTreeMap<String, StringMatch>,
 }

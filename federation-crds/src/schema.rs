@@ -47,7 +47,7 @@ pub(crate) fn check(schema: &Value, value: &Value, path: &str, errors: &mut Fiel
             errors.add(
                 path,
                 format!("must be an integer or a string, not {}", describe(value)),
-                "write a number, or a text in quotes",
+                "use a number or a quoted string",
             );
         }
         return;
@@ -137,10 +137,10 @@ fn check_type(schema: &Value, value: &Value, path: &str, errors: &mut FieldError
     let wanted = wanted.iter().copied().find(|wanted| *wanted != "null").unwrap_or("null");
     let hint = match (wanted, value) {
         ("string", Value::Number(_) | Value::Bool(_)) => format!("put it in quotes: \"{value}\""),
-        ("integer", Value::String(text)) if text.parse::<i64>().is_ok() => "write it without quotes".to_owned(),
-        ("integer", Value::Number(number)) if number.is_f64() => "round it".to_owned(),
+        ("integer", Value::String(text)) if text.parse::<i64>().is_ok() => "remove the quotes".to_owned(),
+        ("integer", Value::Number(number)) if number.is_f64() => "round it to an integer".to_owned(),
         ("integer", Value::Number(_)) if !in_format(schema, value.as_i64().unwrap_or(i64::MAX)) => {
-            format!("write a number of at most {}", i32::MAX)
+            format!("use a number of at most {}", i32::MAX)
         }
         _ => example(wanted).to_owned(),
     };
@@ -151,12 +151,12 @@ fn check_type(schema: &Value, value: &Value, path: &str, errors: &mut FieldError
 /// An example of a value of a type.
 fn example(kind: &str) -> &'static str {
     match kind {
-        "object" => "write its fields below it, each as name: value",
-        "array" => "write each item on a line after \"- \", or all in [ ]",
-        "string" => "write a text, in quotes if it looks like something else",
-        "boolean" => "write true or false, without quotes",
-        "integer" => "write a whole number, without quotes",
-        "number" => "write a number, without quotes",
+        "object" => "put its fields below it, each as name: value",
+        "array" => "put each item on its own line after \"- \", or all items in [ ]",
+        "string" => "use a string, and quote it if it looks like another type",
+        "boolean" => "use true or false, without quotes",
+        "integer" => "use an integer, without quotes",
+        "number" => "use a number, without quotes",
         _ => "remove it",
     }
 }
@@ -171,7 +171,7 @@ fn missing_hint(schema: &Value, name: &str) -> String {
     match member.get("type").and_then(Value::as_str) {
         Some("object") => format!("add {name}: {{…}}"),
         Some("array") => format!("add {name}: […]"),
-        Some("integer" | "number") => format!("add {name}: and a number"),
+        Some("integer" | "number") => format!("add {name}: <number>"),
         _ => format!("add {name}: …"),
     }
 }

@@ -16,7 +16,7 @@ pub(crate) fn hint<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>
         Some(candidate) => format!("did you mean {candidate}?"),
         None => {
             let all: Vec<&str> = candidates.into_iter().collect();
-            if all.is_empty() { "remove it".to_owned() } else { format!("possible are {}", all.join(", ")) }
+            if all.is_empty() { "remove it".to_owned() } else { format!("expected one of: {}", all.join(", ")) }
         }
     }
 }
@@ -33,6 +33,6 @@ mod tests {
         assert_eq!(nearest("cart", fields), None, "two letters of four are too many for a typo");
         assert_eq!(nearest("ports", fields), Some("port"));
         assert_eq!(nearest("zebra", fields), None);
-        assert_eq!(hint("zebra", ["a", "b"]), "possible are a, b");
+        assert_eq!(hint("zebra", ["a", "b"]), "expected one of: a, b");
     }
 }

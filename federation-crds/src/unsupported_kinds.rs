@@ -6,84 +6,85 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
     (
         "",
         &["Endpoints"],
-        "nothing mirrors it here; write an EndpointSlice (discovery.k8s.io/v1) with the label \
-         kubernetes.io/service-name, or for hosts outside of the cluster a ServiceEntry",
+        "Isthmus does not mirror it to EndpointSlices; create an EndpointSlice (discovery.k8s.io/v1) with the \
+         label kubernetes.io/service-name, or a ServiceEntry for hosts outside the cluster",
     ),
     (
         "networking.istio.io",
         &["EnvoyFilter"],
-        "it patches Envoy, which is not there. For rate limits use a RateLimitPolicy, for external authorization the \
-         action CUSTOM of an AuthorizationPolicy with an extension provider, for headers, retries, timeouts, faults, CORS \
-         and direct responses a VirtualService, for connection limits and TLS a DestinationRule, for trusted proxies \
-         MeshConfig's gatewayTopology",
+        "it patches Envoy, which Isthmus does not use. Use a RateLimitPolicy for rate limits; an \
+         AuthorizationPolicy with action CUSTOM and an extension provider for external authorization; a \
+         VirtualService for headers, retries, timeouts, faults, CORS and direct responses; a DestinationRule \
+         for connection limits and TLS; and gatewayTopology in MeshConfig for trusted proxies",
     ),
     (
         "extensions.istio.io",
         &["WasmPlugin", "TrafficExtension"],
-        "code cannot be loaded into the proxies. Use the action CUSTOM of an AuthorizationPolicy to ask a service of \
-         your own, a RateLimitPolicy for limits, a VirtualService for headers",
+        "the proxies cannot load plugins. Use an AuthorizationPolicy with action CUSTOM to call your own \
+         service, a RateLimitPolicy for limits, or a VirtualService for headers",
     ),
     (
         "telemetry.istio.io",
         &["Telemetry"],
-        "metrics, access logs and traces have one fixed form; scrape /metrics of the admin address of every process",
+        "metrics and access logs cannot be configured with this resource, and tracing is not supported; scrape \
+         /metrics on the admin address of every process",
     ),
     (
         "networking.istio.io",
         &["ProxyConfig"],
-        "the proxies are configured by flags and environment; numTrustedProxies stands in MeshConfig's \
+        "the proxies are configured by flags and environment variables; set numTrustedProxies in MeshConfig's \
          defaultConfig.gatewayTopology",
     ),
     (
         "networking.istio.io",
         &["WorkloadGroup"],
-        "workloads do not register themselves; write a WorkloadEntry for each, and select them with a ServiceEntry",
+        "workloads do not register themselves; create a WorkloadEntry for each workload, and select them with a \
+         ServiceEntry",
     ),
     (
         "install.istio.io",
         &["IstioOperator"],
-        "give it to `hubctl install -f`, or put its meshConfig into the ConfigMap istio of istio-system, key mesh",
+        "pass it to `hubctl install -f`, or put its meshConfig under the key mesh of the ConfigMap istio in \
+         istio-system",
     ),
     (
         "sailoperator.io",
         &["Istio", "IstioRevision", "IstioCNI", "ZTunnel"],
-        "it installs Istio; it has no meaning here",
+        "it installs Istio and does not apply to Isthmus",
     ),
     (
         "gateway.networking.k8s.io",
         &["HTTPRoute", "GRPCRoute", "TLSRoute", "TCPRoute", "UDPRoute"],
-        "the Gateway API is not implemented; write a VirtualService (networking.istio.io/v1)",
+        "the Gateway API is not implemented; use a VirtualService (networking.istio.io/v1)",
     ),
     (
         "gateway.networking.k8s.io",
         &["Gateway", "GatewayClass", "ReferenceGrant", "BackendTLSPolicy"],
-        "the Gateway API is not implemented; write a Gateway of networking.istio.io/v1, and a DestinationRule for TLS \
-         towards services",
+        "the Gateway API is not implemented; use a Gateway (networking.istio.io/v1), and a DestinationRule for \
+         TLS to services",
     ),
-    (
-        "networking.k8s.io",
-        &["Ingress", "IngressClass"],
-        "write a Gateway and a VirtualService (networking.istio.io/v1)",
-    ),
+    ("networking.k8s.io", &["Ingress", "IngressClass"], "use a Gateway and a VirtualService (networking.istio.io/v1)"),
     (
         "networking.k8s.io",
         &["NetworkPolicy"],
-        "packets are the network's; for connections and requests write an AuthorizationPolicy (security.istio.io/v1)",
+        "packet filtering is done by the cluster's network plugin; to control connections and requests, use an \
+         AuthorizationPolicy (security.istio.io/v1)",
     ),
     (
         "config.istio.io",
         &["rule", "handler", "instance", "QuotaSpec", "QuotaSpecBinding", "HTTPAPISpec", "HTTPAPISpecBinding"],
-        "Mixer is gone from Istio, too; use a RateLimitPolicy or an AuthorizationPolicy",
+        "Istio has also removed Mixer; use a RateLimitPolicy or an AuthorizationPolicy",
     ),
     (
         "rbac.istio.io",
         &["ServiceRole", "ServiceRoleBinding", "ClusterRbacConfig", "RbacConfig"],
-        "it is gone from Istio, too; write an AuthorizationPolicy (security.istio.io/v1)",
+        "Istio has also removed this kind; use an AuthorizationPolicy (security.istio.io/v1)",
     ),
     (
         "authentication.istio.io",
         &["Policy", "MeshPolicy"],
-        "it is gone from Istio, too; write a PeerAuthentication and a RequestAuthentication (security.istio.io/v1)",
+        "Istio has also removed this kind; use a PeerAuthentication and a RequestAuthentication \
+         (security.istio.io/v1)",
     ),
 ];
 

@@ -56,7 +56,7 @@ pub fn validate_manifest_set<'a>(
                 line: 0,
                 object: key.to_string(),
                 path: "metadata.name".to_owned(),
-                message: format!("the same object stands in {first}"),
+                message: format!("the same object is already defined in {first}"),
                 hint: "remove one of the two".to_owned(),
             });
         }

@@ -29,7 +29,7 @@ pub struct Compiled {
 /// A Secret and the workloads (`<namespace>/<pod>`) that may read it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct SharedSecret {
-    /// The material.
+    /// The certificate, key and CA data of the Secret.
     pub secret: Arc<Secret>,
     /// The workloads whose configuration names it.
     pub readers: BTreeSet<String>,

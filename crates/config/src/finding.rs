@@ -31,13 +31,13 @@ impl fmt::Display for Code {
 /// One finding.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 pub struct Finding {
-    /// The object.
+    /// The object that the finding is about.
     pub object: ObjectRef,
     /// The field, such as `spec.http[0].route[1].destination.subset`; empty for the object as a whole.
     pub path: String,
-    /// Its type.
+    /// The code that identifies the type of finding.
     pub code: Code,
-    /// Its severity.
+    /// How serious the finding is.
     pub severity: Severity,
     /// What is wrong.
     pub message: String,

@@ -36,7 +36,7 @@ pub struct ImportedService {
 pub struct ImportedGroup {
     /// The exporting cluster.
     pub cluster: ClusterName,
-    /// Its labels.
+    /// Labels of the endpoints in the group.
     pub labels: Labels,
     /// `region/zone/subzone`, or empty.
     pub locality: String,

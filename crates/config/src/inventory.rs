@@ -33,7 +33,7 @@ pub struct Inventory {
 pub struct Pod {
     /// Its service account.
     pub service_account: String,
-    /// Its labels.
+    /// Labels of the pod.
     pub labels: Labels,
     /// Its addresses, the preferred one first.
     pub addresses: Vec<IpAddr>,

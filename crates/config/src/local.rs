@@ -134,7 +134,7 @@ fn allocate_addresses(services: &mut OrdMap<ServiceName, LocalService>) {
 fn add_service(local: &mut LocalCluster, object: &Service, scoping: &Scoping) {
     let Some(name) = service_name(&object.metadata.namespace, &object.metadata.name) else {
         let name = object.metadata.name.as_deref().unwrap_or_default();
-        local.problems.push(format!("Service {name:?}: its name cannot be a service's"));
+        local.problems.push(format!("Service {name:?}: invalid service name"));
         return;
     };
     let spec = object.spec.clone().unwrap_or_default();
@@ -180,7 +180,7 @@ fn add_export(local: &mut LocalCluster, export: &ServiceExport, unmeshed_servers
     let name = service_name(&export.metadata.namespace, &export.metadata.name);
     let Some(name) = name else {
         let name = export.metadata.name.as_deref().unwrap_or_default();
-        return local.problems.push(format!("ServiceExport {name:?}: its name cannot be a service's"));
+        return local.problems.push(format!("ServiceExport {name:?}: invalid service name"));
     };
     let invalid = |local: &mut LocalCluster, why: InvalidExport| {
         local.problems.push(format!("ServiceExport {name}: {}", why.message()));

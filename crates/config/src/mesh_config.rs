@@ -36,10 +36,10 @@ impl MeshConfig {
         match serde_saphyr::from_str::<Value>(text) {
             Ok(Value::Object(members)) => fields::read(&mut config, &members, &mut reader),
             Ok(Value::Null) => {}
-            Ok(_) => reader.invalid(&path, "is not an object", "write fields of MeshConfig, one a line"),
+            Ok(_) => reader.invalid(&path, "is not an object", "specify MeshConfig fields, one per line"),
             Err(error) => {
                 let message = format!("is not valid YAML: {}", error.without_snippet());
-                reader.invalid(&path, &message, "mend the text under data.mesh; it is YAML itself");
+                reader.invalid(&path, &message, "fix the text under data.mesh, which must itself be YAML");
             }
         }
         config

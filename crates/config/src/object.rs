@@ -22,7 +22,7 @@ pub fn key_of(reference: &ObjectRef) -> Option<ManifestKey> {
     ManifestKey::parse(&reference.kind, &reference.namespace, &reference.name)
 }
 
-/// Its namespace.
+/// The namespace of an object.
 pub(crate) fn namespace(metadata: &ObjectMeta) -> &str {
     metadata.namespace.as_deref().unwrap_or("default")
 }

@@ -102,7 +102,7 @@ impl<'a> Resolved<'a> {
 
 fn not_discovered(manifest: &Manifest) -> Finding {
     let message =
-        format!("it is ignored: no discoverySelector of MeshConfig matches namespace {}", manifest.namespace());
+        format!("the object is ignored: no discoverySelector in MeshConfig matches namespace {}", manifest.namespace());
     let finding = object::finding(&object::reference_of(manifest.key()), "", codes::NOT_DISCOVERED, message);
     finding.hint("label the namespace so that a selector matches it")
 }

@@ -6,11 +6,11 @@ use federation_crds::{Kind, fields};
 /// The support level of a field.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Support {
-    /// It has an effect.
+    /// The field is implemented.
     Yes,
-    /// It has an effect, with a finding that names its replacement.
+    /// The field is implemented, and a finding gives its replacement.
     Deprecated,
-    /// It is accepted without effect, with a finding.
+    /// The field is accepted but has no effect, and a finding reports that.
     NoEffect,
     /// The object is rejected, with a hint.
     Refused,
@@ -27,13 +27,13 @@ impl Support {
         })
     }
 
-    /// Its text in the document.
+    /// The text for this level in docs/config/support.md.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Yes => "implemented",
             Self::Deprecated => "implemented, deprecated",
             Self::NoEffect => "accepted, no effect (finding)",
-            Self::Refused => "refused",
+            Self::Refused => "rejected",
         }
     }
 }
@@ -43,7 +43,7 @@ impl Support {
 pub struct SupportRow {
     /// The field, such as `spec.http[].match[].uri`.
     pub field: String,
-    /// Its support level.
+    /// The support level of the field.
     pub support: Support,
     /// A remark.
     pub note: String,
@@ -87,7 +87,7 @@ pub fn rows(kind: Kind) -> Result<Vec<SupportRow>, Vec<String>> {
     for text in table(kind).lines().filter(|line| !line.trim().is_empty()) {
         match parse(text) {
             Some(parsed) => lines.extend(parsed),
-            None => wrong.push(format!("{kind}: {text:?} is no line of the table")),
+            None => wrong.push(format!("{kind}: malformed table line {text:?}")),
         }
     }
     let schema = fields(kind);
@@ -130,7 +130,7 @@ impl TableLine {
     fn into_row(self) -> SupportRow {
         match self {
             Self::Field(row) => row,
-            Self::SameAs(field, base) => SupportRow { field, support: Support::Yes, note: format!("as {base}") },
+            Self::SameAs(field, base) => SupportRow { field, support: Support::Yes, note: format!("same as `{base}`") },
         }
     }
 }
@@ -165,13 +165,16 @@ fn closing(text: &str) -> Option<usize> {
 /// docs/config/support.md.
 pub fn document() -> Result<String, Vec<String>> {
     let mut text = String::from(
-        "# What becomes of each field\n\nMade from `crates/config/src/support` and the schemas; a test fails when a field is missing here or when this page \
-         is out of date\n(`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config` writes it anew). A field that is not listed does not \
-         exist: an object with it is refused.\n\n`[]` is each element of a list, `{}` each key of a map. Texts that are compared (`exact`, `prefix`, \
-         `regex`) are one field.\n",
+        "# Field support\n\nThis page lists every field of the Istio and Isthmus resources and shows whether \
+         Isthmus supports it. An object with a\nfield that is not listed here is rejected. \"Finding\" means \
+         that `hubctl analyze` reports the field; see\n[Analysis messages](../reference/analysis.md).\n\nIn \
+         field paths, `[]` stands for each element of a list and `{}` for each key of a map. A string match \
+         (`exact`,\n`prefix` or `regex`) is listed as one field.\n\n<!-- Generated from \
+         crates/config/src/support and the schemas. To regenerate:\nISTHMUS_WRITE_DOCS=1 cargo test --workspace \
+         --test config -->\n",
     );
     for kind in kinds() {
-        text.push_str(&format!("\n## {kind}\n\n| field | | |\n|---|---|---|\n"));
+        text.push_str(&format!("\n## {kind}\n\n| Field | Support | Notes |\n|---|---|---|\n"));
         for row in rows(kind)? {
             text.push_str(&format!("| `{}` | {} | {} |\n", row.field, row.support.as_str(), row.note));
         }

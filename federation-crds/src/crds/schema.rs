@@ -10,16 +10,17 @@ const PRESERVE: &str = "x-kubernetes-preserve-unknown-fields";
 /// What the API server does with a field that a CRD does not describe.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Strictness {
-    /// It rejects the object, or drops the field if the client does not ask for strict validation.
+    /// The API server rejects the object, or drops the field if the client does not ask for strict validation.
     Strict,
-    /// It stores everything as it is written.
+    /// The API server stores every field unchanged.
     Lenient,
 }
 
 /// The schema of a whole object, given the generated one of its `spec`.
 pub(super) fn of_object(spec: &Value, strictness: Strictness) -> Value {
     // Istio may have written the status, with fields of its own.
-    let status = json!({"type": "object", "description": "The conditions Programmed and Findings.", PRESERVE: true});
+    let status =
+        json!({"type": "object", "description": "Status conditions: Programmed and Findings.", PRESERVE: true});
     json!({"type": "object", "properties": {"spec": reduced(spec, strictness), "status": status}})
 }
 

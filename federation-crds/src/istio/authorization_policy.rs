@@ -32,36 +32,38 @@ pub fn parse_dry_run(value: &str) -> Option<bool> {
     derive = "PartialEq"
 )]
 pub struct AuthorizationPolicySpec {
-    /// The workloads; absent = all of the namespace, or of the mesh in the root namespace.
+    /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+    /// it is in the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<WorkloadSelector>,
-    /// One object instead of workloads.
+    /// A single object to target instead of selecting workloads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target_ref: Option<PolicyTargetReference>,
-    /// Objects instead of workloads.
+    /// Objects to target instead of selecting workloads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub target_refs: Vec<PolicyTargetReference>,
-    /// What a match means.
+    /// The action to take when a request matches a rule.
     #[serde(default)]
     pub action: Action,
-    /// Whom `CUSTOM` asks.
+    /// The external authorizer that the `CUSTOM` action calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provider: Option<Provider>,
-    /// Any of them; none = nothing matches, which denies everything when the action is `ALLOW`.
+    /// The policy matches a request if any rule matches. Without rules nothing matches, so an `ALLOW` policy denies all
+    /// requests.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub rules: Vec<PolicyRule>,
 }
 
-/// What a match means.
+/// The action to take when a request matches a rule.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum Action {
-    /// It is allowed; what no such policy allows is denied.
+    /// Allow matching requests. Requests that no ALLOW policy matches are denied.
     #[default]
     Allow,
-    /// It is denied.
+    /// Deny matching requests.
     Deny,
-    /// It is marked in the access log.
+    /// Mark matching requests in the access log.
     Audit,
     /// An external authorizer is asked.
     Custom,
@@ -71,7 +73,7 @@ pub enum Action {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Provider {
-    /// Its name there.
+    /// Name of the provider in MeshConfig's `extensionProviders`.
     #[serde(default)]
     pub name: String,
 }
@@ -80,13 +82,13 @@ pub struct Provider {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PolicyRule {
-    /// Any of them; empty = any source.
+    /// Sources, any of which must match. If empty, any source matches.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub from: Vec<RuleFrom>,
-    /// Any of them; empty = any operation.
+    /// Operations, any of which must match. If empty, any operation matches.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub to: Vec<RuleTo>,
-    /// All of them.
+    /// Conditions, all of which must match.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub when: Vec<When>,
 }
@@ -95,7 +97,7 @@ pub struct PolicyRule {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RuleFrom {
-    /// The source.
+    /// The clients that the rule matches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub source: Option<Source>,
 }
@@ -104,7 +106,7 @@ pub struct RuleFrom {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct RuleTo {
-    /// The operation.
+    /// The requests that the rule matches.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub operation: Option<Operation>,
 }
@@ -113,46 +115,46 @@ pub struct RuleTo {
 #[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Source {
-    /// `<trust domain>/ns/<namespace>/sa/<service account>` of mTLS.
+    /// Client mTLS identities, as `<trust domain>/ns/<namespace>/sa/<service account>`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub principals: Vec<String>,
-    /// None of these.
+    /// Client mTLS identities that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_principals: Vec<String>,
-    /// `<iss>/<sub>` of a verified token.
+    /// Request identities from a verified token, as `<iss>/<sub>`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub request_principals: Vec<String>,
-    /// None of these.
+    /// Request identities that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_request_principals: Vec<String>,
-    /// Namespaces of the identity.
+    /// Namespaces of the client's identity.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,
-    /// None of these.
+    /// Namespaces that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_namespaces: Vec<String>,
-    /// `<namespace>/<service account>`, or a service account of the policy's namespace.
+    /// Client service accounts, as `<namespace>/<service account>` or as a name in the policy's namespace.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub service_accounts: Vec<String>,
-    /// None of these.
+    /// Service accounts that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_service_accounts: Vec<String>,
-    /// Trust domains of the identity.
+    /// Trust domains of the client's identity.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub trust_domains: Vec<String>,
-    /// None of these.
+    /// Trust domains that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_trust_domains: Vec<String>,
-    /// Addresses of the connection.
+    /// IP addresses or CIDR ranges of the connection's source.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ip_blocks: Vec<String>,
-    /// None of these.
+    /// Source addresses that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_ip_blocks: Vec<String>,
-    /// Addresses of the client, behind trusted hops.
+    /// IP addresses or CIDR ranges of the original client, behind trusted proxies.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub remote_ip_blocks: Vec<String>,
-    /// None of these.
+    /// Original client addresses that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_remote_ip_blocks: Vec<String>,
 }
@@ -178,7 +180,7 @@ impl Source {
         ]
     }
 
-    /// Those of these fields, in the schema's order.
+    /// The fields among `wanted`, in schema order.
     pub fn fields_of<'a>(&'a self, wanted: &'a [&'a str]) -> impl Iterator<Item = (&'static str, &'a Vec<String>)> {
         self.fields().into_iter().filter(move |(field, _)| wanted.contains(field))
     }
@@ -188,42 +190,42 @@ impl Source {
 #[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct Operation {
-    /// Authorities.
+    /// Request hosts (authorities).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<String>,
-    /// None of these.
+    /// Hosts that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_hosts: Vec<String>,
     /// Ports of the workload.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ports: Vec<String>,
-    /// None of these.
+    /// Ports that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_ports: Vec<String>,
-    /// Methods.
+    /// HTTP methods.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub methods: Vec<String>,
-    /// None of these.
+    /// HTTP methods that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_methods: Vec<String>,
-    /// Paths; a star at an end, or templates with `{*}` and `{**}`.
+    /// Request paths. A path may start or end with `*`, or be a template with `{*}` and `{**}`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub paths: Vec<String>,
-    /// None of these.
+    /// Paths that must not match.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub not_paths: Vec<String>,
 }
 
-/// A condition.
+/// A condition on an attribute of the request.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct When {
-    /// What is looked at.
+    /// The attribute to test.
     pub key: String,
-    /// Any of these.
+    /// The attribute must match one of these values.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub values: Vec<String>,
-    /// None of these.
+    /// The attribute must match none of these values.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_values: Vec<String>,
 }

@@ -22,19 +22,19 @@ message! {
         workload_selector: Option<WorkloadSelector>,
     }
 
-    /// The workloads that an object is for.
+    /// Selects the workloads that the object applies to.
     struct WorkloadSelector {
         match_labels: BTreeMap<String, String>,
     }
 
-    /// A named part of a host's endpoints.
+    /// A named subset of a host's endpoints.
     struct Subset {
         name: String,
         labels: BTreeMap<String, String>,
         traffic_policy: Option<TrafficPolicy>,
     }
 
-    /// How clients talk to endpoints.
+    /// How clients connect to the endpoints.
     struct TrafficPolicy {
         load_balancer: Option<LoadBalancer>,
         connection_pool: Option<ConnectionPool>,
@@ -46,7 +46,7 @@ message! {
         retry_budget: Option<RetryBudget>,
     }
 
-    /// The same for one port.
+    /// Traffic policy for a single port.
     struct PortTrafficPolicy {
         port: Option<PortSelector>,
         load_balancer: Option<LoadBalancer>,
@@ -55,7 +55,7 @@ message! {
         tls: Option<ClientTls>,
     }
 
-    /// Which endpoint gets a request.
+    /// Load balancing settings.
     struct LoadBalancer {
         simple: Option<SimpleBalancer>,
         consistent_hash: Option<ConsistentHash>,
@@ -63,11 +63,11 @@ message! {
         locality_lb_setting: Option<LocalitySetting>,
         zone_aware_lb_setting: Option<ZoneAwareSetting>,
         warmup: Option<Warmup>,
-        /// Deprecated: `warmup.duration`.
+        /// Deprecated: use `warmup.duration`.
         warmup_duration_secs: Option<String>,
     }
 
-    /// By the load that endpoints report.
+    /// Load balancing by the load that endpoints report.
     struct BackendUtilization {
         weight_stabilization_period: Option<String>,
         weight_expiration_period: Option<String>,
@@ -76,7 +76,7 @@ message! {
         metric_names_for_computing_utilization: Vec<String>,
     }
 
-    /// By a hash of the request.
+    /// Load balancing by a consistent hash of the request.
     struct ConsistentHash {
         http_header_name: Option<String>,
         http_cookie: Option<HttpCookie>,
@@ -84,11 +84,11 @@ message! {
         http_query_parameter_name: Option<String>,
         ring_hash: Option<RingHash>,
         maglev: Option<Maglev>,
-        /// Deprecated: `ringHash.minimumRingSize`.
+        /// Deprecated: use `ringHash.minimumRingSize`.
         minimum_ring_size: i64,
     }
 
-    /// A cookie that is hashed.
+    /// The cookie to use as the hash key.
     struct HttpCookie {
         name: String,
         path: String,
@@ -96,23 +96,23 @@ message! {
         attributes: Vec<CookieAttribute>,
     }
 
-    /// A further attribute of a cookie.
+    /// An additional cookie attribute.
     struct CookieAttribute {
         name: String,
         value: String,
     }
 
-    /// Ketama.
+    /// Ring hash (Ketama) settings.
     struct RingHash {
         minimum_ring_size: i64,
     }
 
-    /// Maglev.
+    /// Maglev hash settings.
     struct Maglev {
         table_size: i64,
     }
 
-    /// Which localities come first.
+    /// Locality load balancing settings.
     struct LocalitySetting {
         distribute: Vec<Distribute>,
         failover: Vec<Failover>,
@@ -128,32 +128,32 @@ message! {
         min_cluster_size: Option<i64>,
     }
 
-    /// Fixed shares.
+    /// A fixed distribution of traffic across localities.
     struct Distribute {
         from: String,
         to: BTreeMap<String, i64>,
     }
 
-    /// From region to region.
+    /// Failover from one region to another.
     struct Failover {
         from: String,
         to: String,
     }
 
-    /// Slow start.
+    /// Slow start for new endpoints.
     struct Warmup {
         duration: Option<String>,
         minimum_percent: Option<f64>,
         aggression: Option<f64>,
     }
 
-    /// Limits of connections and requests.
+    /// Limits on connections and requests.
     struct ConnectionPool {
         tcp: Option<TcpPool>,
         http: Option<HttpPool>,
     }
 
-    /// Limits of connections.
+    /// TCP connection settings and limits.
     struct TcpPool {
         max_connections: i64,
         connect_timeout: Option<String>,
@@ -169,7 +169,7 @@ message! {
         interval: Option<String>,
     }
 
-    /// Limits of requests.
+    /// HTTP request settings and limits.
     struct HttpPool {
         http1_max_pending_requests: i64,
         http2_max_requests: i64,
@@ -188,14 +188,14 @@ message! {
         timeout: Option<String>,
     }
 
-    /// Ejection of endpoints that fail.
+    /// Ejection of failing endpoints.
     struct OutlierDetection {
         split_external_local_origin_errors: bool,
         consecutive_local_origin_failures: Option<i64>,
         consecutive_gateway_errors: Option<i64>,
         #[serde(rename = "consecutive5xxErrors")]
         consecutive_5xx_errors: Option<i64>,
-        /// Deprecated: `consecutive5xxErrors` or `consecutiveGatewayErrors`.
+        /// Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`.
         consecutive_errors: i64,
         interval: Option<String>,
         base_ejection_time: Option<String>,
@@ -205,7 +205,7 @@ message! {
         outlier_detection_http_error_codes: Vec<i64>,
     }
 
-    /// TLS towards the endpoints.
+    /// TLS settings for connections to the endpoints.
     struct ClientTls {
         mode: ClientTlsMode,
         client_certificate: String,
@@ -218,7 +218,7 @@ message! {
         insecure_skip_verify: Option<bool>,
     }
 
-    /// Connections through an HTTP proxy.
+    /// Tunnels connections through an HTTP proxy.
     struct Tunnel {
         protocol: String,
         target_host: String,
@@ -230,7 +230,7 @@ message! {
         version: ProxyProtocolVersion,
     }
 
-    /// Limit of concurrent retries.
+    /// Limit on concurrent retries.
     struct RetryBudget {
         percent: Option<f64>,
         min_retry_concurrency: i64,
@@ -239,19 +239,19 @@ message! {
 }
 
 words! {
-    /// How to choose, without a hash.
+    /// A load balancing algorithm that uses no hash.
     enum SimpleBalancer {
         Unspecified = "UNSPECIFIED", LeastConn = "LEAST_CONN", Random = "RANDOM", Passthrough = "PASSTHROUGH",
         RoundRobin = "ROUND_ROBIN", LeastRequest = "LEAST_REQUEST",
     }
 
-    /// Whether HTTP/1.1 becomes HTTP/2 on the way.
+    /// Whether to upgrade HTTP/1.1 connections to HTTP/2.
     enum UpgradePolicy { Default = "DEFAULT", DoNotUpgrade = "DO_NOT_UPGRADE", Upgrade = "UPGRADE" }
 
-    /// Which TLS.
+    /// The TLS mode for connections to the destination.
     enum ClientTlsMode { Disable = "DISABLE", Simple = "SIMPLE", Mutual = "MUTUAL", IstioMutual = "ISTIO_MUTUAL" }
 
-    /// Which PROXY protocol.
+    /// Version of the PROXY protocol.
     enum ProxyProtocolVersion { V1 = "V1", V2 = "V2" }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Parses a duration as Go does: a sequence of numbers with units, or `0`.
 pub fn parse_duration(text: &str) -> Result<Duration, String> {
-    let wrong = || format!("{text:?} is not a duration, such as 5s, 100ms or 1h1m");
+    let wrong = || format!("invalid duration {text:?}: expected a value such as 5s, 100ms or 1h1m");
     if text == "0" {
         return Ok(Duration::ZERO);
     }

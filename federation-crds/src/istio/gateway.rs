@@ -21,10 +21,11 @@ use super::IstioStatus;
     derive = "PartialEq"
 )]
 pub struct GatewaySpec {
-    /// Labels of the gateway workloads that run it, of any namespace; empty = every gateway workload.
+    /// Labels of the gateway workloads, in any namespace, that this Gateway configures. If empty, selects every gateway
+    /// workload.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub selector: BTreeMap<String, String>,
-    /// What they serve.
+    /// The ports and hosts that the gateway serves.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub servers: Vec<Server>,
 }
@@ -33,20 +34,20 @@ pub struct GatewaySpec {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Server {
-    /// Its name, for logs.
+    /// Name of the server, used in logs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
-    /// The port.
+    /// The port that the server listens on.
     pub port: Port,
     /// An address to listen on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub bind: Option<String>,
-    /// `host` or `namespace/host`.
+    /// Hosts to serve, as `host` or `namespace/host`.
     pub hosts: Vec<String>,
-    /// How TLS ends.
+    /// TLS settings of the server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<ServerTlsSettings>,
-    /// Has no effect in Istio either, and is refused.
+    /// Not supported: an object that sets it is rejected. The field has no effect in Istio either.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub default_endpoint: Option<String>,
 }
@@ -55,67 +56,67 @@ pub struct Server {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct Port {
-    /// Its number.
+    /// Port number.
     #[serde(default)]
     pub number: i64,
-    /// What it speaks.
+    /// Protocol of the port.
     #[serde(default)]
     pub protocol: String,
-    /// Its name.
+    /// Port name.
     #[serde(default)]
     pub name: String,
-    /// Of a ServiceEntry's port only.
+    /// Port number on the endpoints. Applies only to ServiceEntry ports.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target_port: Option<i64>,
 }
 
-/// How TLS ends.
+/// TLS settings of the server.
 #[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct ServerTlsSettings {
-    /// Answer plain text with a redirect to `https`.
+    /// Redirects plain HTTP requests to HTTPS.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub https_redirect: Option<bool>,
-    /// What happens to TLS.
+    /// How TLS connections are handled.
     pub mode: TlsMode,
-    /// A Secret of the gateway's namespace.
+    /// Name of the Secret with the certificate and key, in the gateway's namespace.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub credential_name: Option<String>,
-    /// Several Secrets, for several key types.
+    /// Names of several Secrets, for different key types.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub credential_names: Vec<String>,
-    /// A Secret with the roots for client certificates.
+    /// Name of the Secret with the CA certificates that verify client certificates.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca_cert_credential_name: Option<String>,
-    /// File with the certificate.
+    /// Path of the certificate file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_certificate: Option<String>,
-    /// File with the key.
+    /// Path of the private key file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub private_key: Option<String>,
-    /// File with the roots for client certificates.
+    /// Path of the file with the CA certificates that verify client certificates.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca_certificates: Option<String>,
-    /// File with the revocation list.
+    /// Path of the certificate revocation list file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca_crl: Option<String>,
-    /// Several pairs of files, for several key types.
+    /// Several certificate and key files, for different key types.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub tls_certificates: Vec<TlsCertificate>,
-    /// Names of which a client certificate must have one.
+    /// A client certificate must have one of these subject alternative names.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub subject_alt_names: Vec<String>,
-    /// SHA-256 of public keys of client certificates, base64.
+    /// Base64-encoded SHA-256 hashes of the public keys of accepted client certificates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verify_certificate_spki: Vec<String>,
-    /// SHA-256 of client certificates, hex.
+    /// Hex-encoded SHA-256 hashes of accepted client certificates.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub verify_certificate_hash: Vec<String>,
-    /// The oldest version.
+    /// Minimum TLS version.
     pub min_protocol_version: TlsProtocol,
-    /// The newest version.
+    /// Maximum TLS version.
     pub max_protocol_version: TlsProtocol,
-    /// Suites of TLS 1.2.
+    /// Cipher suites for TLS 1.2.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub cipher_suites: Vec<String>,
     /// Groups for the key exchange.
@@ -124,7 +125,7 @@ pub struct ServerTlsSettings {
     /// Protocols to offer in the handshake; has no effect.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub alpn_protocols: Vec<String>,
-    /// Of clients only, and refused.
+    /// Not supported on a server: client certificates are always verified.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub insecure_skip_verify: Option<bool>,
 }
@@ -133,18 +134,18 @@ pub struct ServerTlsSettings {
 #[derive(JsonSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
 pub struct TlsCertificate {
-    /// File with the certificate.
+    /// Path of the certificate file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub server_certificate: Option<String>,
-    /// File with the key.
+    /// Path of the private key file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub private_key: Option<String>,
-    /// File with the roots for client certificates.
+    /// Path of the file with the CA certificates that verify client certificates.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ca_certificates: Option<String>,
 }
 
-/// What happens to TLS.
+/// How TLS connections are handled.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "SCREAMING_SNAKE_CASE")]
 pub enum TlsMode {
@@ -163,10 +164,10 @@ pub enum TlsMode {
     OptionalMutual,
 }
 
-/// A version of TLS.
+/// A TLS version.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 pub enum TlsProtocol {
-    /// The default.
+    /// Use the default TLS version.
     #[default]
     #[serde(rename = "TLS_AUTO")]
     Auto,
@@ -176,7 +177,7 @@ pub enum TlsProtocol {
     /// Refused.
     #[serde(rename = "TLSV1_1")]
     V11,
-    /// 1.2.
+    /// TLS 1.2.
     #[serde(rename = "TLSV1_2")]
     V12,
     /// 1.3.

@@ -22,22 +22,23 @@ use super::target::WorkloadSelector;
     derive = "PartialEq"
 )]
 pub struct PeerAuthenticationSpec {
-    /// The workloads; absent = all of the namespace, or of the mesh in the root namespace.
+    /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+    /// it is in the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<WorkloadSelector>,
-    /// For every port without a mode of its own.
+    /// The mTLS mode for every port that has no entry in `portLevelMtls`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub mtls: Option<MutualTls>,
-    /// By port of the workload; only with a selector.
+    /// The mTLS mode by workload port. Requires a selector.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub port_level_mtls: Option<BTreeMap<String, MutualTls>>,
 }
 
-/// A mode.
+/// Mutual TLS settings.
 #[derive(KubeSchema, Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct MutualTls {
-    /// The mode; absent = `UNSET`.
+    /// The mTLS mode. Defaults to `UNSET`.
     #[serde(default)]
     pub mode: MutualTlsMode,
 }

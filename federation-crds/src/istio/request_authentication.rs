@@ -19,37 +19,38 @@ use super::target::{PolicyTargetReference, WorkloadSelector};
     derive = "PartialEq"
 )]
 pub struct RequestAuthenticationSpec {
-    /// The workloads; absent = all of the namespace, or of the mesh in the root namespace.
+    /// Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+    /// it is in the root namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub selector: Option<WorkloadSelector>,
-    /// One object instead of workloads.
+    /// A single object to target instead of selecting workloads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target_ref: Option<PolicyTargetReference>,
-    /// Objects instead of workloads.
+    /// Objects to target instead of selecting workloads.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub target_refs: Vec<PolicyTargetReference>,
-    /// Tokens, by issuer.
+    /// Rules for verifying JWTs, by issuer.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub jwt_rules: Vec<JwtRule>,
 }
 
-/// The tokens of one issuer.
+/// How to verify the tokens of one issuer.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct JwtRule {
     /// The token's `iss`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub issuer: String,
-    /// Any of them must be in `aud`; empty = any audience.
+    /// The token's `aud` must contain one of these values. If empty, any audience is accepted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub audiences: Vec<String>,
-    /// Where the keys are fetched.
+    /// URL from which the keys are fetched.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jwks_uri: Option<String>,
     /// The older spelling of `jwksUri`.
     #[serde(default, rename = "jwks_uri", skip_serializing_if = "Option::is_none")]
     pub jwks_uri_alias: Option<String>,
-    /// The keys themselves, a JSON Web Key Set.
+    /// The keys as an inline JSON Web Key Set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jwks: Option<String>,
     /// Headers that carry a token.
@@ -64,19 +65,19 @@ pub struct JwtRule {
     /// Keep the token in the request.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub forward_original_token: Option<bool>,
-    /// Header that gets the payload, base64url.
+    /// Header to set to the token's payload, base64url-encoded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub output_payload_to_header: Option<String>,
-    /// Headers that get single claims.
+    /// Headers to set to individual claims.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub output_claim_to_headers: Vec<ClaimToHeader>,
-    /// Of fetching keys; 5 s if absent.
+    /// Timeout for fetching keys. Defaults to 5s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub timeout: Option<String>,
-    /// Claims besides `scope` whose text is a list separated by spaces.
+    /// Claims other than `scope` whose value is a space-separated list.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub space_delimited_claims: Vec<String>,
-    /// Whether a request must have such a token; `OPTIONAL` if absent.
+    /// Whether a request must have a token from this issuer. Defaults to `OPTIONAL`.
     #[serde(default, skip_serializing_if = "super::fields::is_default")]
     pub presence: Presence,
 }
@@ -103,19 +104,19 @@ impl JwtRule {
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct JwtHeader {
-    /// Its name.
+    /// Header name.
     pub name: String,
-    /// What stands before the token, such as `"Bearer "`.
+    /// Prefix before the token, such as `"Bearer "`.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub prefix: String,
 }
 
-/// A header that gets a claim.
+/// Copies a claim to a header.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ClaimToHeader {
-    /// The header.
+    /// Name of the header to set.
     pub header: String,
-    /// The claim; one inside others is written `a.b`.
+    /// Name of the claim. Use `a.b` for a nested claim.
     pub claim: String,
 }

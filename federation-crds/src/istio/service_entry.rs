@@ -34,7 +34,7 @@ message! {
         target_port: i64,
     }
 
-    /// The workloads that an object is for.
+    /// Selects the workloads that the object applies to.
     struct LabelSelector {
         labels: BTreeMap<String, String>,
     }

@@ -22,7 +22,7 @@ message! {
         outbound_traffic_policy: Option<OutboundTrafficPolicy>,
     }
 
-    /// A listener for what comes in.
+    /// A listener for inbound traffic.
     struct IngressListener {
         port: Option<EntryPort>,
         bind: String,
@@ -32,7 +32,7 @@ message! {
         connection_pool: Option<ConnectionPool>,
     }
 
-    /// A listener for what goes out, and the hosts that it knows.
+    /// A listener for outbound traffic, and the hosts that are visible to it.
     struct EgressListener {
         port: Option<EntryPort>,
         bind: String,
@@ -40,13 +40,13 @@ message! {
         hosts: Vec<String>,
     }
 
-    /// What happens to hosts that are not known.
+    /// How traffic to unknown hosts is handled.
     struct OutboundTrafficPolicy {
         mode: OutboundMode,
         egress_proxy: Option<Destination>,
     }
 
-    /// TLS of a listener.
+    /// TLS settings of a listener.
     struct ListenerTls {
         https_redirect: bool,
         mode: ListenerTlsMode,
@@ -78,19 +78,19 @@ message! {
 }
 
 words! {
-    /// How traffic gets to a listener.
+    /// How traffic is captured for a listener.
     enum CaptureMode { Default = "DEFAULT", Iptables = "IPTABLES", None = "NONE" }
 
-    /// What happens to hosts that are not known.
+    /// How traffic to unknown hosts is handled.
     enum OutboundMode { RegistryOnly = "REGISTRY_ONLY", AllowAny = "ALLOW_ANY" }
 
-    /// How TLS ends.
+    /// How TLS connections are handled.
     enum ListenerTlsMode {
         Passthrough = "PASSTHROUGH", Simple = "SIMPLE", Mutual = "MUTUAL", AutoPassthrough = "AUTO_PASSTHROUGH",
         IstioMutual = "ISTIO_MUTUAL", OptionalMutual = "OPTIONAL_MUTUAL",
     }
 
-    /// A version of TLS.
+    /// A TLS version.
     enum TlsProtocol {
         Auto = "TLS_AUTO", V10 = "TLSV1_0", V11 = "TLSV1_1", V12 = "TLSV1_2", V13 = "TLSV1_3",
     }

@@ -5,27 +5,27 @@ use std::collections::BTreeMap;
 use kube::KubeSchema;
 use serde::{Deserialize, Serialize};
 
-/// Workloads by their labels.
+/// Selects workloads by their labels.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct WorkloadSelector {
-    /// Labels of which the workload must have all; empty selects every workload of the namespace.
+    /// Labels that a workload must all have. If empty, selects every workload in the namespace.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub match_labels: BTreeMap<String, String>,
 }
 
-/// An object of the policy's own namespace that the policy is for.
+/// An object in the policy's namespace that the policy applies to.
 #[derive(KubeSchema, Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PolicyTargetReference {
-    /// Its API group; empty for the core group.
+    /// API group of the target. Empty for the core group.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub group: String,
-    /// Its kind.
+    /// Kind of the target.
     pub kind: String,
-    /// Its name.
+    /// Name of the target.
     pub name: String,
-    /// Must be absent: targets are in the policy's own namespace.
+    /// Must not be set: targets must be in the policy's namespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespace: Option<String>,
 }

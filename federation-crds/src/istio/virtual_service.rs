@@ -37,9 +37,9 @@ message! {
         fault: Option<HttpFault>,
         mirror: Option<Destination>,
         mirrors: Vec<HttpMirror>,
-        /// Deprecated: `mirrorPercentage`.
+        /// Deprecated: use `mirrorPercentage`.
         mirror_percent: Option<i64>,
-        /// Deprecated: `mirrorPercentage`.
+        /// Deprecated: use `mirrorPercentage`.
         #[serde(rename = "mirror_percent")]
         mirror_percent_snake: Option<i64>,
         mirror_percentage: Option<Percent>,
@@ -47,7 +47,7 @@ message! {
         headers: Option<Headers>,
     }
 
-    /// Conditions of which all must hold.
+    /// Conditions that must all match.
     struct HttpMatchRequest {
         name: String,
         uri: Option<StringMatch>,
@@ -65,14 +65,14 @@ message! {
         stat_prefix: String,
     }
 
-    /// How a text is compared; none of the three means that it is present.
+    /// How a string is matched. If none of `exact`, `prefix` and `regex` is set, the value only has to be present.
     struct StringMatch {
         exact: Option<String>,
         prefix: Option<String>,
         regex: Option<String>,
     }
 
-    /// A place to send to, and its share.
+    /// A destination and its weight.
     struct HttpRouteDestination {
         destination: Option<Destination>,
         weight: i64,
@@ -97,14 +97,14 @@ message! {
         response: Option<HeaderOperations>,
     }
 
-    /// Header operations of one direction.
+    /// Header operations for requests or for responses.
     struct HeaderOperations {
         set: BTreeMap<String, String>,
         add: BTreeMap<String, String>,
         remove: Vec<String>,
     }
 
-    /// An answer that sends the client elsewhere.
+    /// An HTTP redirect.
     struct HttpRedirect {
         uri: String,
         prefix_rewrite: String,
@@ -115,40 +115,40 @@ message! {
         redirect_code: i64,
     }
 
-    /// An answer made by the proxy.
+    /// A response that the proxy sends directly.
     struct HttpDirectResponse {
         status: i64,
         body: Option<HttpBody>,
     }
 
-    /// The body of an answer.
+    /// The response body.
     struct HttpBody {
         string: Option<String>,
-        /// Base64.
+        /// The body as base64-encoded bytes.
         bytes: Option<String>,
     }
 
-    /// Another VirtualService, whose rules take this one's place.
+    /// Another VirtualService, whose rules replace this rule.
     struct Delegate {
         name: String,
         namespace: String,
     }
 
-    /// Changes of path and authority.
+    /// Rewrites the path and authority.
     struct HttpRewrite {
         uri: String,
         authority: String,
         uri_regex_rewrite: Option<RegexRewrite>,
     }
 
-    /// Changes of the path by a regular expression.
+    /// Rewrites the path with a regular expression.
     struct RegexRewrite {
         #[serde(rename = "match")]
         pattern: String,
         rewrite: String,
     }
 
-    /// Retries.
+    /// Retry policy.
     struct HttpRetry {
         attempts: i64,
         per_try_timeout: Option<String>,
@@ -158,22 +158,22 @@ message! {
         backoff: Option<String>,
     }
 
-    /// Faults that are put in.
+    /// Fault injection.
     struct HttpFault {
         delay: Option<FaultDelay>,
         abort: Option<FaultAbort>,
     }
 
-    /// Waiting before forwarding.
+    /// Delays requests before forwarding them.
     struct FaultDelay {
         fixed_delay: Option<String>,
         exponential_delay: Option<String>,
         percentage: Option<Percent>,
-        /// Deprecated: `percentage`.
+        /// Deprecated: use `percentage`.
         percent: Option<i64>,
     }
 
-    /// An answer instead of forwarding.
+    /// Aborts requests with an error instead of forwarding them.
     struct FaultAbort {
         http_status: Option<i64>,
         grpc_status: Option<String>,
@@ -181,21 +181,21 @@ message! {
         percentage: Option<Percent>,
     }
 
-    /// 0 to 100.
+    /// A percentage from 0 to 100.
     struct Percent {
         value: f64,
     }
 
-    /// Copies of requests.
+    /// Mirrors requests to another destination.
     struct HttpMirror {
         destination: Option<Destination>,
         percentage: Option<Percent>,
     }
 
-    /// Cross-origin rules.
+    /// Cross-origin resource sharing (CORS) policy.
     struct CorsPolicy {
         allow_origins: Vec<StringMatch>,
-        /// Deprecated: `allowOrigins`.
+        /// Deprecated: use `allowOrigins`.
         allow_origin: Vec<String>,
         allow_methods: Vec<String>,
         allow_headers: Vec<String>,
@@ -212,7 +212,7 @@ message! {
         route: Vec<RouteDestination>,
     }
 
-    /// Conditions of which all must hold.
+    /// Conditions that must all match.
     struct TlsMatchAttributes {
         sni_hosts: Vec<String>,
         destination_subnets: Vec<String>,
@@ -229,7 +229,7 @@ message! {
         route: Vec<RouteDestination>,
     }
 
-    /// Conditions of which all must hold.
+    /// Conditions that must all match.
     struct L4MatchAttributes {
         destination_subnets: Vec<String>,
         port: i64,
@@ -239,7 +239,7 @@ message! {
         gateways: Vec<String>,
     }
 
-    /// A place to send to, and its share.
+    /// A destination and its weight.
     struct RouteDestination {
         destination: Option<Destination>,
         weight: i64,
@@ -250,6 +250,6 @@ words! {
     /// Where the port of a redirect comes from.
     enum DerivePort { FromProtocolDefault = "FROM_PROTOCOL_DEFAULT", FromRequestPort = "FROM_REQUEST_PORT" }
 
-    /// What happens to preflights from origins that do not match.
+    /// How preflight requests from origins that do not match are handled.
     enum UnmatchedPreflights { Unspecified = "UNSPECIFIED", Forward = "FORWARD", Ignore = "IGNORE" }
 }

@@ -31,11 +31,11 @@ pub fn decode(bytes: &[u8], origin: &str) -> Result<String, ManifestErrors> {
 /// The error for a file of more than [`FILE_MAX`] bytes.
 pub fn too_large(origin: &str) -> ManifestErrors {
     let message = format!("is longer than {FILE_MAX} bytes ({} MiB)", FILE_MAX >> 20);
-    ManifestErrors::of_text(origin, message, "divide it between several files")
+    ManifestErrors::of_text(origin, message, "split it into several files")
 }
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, String> {
     let (pairs, rest) = bytes.as_chunks();
     let text: Result<String, _> = char::decode_utf16(pairs.iter().copied().map(unit)).collect();
-    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| "begins as UTF-16 and does not go on as such".to_owned())
+    text.ok().filter(|_| rest.is_empty()).ok_or_else(|| "starts as UTF-16 but is not valid UTF-16".to_owned())
 }

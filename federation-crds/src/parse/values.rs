@@ -92,19 +92,18 @@ fn explain(error: &serde_saphyr::Error) -> ValidationError {
     match error {
         serde_saphyr::Error::Budget { breach: BudgetBreach::Nodes { .. }, .. } => ValidationError::new(
             format!("has more than {NODES_MAX} keys and values"),
-            "divide it between several documents",
+            "split it into several documents",
         ),
-        serde_saphyr::Error::Budget { breach: BudgetBreach::Depth { .. }, .. } => ValidationError::new(
-            format!("is nested deeper than {DEPTH_MAX} levels"),
-            "look for brackets that are not closed",
-        ),
+        serde_saphyr::Error::Budget { breach: BudgetBreach::Depth { .. }, .. } => {
+            ValidationError::new(format!("is nested deeper than {DEPTH_MAX} levels"), "check for unclosed brackets")
+        }
         _ => {
             // This hint of the parser is for programmers.
             let message =
                 format!("is not valid YAML: {error}").replace(", set DuplicateKeyPolicy in Options if acceptable", "");
             let hint = match message.contains("duplicate") {
                 true => "remove one of the two",
-                false => "look at indentation, quotes and brackets of this line and the one above",
+                false => "check the indentation, quotes and brackets on this line and the line above",
             };
             ValidationError::new(message, hint)
         }

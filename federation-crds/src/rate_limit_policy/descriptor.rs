@@ -18,7 +18,7 @@ pub struct Descriptor(pub Value);
 pub enum DescriptorKey {
     /// The path without its query.
     Path,
-    /// The method.
+    /// The HTTP method.
     Method,
     /// The host that the client named.
     Host,
@@ -47,8 +47,8 @@ impl Descriptor {
                 "host" => Ok(DescriptorKey::Host),
                 "identity" => Ok(DescriptorKey::Identity),
                 "remoteIp" => Ok(DescriptorKey::RemoteIp),
-                named if NAMED.contains(&named) => Err(format!("write {{{named}: name}}")),
-                other => Err(format!("{other:?} is unknown: {}", suggest::hint(other, WORDS))),
+                named if NAMED.contains(&named) => Err(format!("use {{{named}: name}}")),
+                other => Err(format!("unknown value {other:?}: {}", suggest::hint(other, WORDS))),
             },
             Value::Object(members) if members.len() == 1 => {
                 let named = members.iter().next().and_then(|(kind, name)| Some((kind.as_str(), name.as_str()?)));
@@ -57,7 +57,7 @@ impl Descriptor {
                     Some(("header", name)) => Ok(DescriptorKey::Header(name.to_ascii_lowercase())),
                     Some(("queryParameter", name)) => Ok(DescriptorKey::QueryParameter(name.to_owned())),
                     Some(("claim", name)) => Ok(DescriptorKey::Claim(name.to_owned())),
-                    Some((other, _)) => Err(format!("{other:?} is unknown: {}", suggest::hint(other, NAMED))),
+                    Some((other, _)) => Err(format!("unknown value {other:?}: {}", suggest::hint(other, NAMED))),
                     None => Err("the name must be a string".to_owned()),
                 }
             }

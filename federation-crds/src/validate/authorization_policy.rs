@@ -29,29 +29,31 @@ fn check_dry_run(object: &AuthorizationPolicy, errors: &mut FieldErrors) {
         errors.add(
             path,
             format!("{value:?} must be \"true\" or \"false\""),
-            "write one of them in quotes, or remove the annotation",
+            "use one of these values in quotes, or remove the annotation",
         );
     }
 }
 
 fn check_action(spec: &AuthorizationPolicySpec, errors: &mut FieldErrors) {
-    let everything = "add an empty rule {} if it is for every request";
+    let everything = "add an empty rule {} to match every request";
     let provider = spec.provider.as_ref().map(|provider| provider.name.as_str());
     match spec.action {
         Action::Custom => {
             if spec.rules.is_empty() {
-                errors.add("spec.rules", "CUSTOM without rules asks nobody", everything);
+                errors.add("spec.rules", "a CUSTOM policy without rules never calls the authorizer", everything);
             }
             if provider.unwrap_or_default().is_empty() {
-                let hint = "name an entry of extensionProviders in MeshConfig";
+                let hint = "specify an entry from extensionProviders in MeshConfig";
                 errors.add("spec.provider.name", "is required when the action is CUSTOM", hint);
             }
         }
-        _ if provider.is_some() => {
-            errors.add("spec.provider", "is of the action CUSTOM only", "add action: CUSTOM, or remove the provider")
-        }
+        _ if provider.is_some() => errors.add(
+            "spec.provider",
+            "is allowed only when the action is CUSTOM",
+            "add action: CUSTOM, or remove the provider",
+        ),
         Action::Deny if spec.rules.is_empty() => {
-            errors.add("spec.rules", "DENY without rules denies nothing", everything);
+            errors.add("spec.rules", "a DENY policy without rules denies nothing", everything);
         }
         _ => {}
     }

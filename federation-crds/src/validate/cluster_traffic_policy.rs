@@ -24,7 +24,7 @@ pub(super) fn check(object: &ClusterTrafficPolicy, errors: &mut FieldErrors) {
         let path = format!("spec.services[{index}]");
         errors.check(&path, rules::label(service));
         if !services.insert(service) {
-            errors.add(path, "is named twice", "remove one of the two");
+            errors.add(path, "is listed twice", "remove one of the two");
         }
     }
     if let Some(mode) = &spec.mode {
@@ -48,14 +48,18 @@ fn check_import_from(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) 
         let path = format!("spec.importFrom[{index}]");
         errors.check(&path, rules::label(cluster));
         if !seen.insert(cluster) {
-            errors.add(path, format!("cluster {cluster} is named twice"), "remove one of the two");
+            errors.add(path, format!("cluster {cluster} is listed twice"), "remove one of the two");
         }
     }
 }
 
 fn check_tiers(tiers: &[Tier], errors: &mut FieldErrors) {
     if tiers.len() > TIERS_MAX {
-        errors.add("spec.tiers", format!("at most {TIERS_MAX} tiers"), "put clusters that you use alike into one tier");
+        errors.add(
+            "spec.tiers",
+            format!("at most {TIERS_MAX} tiers are allowed"),
+            "put clusters with equal priority in one tier",
+        );
     }
     let mut seen = BTreeSet::new();
     for (number, tier) in tiers.iter().enumerate() {
@@ -67,8 +71,8 @@ fn check_tiers(tiers: &[Tier], errors: &mut FieldErrors) {
         if weighted != 0 && weighted != tier.clusters.len() {
             errors.add(
                 &path,
-                "some have a weight and some have none",
-                "give each a weight, or none: then their healthy endpoints decide",
+                "some clusters have a weight and others do not",
+                "give every cluster a weight, or omit all weights to distribute traffic by healthy endpoints",
             );
         }
         for (index, cluster) in tier.clusters.iter().enumerate() {
@@ -77,15 +81,15 @@ fn check_tiers(tiers: &[Tier], errors: &mut FieldErrors) {
             if !seen.insert(&cluster.name) {
                 errors.add(
                     format!("{path}.name"),
-                    format!("cluster {} is in a tier already", cluster.name),
-                    "name each cluster in one tier only",
+                    format!("cluster {} is already in a tier", cluster.name),
+                    "list each cluster in only one tier",
                 );
             }
             if cluster.weight.is_some_and(|weight| !(1..=WEIGHT_MAX).contains(&weight)) {
                 errors.add(
                     format!("{path}.weight"),
                     format!("must be 1 to {WEIGHT_MAX}"),
-                    "weights count relative to each other, so divide them all by the same number",
+                    "weights are relative, so you can divide them all by the same number",
                 );
             }
         }
@@ -100,14 +104,16 @@ fn check_health(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) {
     if hysteresis.healthy_percent.zip(overflow).is_some_and(|(back, overflow)| back < overflow) {
         errors.add(
             "spec.hysteresis.healthyPercent",
-            "is below spec.overflow.healthyPercent",
-            "requests would return to a cluster that they leave at once",
+            "must not be lower than spec.overflow.healthyPercent",
+            "raise the value; otherwise traffic would fail back to the local cluster and immediately spill over again",
         );
     }
     match hysteresis.return_after.as_deref().map(read_duration) {
-        Some(Ok(time)) if time > RETURN_MAX => {
-            errors.add("spec.hysteresis.returnAfter", "must be 0s to 1h", "write 30s or 5m, or 0s to return at once")
-        }
+        Some(Ok(time)) if time > RETURN_MAX => errors.add(
+            "spec.hysteresis.returnAfter",
+            "must be 0s to 1h",
+            "use a duration such as 30s or 5m, or 0s to fail back immediately",
+        ),
         Some(Err(mistake)) => errors.note("spec.hysteresis.returnAfter", mistake),
         _ => {}
     }
@@ -119,7 +125,7 @@ fn check_cap(cap: &Cap, errors: &mut FieldErrors) {
         errors.add(
             "spec.cap.maxRequests",
             format!("must be 1 to {}", u32::MAX),
-            "to send nothing to other clusters use mode local-only",
+            "to send no traffic to other clusters, use mode local-only",
         );
     }
 }
@@ -134,8 +140,9 @@ fn check_consistency(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) 
     ];
     let mode = spec.mode.as_deref();
     for (path, _) in said.iter().filter(|(_, is_there)| *is_there && matches!(mode, Some("weighted" | "local-only"))) {
-        let hint = "it is for mode local-first: there the own cluster comes first and spills over";
-        errors.add(*path, format!("has no meaning in mode {}", mode.unwrap_or_default()), hint);
+        let hint = "the field applies only in mode local-first, where traffic prefers the local cluster and spills \
+             over to others";
+        errors.add(*path, format!("does not apply in mode {}", mode.unwrap_or_default()), hint);
     }
     let others = [
         ("spec.tiers", !spec.tiers.is_empty()),
@@ -145,14 +152,14 @@ fn check_consistency(spec: &ClusterTrafficPolicySpec, errors: &mut FieldErrors) 
     for (path, _) in others.iter().filter(|(_, is_there)| *is_there && mode == Some("local-only")) {
         errors.add(
             *path,
-            "has no meaning in mode local-only, where no other cluster is used",
-            "remove it, or write mode: local-first or weighted",
+            "does not apply in mode local-only, which uses no other cluster",
+            "remove it, or set mode: local-first or weighted",
         );
     }
 }
 
 fn percent(path: &str, value: Option<i64>, errors: &mut FieldErrors) {
     if value.is_some_and(|value| !(0..=100).contains(&value)) {
-        errors.add(path, "must be 0 to 100", "write the share of healthy endpoints in percent, such as 70");
+        errors.add(path, "must be 0 to 100", "specify the percentage of healthy endpoints, such as 70");
     }
 }

@@ -27,7 +27,7 @@ pub(super) fn check(object: &DestinationRule, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.name"),
                 format!("the name {:?} is used twice", subset.name),
-                "give each a name of its own",
+                "use a unique name for each entry",
             );
         }
         traffic::labels(&format!("{path}.labels"), &subset.labels, errors);
@@ -50,8 +50,8 @@ fn check_policy(path: &str, policy: &Option<TrafficPolicy>, errors: &mut FieldEr
     if policy.tunnel.is_some() && policy.proxy_protocol.is_some() {
         errors.add(
             format!("{path}.proxyProtocol"),
-            "must be absent beside tunnel",
-            "keep one of tunnel and proxyProtocol",
+            "cannot be set together with tunnel",
+            "keep either tunnel or proxyProtocol",
         );
     }
     if let Some(balancer) = &policy.load_balancer {
@@ -73,13 +73,13 @@ fn check_port(path: &str, settings: &PortTrafficPolicy, errors: &mut FieldErrors
         None => errors.add(
             format!("{path}.port"),
             "is required",
-            "add port: {number: …}; what is for all ports stands above portLevelSettings",
+            "add port: {number: …}; settings for all ports belong directly in trafficPolicy",
         ),
     }
     let without_port = PortTrafficPolicy { port: None, ..settings.clone() };
     if without_port == PortTrafficPolicy::default() {
         let hint = "add loadBalancer, connectionPool, outlierDetection or tls, or remove the entry";
-        return errors.add(path, "must have at least one field beside port", hint);
+        return errors.add(path, "must have at least one field other than port", hint);
     }
     if let Some(balancer) = &settings.load_balancer {
         load_balancer::check(&format!("{path}.loadBalancer"), balancer, errors);
@@ -116,8 +116,8 @@ fn check_outlier(path: &str, outlier: &Option<OutlierDetection>, errors: &mut Fi
         if !(0..=100).contains(&percent) {
             errors.add(
                 format!("{path}.{field}"),
-                format!("{percent} must be a percentage, 0 to 100"),
-                "write a whole number, such as 50",
+                format!("{percent} must be a percentage from 0 to 100"),
+                "use a whole number, such as 50",
             );
         }
     }
@@ -126,8 +126,8 @@ fn check_outlier(path: &str, outlier: &Option<OutlierDetection>, errors: &mut Fi
             let path = format!("{path}.outlierDetectionHttpErrorCodes[{index}]");
             errors.add(
                 path,
-                format!("{status} must be a status, 100 to 599"),
-                "write a status that a server answers with, such as 503",
+                format!("{status} must be an HTTP status from 100 to 599"),
+                "use a status that the server returns, such as 503",
             );
         }
     }
@@ -148,8 +148,8 @@ fn check_tls(path: &str, tls: &Option<ClientTls>, errors: &mut FieldErrors) {
         for (field, _) in verified.into_iter().filter(|(_, given)| *given) {
             errors.add(
                 format!("{path}.{field}"),
-                "must be absent when insecureSkipVerify is true",
-                "remove it, or write insecureSkipVerify: false to verify the server",
+                "must not be set when insecureSkipVerify is true",
+                "remove it, or set insecureSkipVerify: false to verify the server",
             );
         }
     }
@@ -163,27 +163,27 @@ fn check_tls(path: &str, tls: &Option<ClientTls>, errors: &mut FieldErrors) {
         for (field, _) in files.into_iter().filter(|(_, file)| !file.is_empty()) {
             errors.add(
                 format!("{path}.{field}"),
-                "must be absent beside credentialName",
-                "keep credentialName, with the files in its Secret, or the files",
+                "cannot be set together with credentialName",
+                "use either credentialName, with the certificates in its Secret, or the file paths",
             );
         }
         return;
     }
     for (field, _) in files.into_iter().take(2).filter(|(_, file)| mutual && file.is_empty()) {
-        errors.add(format!("{path}.{field}"), "is required with MUTUAL", "or use credentialName");
+        errors.add(format!("{path}.{field}"), "is required with MUTUAL", "specify the file, or use credentialName");
     }
 }
 
 fn check_tunnel(path: &str, tunnel: &Option<Tunnel>, errors: &mut FieldErrors) {
     let Some(tunnel) = tunnel else { return };
     if tunnel.protocol == "POST" {
-        let hint = "write CONNECT, which every HTTP proxy knows";
+        let hint = "use CONNECT, which every HTTP proxy supports";
         errors.add(format!("{path}.protocol"), "POST is not implemented", hint);
     } else if !matches!(tunnel.protocol.as_str(), "" | "CONNECT") {
         errors.add(
             format!("{path}.protocol"),
             format!("{:?} must be CONNECT", tunnel.protocol),
-            "write protocol: CONNECT, or leave it out",
+            "set protocol: CONNECT, or omit the field",
         );
     }
     if tunnel.target_host.parse::<std::net::IpAddr>().is_err() {

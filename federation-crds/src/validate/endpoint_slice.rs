@@ -21,7 +21,7 @@ pub(super) fn check(slice: &EndpointSlice, errors: &mut FieldErrors) {
         errors.add(
             "endpoints",
             format!("at most {ENDPOINTS_MAX} are allowed in one slice"),
-            "divide them between slices with the same label kubernetes.io/service-name",
+            "split them across slices with the same kubernetes.io/service-name label",
         );
     }
     for (index, endpoint) in endpoints.iter().enumerate() {
@@ -30,7 +30,7 @@ pub(super) fn check(slice: &EndpointSlice, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.addresses"),
                 format!("must have 1 to {ADDRESSES_MAX} addresses"),
-                "write one endpoint for each pod, with its address",
+                "add one endpoint for each pod, with the pod's address",
             );
         }
         for (number, address) in endpoint.addresses.iter().enumerate() {
@@ -54,16 +54,12 @@ fn check_address(address_type: &str, address: &str, path: &str, errors: &mut Fie
             Ok(parsed) if rules::family(&parsed) != address_type => {
                 errors.add(
                     path,
-                    format!("{address:?} must be an {address_type} address, as addressType says"),
-                    "write the address in the slice of its own family, or change addressType",
+                    format!("{address:?} must be an {address_type} address to match addressType"),
+                    "move the address to a slice for its IP family, or change addressType",
                 );
             }
             Ok(parsed) if !can_be_an_endpoint(&parsed) => {
-                errors.add(
-                    path,
-                    format!("{address:?} cannot be the address of an endpoint"),
-                    "write the address of the pod",
-                );
+                errors.add(path, format!("{address:?} is not allowed as an endpoint address"), "use the pod's address");
             }
             Ok(_) => {}
             Err(mistake) => errors.note(path, mistake),
@@ -79,7 +75,7 @@ fn can_be_an_endpoint(address: &IpAddr) -> bool {
 
 fn check_ports(ports: &[EndpointPort], errors: &mut FieldErrors) {
     if ports.len() > PORTS_MAX {
-        errors.add("ports", format!("at most {PORTS_MAX} are allowed"), "divide them between slices");
+        errors.add("ports", format!("at most {PORTS_MAX} are allowed"), "split them across slices");
     }
     let mut names = BTreeSet::new();
     for (index, port) in ports.iter().enumerate() {
@@ -89,7 +85,7 @@ fn check_ports(ports: &[EndpointPort], errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.name"),
                 format!("the name {name:?} is used twice"),
-                "give each port a name of its own; one may have none",
+                "give each port a unique name; one port may be unnamed",
             );
         }
         if !name.is_empty() {

@@ -32,7 +32,7 @@ pub(super) fn check(object: &Gateway, errors: &mut FieldErrors) {
         check_server(server, &path, errors);
         if !server.port.name.is_empty() && !names.insert(server.port.name.as_str()) {
             let message = format!("the name {:?} is used twice", server.port.name);
-            errors.add(format!("{path}.port.name"), message, "give each a name of its own");
+            errors.add(format!("{path}.port.name"), message, "use a unique name for each entry");
         }
     }
 }
@@ -42,7 +42,7 @@ fn check_server(server: &Server, path: &str, errors: &mut FieldErrors) {
         errors.add(
             format!("{path}.hosts"),
             "at least one host is required",
-            "add hosts: [\"*\"], or the names that are served",
+            "add hosts: [\"*\"], or list the host names to serve",
         );
     }
     for (index, text) in server.hosts.iter().enumerate() {
@@ -57,8 +57,8 @@ fn check_server(server: &Server, path: &str, errors: &mut FieldErrors) {
         Some(bind) if bind.starts_with("unix://") => {
             errors.add(
                 format!("{path}.bind"),
-                "a gateway does not listen on Unix sockets here",
-                "write an address, or leave bind out to listen on all",
+                "gateways cannot listen on Unix sockets",
+                "use an IP address, or omit bind to listen on all addresses",
             );
         }
         Some(bind) if !bind.is_empty() => errors.check(format!("{path}.bind"), rules::ip(bind).map(|_| ())),
@@ -74,10 +74,10 @@ fn check_port(port: &Port, path: &str, errors: &mut FieldErrors) {
         errors.check(format!("{path}.protocol"), rules::one_of(&port.protocol, &PROTOCOLS));
     }
     if port.name.is_empty() {
-        errors.add(format!("{path}.name"), "is required", "write a name such as http or https-web");
+        errors.add(format!("{path}.name"), "is required", "use a name such as http or https-web");
     }
     if port.target_port.is_some_and(|target| target != 0) {
-        let hint = "the Service of the gateway says where its ports lead";
+        let hint = "remove the field: the gateway's Service maps ports to target ports";
         errors.add(format!("{path}.targetPort"), "has no effect on a Gateway", hint);
     }
 }
@@ -106,11 +106,11 @@ fn check_tls(server: &Server, path: &str, errors: &mut FieldErrors) {
             || settings.private_key.is_some()
             || settings.server_certificate.is_some();
         if !passes || files {
-            let hint = "only httpsRedirect may stand here; for TLS the protocol is HTTPS";
-            errors.add(path, "a port of plain HTTP has no TLS", hint);
+            let hint = "only httpsRedirect is allowed on this port; to use TLS, set protocol: HTTPS";
+            errors.add(path, "TLS settings do not apply to a plain HTTP port", hint);
         }
     } else {
-        let hint = "for TLS the protocol is TLS";
-        errors.add(path, format!("a port of {protocol} has no TLS"), hint);
+        let hint = "to use TLS, set protocol: TLS";
+        errors.add(path, format!("TLS settings do not apply to a {protocol} port"), hint);
     }
 }

@@ -17,10 +17,10 @@ pub(super) fn check_export(export: &ServiceExport, errors: &mut FieldErrors) {
         for cluster in &clusters {
             if let Err(wrong) = rules::label(cluster) {
                 let hint =
-                    "write cluster names separated by commas, or leave the annotation out to export to every member";
+                    "use comma-separated cluster names, or omit the annotation to export to every member cluster";
                 errors.add(&path, wrong.message, hint);
             } else if !seen.insert(cluster) {
-                errors.add(&path, format!("cluster {cluster} is named twice"), "remove one of the two");
+                errors.add(&path, format!("cluster {cluster} is listed twice"), "remove one of the two");
             }
         }
     }
@@ -42,7 +42,7 @@ fn check_unmeshed(export: &ServiceExport, errors: &mut FieldErrors) {
         let path = format!("metadata.annotations[{UNMESHED_ACCOUNT_ANNOTATION:?}]");
         errors.check(&path, rules::subdomain(account));
         if mode.is_none_or(|mode| mode != "allow") {
-            let hint = format!("add {UNMESHED_ANNOTATION}: allow, or leave the account out");
+            let hint = format!("add {UNMESHED_ANNOTATION}: allow, or remove the service account annotation");
             errors.add(path, "has no effect: gateways do not serve unmeshed pods", hint);
         }
     }
@@ -73,7 +73,7 @@ pub(super) fn check_import(import: &ServiceImport, errors: &mut FieldErrors) {
         errors.add(
             "spec.sessionAffinityConfig.clientIP.timeoutSeconds",
             format!("{seconds} must be 1 to 86400"),
-            "write seconds, at most those of a day; 10800 if it is absent",
+            "specify a number of seconds, up to one day; the default is 10800",
         );
     }
 }
@@ -99,7 +99,7 @@ fn check_ports(spec: &ServiceImportSpec, errors: &mut FieldErrors) {
                     errors.add(
                         format!("{path}.name"),
                         format!("the name {name:?} is used twice"),
-                        "give each a name of its own",
+                        "use a unique name for each entry",
                     );
                 }
             }
@@ -110,7 +110,7 @@ fn check_ports(spec: &ServiceImportSpec, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.port"),
                 format!("{}/{protocol} is used twice", port.port),
-                "give each port a number of its own, or remove one",
+                "give each port a unique number, or remove the duplicate",
             );
         }
         if let Some(protocol) = &port.app_protocol {
@@ -123,14 +123,14 @@ fn check_addresses(spec: &ServiceImportSpec, errors: &mut FieldErrors) {
     if spec.type_ == ImportType::Headless && !spec.ips.is_empty() {
         errors.add(
             "spec.ips",
-            "must be absent when the type is Headless",
-            "remove the addresses, or write type: ClusterSetIP",
+            "must not be set when the type is Headless",
+            "remove the addresses, or set type: ClusterSetIP",
         );
     }
     if let [first, second] = spec.ip_families.as_slice()
         && first == second
     {
-        errors.add("spec.ipFamilies[1]", "must differ from the first", "write IPv4 and IPv6, or only one of them");
+        errors.add("spec.ipFamilies[1]", "must differ from the first entry", "list IPv4 and IPv6, or only one of them");
     }
     let mut families = Vec::new();
     for (index, address) in spec.ips.iter().enumerate() {
@@ -144,22 +144,26 @@ fn check_addresses(spec: &ServiceImportSpec, errors: &mut FieldErrors) {
             }
         };
         if families.contains(&family) {
-            errors.add(&path, "must be of the other family than the first", "keep one address of each family");
+            errors.add(
+                &path,
+                "must be of a different IP family than the first address",
+                "keep one address of each family",
+            );
         }
         families.push(family);
         if spec.ip_families.get(index).is_some_and(|wanted| *wanted != family) {
             errors.add(
                 &path,
-                format!("{address:?} must be of the family that spec.ipFamilies[{index}] says"),
-                "put addresses and ipFamilies into the same order",
+                format!("{address:?} must match the IP family in spec.ipFamilies[{index}]"),
+                "list the addresses and ipFamilies in the same order",
             );
         }
     }
     if !spec.ip_families.is_empty() && spec.ips.len() > spec.ip_families.len() {
         errors.add(
             "spec.ipFamilies",
-            "must name the family of every address in spec.ips",
-            "write one of IPv4 and IPv6 for each address, in the same order",
+            "must list the IP family of every address in spec.ips",
+            "list IPv4 or IPv6 for each address, in the same order",
         );
     }
 }

@@ -22,8 +22,8 @@ pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
     match metadata.name.as_deref() {
         None | Some("") => {
             let hint = match metadata.generate_name {
-                Some(_) => "write metadata.name: generateName has no meaning in a file",
-                None => "write metadata: {name: …}",
+                Some(_) => "set metadata.name: generateName is not supported in a file",
+                None => "add metadata: {name: …}",
             };
             errors.add("metadata.name", "is required", hint);
         }
@@ -79,7 +79,7 @@ fn check_own(names: &BTreeMap<String, String>, path: &str, known: &[&str], error
     let unknown = names.keys().filter(|name| name.starts_with(OWN_PREFIX) && !known.contains(&name.as_str()));
     for name in unknown {
         let hint = suggest::hint(name, known.iter().copied());
-        errors.add(format!("{path}[{name:?}]"), "means nothing here", &hint);
+        errors.add(format!("{path}[{name:?}]"), "is not recognized and has no effect", &hint);
     }
 }
 
@@ -104,8 +104,8 @@ fn check_annotations(annotations: &BTreeMap<String, String>, path: &str, errors:
     if size > ANNOTATIONS_MAX {
         errors.add(
             path,
-            format!("have {size} bytes together, at most {ANNOTATIONS_MAX} are allowed"),
-            "move what is large into a ConfigMap",
+            format!("total {size} bytes; at most {ANNOTATIONS_MAX} are allowed"),
+            "move large values into a ConfigMap",
         );
     }
 }

@@ -27,12 +27,16 @@ pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
     if (spec.limits.is_empty() && spec.max_body_bytes.is_none()) || spec.limits.len() > LIMITS_MAX {
         errors.add(
             "spec.limits",
-            format!("1 to {LIMITS_MAX} limits are required, or maxBodyBytes"),
-            "add limits: [{requests: 100, per: 1s}], or divide a long list between policies for different workloads",
+            format!("1 to {LIMITS_MAX} limits are required, unless maxBodyBytes is set"),
+            "add limits: [{requests: 100, per: 1s}], or split a long list across policies for different workloads",
         );
     }
     if spec.max_body_bytes.is_some_and(|most| !(1..=BODY_MAX).contains(&most)) {
-        errors.add("spec.maxBodyBytes", format!("must be 1 to {BODY_MAX}"), "leave it out where bodies have no limit");
+        errors.add(
+            "spec.maxBodyBytes",
+            format!("must be 1 to {BODY_MAX}"),
+            "omit the field to allow bodies of any size",
+        );
     }
     let mut names = BTreeSet::new();
     for (index, limit) in spec.limits.iter().enumerate() {
@@ -41,8 +45,8 @@ pub(super) fn check(object: &RateLimitPolicy, errors: &mut FieldErrors) {
         if !names.insert(limit.name.as_deref()) {
             errors.add(
                 format!("{path}.name"),
-                "is the same as that of another limit",
-                "header fields tell clients apart by it which limit they met",
+                "duplicates the name of another limit",
+                "give each limit a unique name: response headers use it to tell clients which limit they reached",
             );
         }
     }
@@ -57,7 +61,7 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.{field}"),
                 format!("must be 1 to {REQUESTS_MAX}"),
-                "write a whole number, such as 100; what shall not pass at all is denied by an AuthorizationPolicy",
+                "use an integer, such as 100; to block requests completely, use an AuthorizationPolicy",
             );
         }
     }
@@ -66,7 +70,7 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
         Ok(_) => errors.add(
             format!("{path}.per"),
             "must be 1s to 24h",
-            "count in seconds, minutes or hours: 100 requests per 1s, 1m or 1h",
+            "use seconds, minutes or hours, such as 100 requests per 1s, 1m or 1h",
         ),
         Err(mistake) => errors.note(format!("{path}.per"), mistake),
     }
@@ -77,12 +81,12 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
             Ok(DescriptorKey::Header(name)) if header_name(&name).is_err() => {
                 errors.check(format!("{path}.header"), header_name(&name));
             }
-            Ok(by) if seen.contains(&by) => errors.add(path, "is there twice", "remove one of the two"),
+            Ok(by) if seen.contains(&by) => errors.add(path, "is listed twice", "remove one of the two"),
             Ok(by) => seen.push(by),
             Err(message) => errors.add(
                 path,
                 message,
-                "write path, method, host, identity, remoteIp, {header: …}, {queryParameter: …} or {claim: …}",
+                "use path, method, host, identity, remoteIp, {header: …}, {queryParameter: …} or {claim: …}",
             ),
         }
     }
@@ -93,7 +97,7 @@ fn check_limit(limit: &Limit, path: &str, errors: &mut FieldErrors) {
 
 fn check_match(one: &LimitMatch, path: &str, errors: &mut FieldErrors) {
     if *one == LimitMatch::default() {
-        errors.add(path, "must not be empty", "leave match out if the limit is for every request");
+        errors.add(path, "must not be empty", "omit match to apply the limit to every request");
     }
     for (field, text) in [("uri", &one.uri), ("method", &one.method), ("authority", &one.authority)] {
         if let Some(text) = text {
@@ -119,7 +123,7 @@ fn check_text(text: &StringMatch, required: bool, path: &str, errors: &mut Field
         0 if required => errors.add(
             path,
             "one of exact, prefix and regex is required",
-            "write {prefix: …}, or leave the field out for any value",
+            "use {prefix: …}, or omit the field to match any value",
         ),
         0 | 1 => {}
         _ => errors.add(path, "only one of exact, prefix and regex can be set", "keep one of exact, prefix and regex"),

@@ -21,8 +21,8 @@ fn check_rule(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
     if rule.issuer.is_empty() && rule.keys_uri().is_none() {
         errors.add(
             format!("{path}.issuer"),
-            "is required when there is no jwksUri",
-            "write the iss of the tokens, such as https://accounts.example.com",
+            "is required when jwksUri is not set",
+            "use the iss claim of the tokens, such as https://accounts.example.com",
         );
     }
     check_keys(rule, path, errors);
@@ -40,13 +40,15 @@ fn check_rule(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
         let path = format!("{path}.outputClaimToHeaders[{index}]");
         errors.check(format!("{path}.header"), header_name(&pair.header));
         if pair.claim.is_empty() {
-            errors.add(format!("{path}.claim"), "must not be empty", "write the name of a claim, such as sub");
+            errors.add(format!("{path}.claim"), "must not be empty", "use the name of a claim, such as sub");
         }
     }
     match rule.timeout.as_deref().map(read_duration) {
-        Some(Ok(timeout)) if timeout.as_millis() == 0 => {
-            errors.add(format!("{path}.timeout"), "must be at least 1ms", "write 5s, or leave it out for the default")
-        }
+        Some(Ok(timeout)) if timeout.as_millis() == 0 => errors.add(
+            format!("{path}.timeout"),
+            "must be at least 1ms",
+            "use a duration such as 5s, or omit the field to use the default",
+        ),
         Some(Err(mistake)) => errors.note(format!("{path}.timeout"), mistake),
         _ => {}
     }
@@ -57,7 +59,7 @@ fn check_keys(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
     if rule.jwks_uri.is_some() && rule.jwks_uri_alias.is_some() {
         errors.add(
             format!("{path}.jwks_uri"),
-            "is another spelling of jwksUri, which is there, too",
+            "is an alias of jwksUri, which is also set",
             "keep jwksUri, and remove jwks_uri",
         );
     }
@@ -65,7 +67,7 @@ fn check_keys(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
         (Some(_), Some(_)) => errors.add(
             format!("{path}.jwks"),
             "only one of jwks and jwksUri can be set",
-            "keep jwksUri, whose keys are renewed, or jwks if the address cannot be reached",
+            "keep jwksUri, whose keys are refreshed, or keep jwks if the URL is unreachable",
         ),
         (Some(keys), None) => errors.check(format!("{path}.jwks"), key_set(keys)),
         (None, Some(uri)) => errors.check(format!("{path}.jwksUri"), web_url(uri)),
@@ -73,7 +75,8 @@ fn check_keys(rule: &JwtRule, path: &str, errors: &mut FieldErrors) {
         // OpenID Connect Discovery: the issuer publishes the location of its keys.
         (None, None) => {
             if let Err(wrong) = web_url(&rule.issuer) {
-                let hint = "write jwks or jwksUri: without them, the issuer is asked for its /.well-known/openid-configuration";
+                let hint = "set jwks or jwksUri: without them, the keys are discovered from the issuer's \
+                     /.well-known/openid-configuration";
                 errors.add(format!("{path}.issuer"), wrong.message, hint);
             }
         }
@@ -85,16 +88,19 @@ fn key_set(text: &str) -> ValidationResult {
     let value: Value = serde_json::from_str(text).map_err(|error| {
         ValidationError::new(
             format!("is not JSON: {error}"),
-            "write the text that the issuer serves, or its address as jwksUri",
+            "paste the key set that the issuer serves, or set jwksUri to its URL",
         )
     })?;
     let keys = value.get("keys").and_then(Value::as_array).ok_or_else(|| {
-        ValidationError::new("has no list `keys`, as a JSON Web Key Set has", "write {\"keys\": […]} around the keys")
+        ValidationError::new(
+            "is not a JSON Web Key Set: the `keys` list is missing",
+            "wrap the keys in {\"keys\": […]}",
+        )
     })?;
     match keys.iter().position(|key| !key.get("kty").is_some_and(Value::is_string)) {
         Some(index) => Err(ValidationError::new(
             format!("keys[{index}] has no `kty`"),
-            "write the key as the issuer serves it, with \"kty\": \"RSA\", \"EC\" or \"OKP\"",
+            "copy the key exactly as the issuer serves it, with \"kty\": \"RSA\", \"EC\" or \"OKP\"",
         )),
         None => Ok(()),
     }
@@ -103,7 +109,7 @@ fn key_set(text: &str) -> ValidationResult {
 /// A URL of `http` or `https` with a host.
 fn web_url(uri: &str) -> ValidationResult {
     let rest = uri.strip_prefix("https://").or_else(|| uri.strip_prefix("http://"));
-    let example = "write a URL such as https://accounts.example.com/keys";
+    let example = "use a URL such as https://accounts.example.com/keys";
     let Some(rest) = rest else {
         return Err(ValidationError::new(format!("{uri:?} must begin with http:// or https://"), example));
     };

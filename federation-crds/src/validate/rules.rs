@@ -14,7 +14,7 @@ pub(super) fn ensure(holds: bool, message: impl Into<String>, hint: impl Into<St
 /// The hint for an invalid name: the name with common typos fixed, or an example.
 fn name_hint(value: &str, holds: fn(&str) -> bool, example: &str) -> String {
     let fixed = value.trim().to_ascii_lowercase().replace(['_', ' '], "-");
-    if holds(&fixed) { format!("write {fixed}") } else { format!("write a name such as {example}") }
+    if holds(&fixed) { format!("use {fixed}") } else { format!("use a name such as {example}") }
 }
 
 /// RFC 1123 label: 1 to 63 of `a-z0-9-`, a letter or digit at both ends.
@@ -74,7 +74,7 @@ pub(super) fn qualified_name(value: &str) -> ValidationResult {
         format!(
             "{value:?} must be [prefix/]name: at most 63 letters, digits, '-', '_' or '.', a letter or digit at both ends"
         ),
-        "write a name such as app or example.com/app",
+        "use a name such as app or example.com/app",
     )
 }
 
@@ -83,7 +83,7 @@ pub(super) fn label_value(value: &str) -> ValidationResult {
     ensure(
         value.is_empty() || is_word(value),
         format!("{value:?} must be at most 63 letters, digits, '-', '_' or '.', a letter or digit at both ends"),
-        "write a value such as v1 or team-a",
+        "use a value such as v1 or team-a",
     )
 }
 
@@ -94,12 +94,12 @@ fn is_word(value: &str) -> bool {
         && value.ends_with(|c: char| c.is_ascii_alphanumeric())
 }
 
-const PORT_HINT: &str = "write the number of the port, such as 8080";
+const PORT_HINT: &str = "use a port number, such as 8080";
 
 /// A port number.
 pub(super) fn port(value: impl Into<i64>) -> ValidationResult {
     let value = value.into();
-    ensure((1..=65535).contains(&value), format!("{value} must be a port, 1 to 65535"), PORT_HINT)
+    ensure((1..=65535).contains(&value), format!("{value} must be a port from 1 to 65535"), PORT_HINT)
 }
 
 /// The name of a container's port (IANA service name).
@@ -113,13 +113,13 @@ pub(super) fn port_name(value: &str) -> ValidationResult {
     ensure(
         holds,
         format!("{value:?} must be a port name: 1 to 15 lower-case letters, digits or '-', at least one letter"),
-        "write a name such as http, or the number of the port without quotes",
+        "use a name such as http, or a port number without quotes",
     )
 }
 
 /// An IP address of either family.
 pub(super) fn ip(value: &str) -> Result<IpAddr, ValidationError> {
-    let hint = "write the address alone, such as 10.0.0.1 or fd00::1";
+    let hint = "use only the address, such as 10.0.0.1 or fd00::1";
     value.parse().map_err(|_| ValidationError::new(format!("{value:?} must be an IP address"), hint))
 }
 
@@ -127,7 +127,7 @@ pub(super) fn ip(value: &str) -> Result<IpAddr, ValidationError> {
 pub(super) fn one_of(value: &str, allowed: &[&str]) -> ValidationResult {
     let hint = match suggest::nearest(value, allowed.iter().copied()) {
         Some(nearest) => format!("did you mean {nearest}?"),
-        None => "write one of them as it is spelled there".to_owned(),
+        None => "use one of the listed values, spelled exactly as shown".to_owned(),
     };
     ensure(allowed.contains(&value), format!("{value:?} must be one of {}", allowed.join(", ")), hint)
 }
@@ -171,10 +171,10 @@ mod tests {
     #[test]
     fn a_name_with_a_typo_is_corrected_in_the_hint() {
         let hint = |result: ValidationResult| result.unwrap_err().hint;
-        assert_eq!(hint(label("My_Service")), "write my-service");
-        assert_eq!(hint(subdomain("Web.Example.com ")), "write web.example.com");
-        assert_eq!(hint(label("a.b")), "write a name such as web-1", "a dot may mean a host or a namespace");
+        assert_eq!(hint(label("My_Service")), "use my-service");
+        assert_eq!(hint(subdomain("Web.Example.com ")), "use web.example.com");
+        assert_eq!(hint(label("a.b")), "use a name such as web-1", "a dot may mean a host or a namespace");
         assert_eq!(hint(one_of("Tcp", &["TCP", "UDP"])), "did you mean TCP?");
-        assert_eq!(hint(one_of("quic", &["TCP", "UDP"])), "write one of them as it is spelled there");
+        assert_eq!(hint(one_of("quic", &["TCP", "UDP"])), "use one of the listed values, spelled exactly as shown");
     }
 }

@@ -44,8 +44,8 @@ fn check_export_to(service: &Service, errors: &mut FieldErrors) {
         errors.check(&path, rules::label(name));
     }
     if named.len() > 1 && named.iter().any(|name| matches!(*name, "*" | "~")) {
-        let hint = "* is everybody and ~ nobody; either stands alone";
-        errors.add(path, format!("{value:?} says both"), hint);
+        let hint = "* means all namespaces and ~ means none; neither can be combined with other values";
+        errors.add(path, format!("{value:?} combines * or ~ with other values"), hint);
     }
 }
 
@@ -54,12 +54,12 @@ fn check_external_name(spec: &ServiceSpec, errors: &mut FieldErrors) {
         None | Some("") => errors.add(
             "spec.externalName",
             "is required when the type is ExternalName",
-            "add the name that it stands for, such as db.example.com",
+            "add the external host name, such as db.example.com",
         ),
         Some(name) => errors.check("spec.externalName", rules::subdomain(name.trim_end_matches('.'))),
     }
     if spec.cluster_ip.as_deref().is_some_and(|ip| !ip.is_empty()) {
-        errors.add("spec.clusterIP", "must be absent when the type is ExternalName", "remove it, or change spec.type");
+        errors.add("spec.clusterIP", "must not be set when the type is ExternalName", "remove it, or change spec.type");
     }
 }
 
@@ -73,7 +73,7 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
         errors.add(
             "spec.clusterIPs",
             "at most two addresses are allowed, one of each family",
-            "keep one of IPv4 and one of IPv6",
+            "keep one IPv4 address and one IPv6 address",
         );
     }
     for (index, address) in all.iter().enumerate() {
@@ -88,7 +88,7 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
         errors.add(
             "spec.clusterIPs[0]",
             format!("{first:?} must equal spec.clusterIP {main:?}"),
-            "write the same in both, or leave one of them out",
+            "use the same address in both fields, or omit one of them",
         );
     }
     let parsed: Vec<_> = all.iter().filter_map(|address| rules::ip(address).ok()).collect();
@@ -97,7 +97,7 @@ fn check_addresses(spec: &ServiceSpec, errors: &mut FieldErrors) {
     {
         errors.add(
             "spec.clusterIPs[1]",
-            "must be of the other family than the first",
+            "must be of a different IP family than the first address",
             "keep one address of each family",
         );
     }
@@ -135,7 +135,11 @@ fn check_words(spec: &ServiceSpec, errors: &mut FieldErrors) {
 fn check_ports(spec: &ServiceSpec, kind: &str, errors: &mut FieldErrors) {
     let ports = spec.ports.as_deref().unwrap_or_default();
     if ports.is_empty() && spec.cluster_ip.as_deref() != Some("None") {
-        errors.add("spec.ports", "at least one port is required", "only a headless Service may have none");
+        errors.add(
+            "spec.ports",
+            "at least one port is required",
+            "add a port; only a headless Service may have no ports",
+        );
     }
     let mut names = BTreeSet::new();
     let mut numbers = BTreeSet::new();
@@ -155,7 +159,7 @@ fn check_ports(spec: &ServiceSpec, kind: &str, errors: &mut FieldErrors) {
                 errors.add(
                     format!("{path}.name"),
                     format!("the name {name:?} is used twice"),
-                    "give each a name of its own",
+                    "use a unique name for each entry",
                 );
             }
             Some(_) => {}
@@ -165,13 +169,13 @@ fn check_ports(spec: &ServiceSpec, kind: &str, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.port"),
                 format!("{}/{protocol} is used twice", port.port),
-                "give each port a number of its own, or remove one",
+                "give each port a unique number, or remove the duplicate",
             );
         }
         if port.node_port.is_some_and(|number| number != 0) && kind == "ClusterIP" {
             errors.add(
                 format!("{path}.nodePort"),
-                "must be absent when the type is ClusterIP",
+                "must not be set when the type is ClusterIP",
                 "set spec.type to NodePort, or did you mean targetPort?",
             );
         }

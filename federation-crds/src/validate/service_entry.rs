@@ -16,8 +16,8 @@ pub(super) fn check(object: &ServiceEntry, errors: &mut FieldErrors) {
         if !spec.endpoints.is_empty() {
             errors.add(
                 "spec.endpoints",
-                "must be absent beside workloadSelector",
-                "keep one of endpoints and workloadSelector",
+                "cannot be set together with workloadSelector",
+                "keep either endpoints or workloadSelector",
             );
         }
     }
@@ -36,9 +36,8 @@ fn check_hosts(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
     for (index, host) in spec.hosts.iter().enumerate() {
         let path = format!("spec.hosts[{index}]");
         if host == "*" {
-            let hint =
-                "name a domain, such as *.example.com; hosts that nobody names are allowed by outboundTrafficPolicy";
-            errors.add(path, "\"*\" is no host of a ServiceEntry", hint);
+            let hint = "specify a domain, such as *.example.com; use outboundTrafficPolicy to allow unlisted hosts";
+            errors.add(path, "\"*\" is not allowed as a ServiceEntry host", hint);
         } else {
             errors.check(path, traffic::wildcard_domain(host));
         }
@@ -49,7 +48,7 @@ fn check_hosts(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
         !known.contains(&port.protocol.to_ascii_uppercase().as_str())
     };
     if spec.resolution != Resolution::None && spec.hosts.len() > 1 && spec.ports.iter().any(opaque) {
-        let hint = "write one ServiceEntry per host, or declare the ports HTTP or TLS";
+        let hint = "create one ServiceEntry per host, or declare the ports as HTTP or TLS";
         errors.add("spec.hosts", "several hosts cannot share ports that are neither HTTP nor TLS", hint);
     }
 }
@@ -61,8 +60,8 @@ fn check_addresses(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
         if address.contains('/') && !matches!(spec.resolution, Resolution::None | Resolution::Static) {
             errors.add(
                 path,
-                "ranges are for resolution NONE and STATIC only",
-                "write single addresses, or resolution: STATIC",
+                "CIDR ranges are allowed only with resolution NONE or STATIC",
+                "use single addresses, or resolution: STATIC",
             );
         }
     }
@@ -77,7 +76,7 @@ fn check_ports(ports: &[EntryPort], errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.name"),
                 format!("the name {:?} is used twice", port.name),
-                "give each a name of its own",
+                "use a unique name for each entry",
             );
         }
         traffic::port(format!("{path}.number"), port.number, errors);
@@ -85,7 +84,7 @@ fn check_ports(ports: &[EntryPort], errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.number"),
                 format!("{} is used twice", port.number),
-                "give each port a number of its own, or remove one",
+                "give each port a unique number, or remove the duplicate",
             );
         }
         traffic::protocol(format!("{path}.protocol"), &port.protocol, errors);
@@ -101,7 +100,7 @@ fn check_endpoints(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
         Resolution::None => {
             if !spec.endpoints.is_empty() {
                 let hint = "use resolution: STATIC or DNS";
-                errors.add("spec.endpoints", "must be absent when the resolution is NONE", hint);
+                errors.add("spec.endpoints", "must not be set when the resolution is NONE", hint);
             }
             return;
         }
@@ -120,7 +119,7 @@ fn check_endpoints(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
             errors.add(
                 "spec.endpoints",
                 "at most one is allowed when the resolution is DNS_ROUND_ROBIN",
-                "keep one endpoint, or write resolution: DNS",
+                "keep one endpoint, or set resolution: DNS",
             );
         }
         _ => {}
@@ -131,8 +130,8 @@ fn check_endpoints(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
         if endpoint.address.starts_with("unix://") && ports.len() != 1 {
             errors.add(
                 "spec.ports",
-                "exactly one port is required for endpoints that are sockets",
-                "write one port; sockets have no numbers to tell ports apart",
+                "exactly one port is required when endpoints are Unix sockets",
+                "declare only one port: Unix sockets have no port numbers",
             );
         }
     }

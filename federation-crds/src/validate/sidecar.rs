@@ -25,7 +25,7 @@ pub(super) fn check(object: &Sidecar, errors: &mut FieldErrors) {
         errors.add(
             "spec",
             "egress, ingress, outboundTrafficPolicy or inboundConnectionPool is required",
-            "add egress: [{hosts: [\"./*\"]}], for the services of the own namespace",
+            "add egress: [{hosts: [\"./*\"]}] for the services in the same namespace",
         );
     }
     let mut ports = BTreeSet::new();
@@ -49,7 +49,7 @@ fn check_ingress(path: &str, listener: &IngressListener, ports: &mut BTreeSet<i6
         errors.add(
             format!("{path}.port.number"),
             format!("{} is used twice", port.number),
-            "put both into one listener, or give each a port of its own",
+            "merge the two listeners, or give each a unique port",
         );
     }
     check_bind(path, &listener.bind, errors);
@@ -68,8 +68,8 @@ fn check_port(path: &str, port: &EntryPort, errors: &mut FieldErrors) {
     if port.target_port > 0 {
         errors.add(
             format!("{path}.targetPort"),
-            "has no meaning in a Sidecar",
-            "remove it; defaultEndpoint of an ingress listener says where requests go",
+            "does not apply to a Sidecar",
+            "remove it; the defaultEndpoint of an ingress listener sets where requests go",
         );
     }
 }
@@ -89,8 +89,8 @@ fn check_default_endpoint(path: &str, endpoint: &str, errors: &mut FieldErrors) 
     let host = host.trim_start_matches('[').trim_end_matches(']');
     let own = host.is_empty() || host.parse::<IpAddr>().is_ok_and(|it| it.is_unspecified() || it.is_loopback());
     if !own || port.parse::<u16>().map_or(true, |port| port == 0) {
-        let hint = "127.0.0.1:<port>, 0.0.0.0:<port>, [::1]:<port>, [::]:<port> or unix://<path>";
-        errors.add(path, format!("{endpoint:?} is no endpoint of the workload"), hint);
+        let hint = "use 127.0.0.1:<port>, 0.0.0.0:<port>, [::1]:<port>, [::]:<port> or unix://<path>";
+        errors.add(path, format!("{endpoint:?} is not a local endpoint of the workload"), hint);
     }
 }
 
@@ -101,19 +101,27 @@ fn check_tls(path: &str, tls: &ListenerTls, errors: &mut FieldErrors) {
         ("credentialName", !tls.credential_name.is_empty()),
     ];
     for (field, _) in refused.into_iter().filter(|(_, given)| *given) {
-        errors.add(format!("{path}.{field}"), "is not supported in a Sidecar", "remove it; it is for Gateways");
+        errors.add(
+            format!("{path}.{field}"),
+            "is not supported in a Sidecar",
+            "remove it; it applies only to Gateways",
+        );
     }
     if matches!(tls.mode, ListenerTlsMode::IstioMutual | ListenerTlsMode::AutoPassthrough) {
         errors.add(
             format!("{path}.mode"),
-            "is not possible in a Sidecar",
-            "write SIMPLE, MUTUAL or OPTIONAL_MUTUAL; mTLS of the mesh is set by PeerAuthentication",
+            "is not supported in a Sidecar",
+            "use SIMPLE, MUTUAL or OPTIONAL_MUTUAL; mesh mTLS is configured with PeerAuthentication",
         );
     }
     if matches!(tls.mode, ListenerTlsMode::Simple | ListenerTlsMode::Mutual | ListenerTlsMode::OptionalMutual) {
         for (field, file) in [("serverCertificate", &tls.server_certificate), ("privateKey", &tls.private_key)] {
             if file.is_empty() {
-                errors.add(format!("{path}.{field}"), "is required", "name the file in the sidecar's container");
+                errors.add(
+                    format!("{path}.{field}"),
+                    "is required",
+                    "specify the path of the file in the sidecar container",
+                );
             }
         }
     }
@@ -125,7 +133,7 @@ fn check_egress(listeners: &[EgressListener], errors: &mut FieldErrors) {
         let path = format!("spec.egress[{index}]");
         match &listener.port {
             None if index + 1 < listeners.len() => {
-                errors.add(&path, "only the last listener may be without a port", "put it last, or give it a port");
+                errors.add(&path, "only the last listener may omit the port", "put it last, or give it a port");
             }
             None => {}
             Some(port) => {
@@ -135,13 +143,13 @@ fn check_egress(listeners: &[EgressListener], errors: &mut FieldErrors) {
                     errors.add(
                         format!("{path}.port"),
                         "two listeners have the same port",
-                        "put the hosts of both into one listener, or give each a port of its own",
+                        "merge the hosts into one listener, or give each listener a unique port",
                     );
                 }
             }
         }
         if listener.hosts.is_empty() {
-            errors.add(format!("{path}.hosts"), "at least one host is required", "*/* means all");
+            errors.add(format!("{path}.hosts"), "at least one host is required", "add a host, or */* for all hosts");
         }
         for (inner, host) in listener.hosts.iter().enumerate() {
             check_host(&format!("{path}.hosts[{inner}]"), host, errors);
@@ -158,19 +166,19 @@ fn check_egress_port(path: &str, listener: &EgressListener, port: &EntryPort, er
     if !listener.bind.starts_with("unix://") {
         errors.add(
             format!("{path}.port.number"),
-            "0 is for listeners whose bind is unix://<path>",
-            "write the number of a port, or bind: unix:///<path>",
+            "port 0 is allowed only when bind is unix://<path>",
+            "use a port number, or set bind: unix:///<path>",
         );
     }
     if listener.capture_mode == CaptureMode::Iptables {
-        errors.add(format!("{path}.captureMode"), "must be DEFAULT or NONE for a socket", "write captureMode: NONE");
+        errors.add(format!("{path}.captureMode"), "must be DEFAULT or NONE for a socket", "set captureMode: NONE");
     }
 }
 
 /// `<namespace>/<host>`.
 fn check_host(path: &str, value: &str, errors: &mut FieldErrors) {
     let Some((namespace, host)) = value.split_once('/') else {
-        let hint = format!("write ./{value}, */{value} or <namespace>/{value}");
+        let hint = format!("use ./{value}, */{value} or <namespace>/{value}");
         return errors.add(path, format!("{value:?} must be <namespace>/<host>"), hint);
     };
     let namespace = namespace.strip_prefix('~').filter(|excluded| !excluded.is_empty()).unwrap_or(namespace);
@@ -185,7 +193,7 @@ fn check_outbound(policy: &OutboundTrafficPolicy, errors: &mut FieldErrors) {
     let Some(proxy) = &policy.egress_proxy else { return };
     if policy.mode != OutboundMode::AllowAny {
         let hint = "add mode: ALLOW_ANY";
-        return errors.add(format!("{path}.egressProxy"), "is for mode ALLOW_ANY only", hint);
+        return errors.add(format!("{path}.egressProxy"), "is allowed only with mode ALLOW_ANY", hint);
     }
     errors.check(format!("{path}.egressProxy.host"), traffic::fqdn(&proxy.host));
     if proxy.port.is_none() {

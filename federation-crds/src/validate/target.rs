@@ -46,7 +46,7 @@ pub(super) fn check_selector(selector: Option<&WorkloadSelector>, errors: &mut F
             errors.add(
                 format!("{path}[{key:?}]"),
                 "wildcards are not supported in a selector",
-                "write the label's value in full",
+                "use the full label value",
             );
         }
     }
@@ -57,24 +57,24 @@ pub(super) fn check_selector(selector: Option<&WorkloadSelector>, errors: &mut F
 
 fn check_target(target: &PolicyTargetReference, path: &str, errors: &mut FieldErrors) {
     if target.name.is_empty() {
-        errors.add(format!("{path}.name"), "is required", "write the name of the target");
+        errors.add(format!("{path}.name"), "is required", "specify the name of the target");
     }
     if target.namespace.as_deref().is_some_and(|namespace| !namespace.is_empty()) {
-        let hint = "write the policy into the target's namespace";
-        errors.add(format!("{path}.namespace"), "must be absent: a target is in the policy's namespace", hint);
+        let hint = "create the policy in the target's namespace";
+        errors.add(format!("{path}.namespace"), "must not be set: a target must be in the policy's namespace", hint);
     }
     let group = if target.group == "core" { "" } else { target.group.as_str() };
     if !TARGETS.contains(&(group, target.kind.as_str())) {
         let possible =
             TARGETS.map(|(group, kind)| format!("{kind} ({})", if group.is_empty() { "core" } else { group }));
         let message = format!("{} of group {:?} cannot be a target", target.kind, target.group);
-        errors.add(format!("{path}.kind"), message, format!("possible are {}", possible.join(", ")));
+        errors.add(format!("{path}.kind"), message, format!("valid values: {}", possible.join(", ")));
     }
 }
 
 /// Rejects empty values.
 pub(super) fn no_empty(values: &[String], path: &str, errors: &mut FieldErrors) {
     for (index, _) in values.iter().enumerate().filter(|(_, value)| value.is_empty()) {
-        errors.add(format!("{path}[{index}]"), "must not be empty", "remove it, or write a value");
+        errors.add(format!("{path}[{index}]"), "must not be empty", "remove it, or set a value");
     }
 }

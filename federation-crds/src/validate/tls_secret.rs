@@ -12,10 +12,11 @@ const TLS_TYPE: &str = "kubernetes.io/tls";
 /// A rule of [`pem`].
 type PemRule = fn(&[u8]) -> Result<(), String>;
 
-const CHAIN: &str = "put the certificates there in PEM, the server's own first, as openssl x509 -in <file> writes one";
-const KEY: &str = "put one key without a password there in PEM, as openssl pkey -in <file> writes it";
-const ROOTS: &str = "put the certificates of the authorities there in PEM, as openssl x509 -in <file> writes one";
-const LISTS: &str = "put the lists there in PEM, as openssl crl -in <file> writes one";
+const CHAIN: &str =
+    "provide PEM certificates with the server's certificate first, in the format that openssl x509 -in <file> prints";
+const KEY: &str = "provide one unencrypted PEM private key, in the format that openssl pkey -in <file> prints";
+const ROOTS: &str = "provide PEM CA certificates, in the format that openssl x509 -in <file> prints";
+const LISTS: &str = "provide PEM revocation lists, in the format that openssl crl -in <file> prints";
 
 pub(super) fn check(secret: &Secret, errors: &mut FieldErrors) {
     if secret.type_.as_deref() != Some(TLS_TYPE) {

@@ -17,10 +17,10 @@ pub(super) fn read_duration(text: &str) -> Result<Duration, ValidationError> {
     parse_duration(text).map_err(|message| {
         let unit = |unit: &str| text.strip_suffix(unit).and_then(|number| number.parse::<u32>().ok());
         let hint = match (unit(""), unit("d"), text.strip_prefix('-')) {
-            (Some(seconds), _, _) => format!("write {seconds}s for seconds"),
-            (_, Some(days), _) => format!("write {}h: hours are the largest unit", 24 * u64::from(days)),
-            (_, _, Some(_)) => "write it without the minus, or leave the field out".to_owned(),
-            _ => "write numbers and units (h, m, s, ms) without spaces, such as 1m30s".to_owned(),
+            (Some(seconds), _, _) => format!("use {seconds}s for seconds"),
+            (_, Some(days), _) => format!("use {}h: hours are the largest unit", 24 * u64::from(days)),
+            (_, _, Some(_)) => "remove the minus sign, or omit the field".to_owned(),
+            _ => "use numbers and units (h, m, s, ms) without spaces, such as 1m30s".to_owned(),
         };
         ValidationError::new(message, hint)
     })
@@ -31,10 +31,10 @@ pub(super) fn duration(path: impl Into<String>, text: &Option<String>, errors: &
     let path = path.into();
     match read_duration(text.as_ref()?) {
         Ok(duration) if duration < Duration::from_millis(1) => {
-            errors.add(path, "must be at least 1ms", "write 1ms or more, or leave the field out")
+            errors.add(path, "must be at least 1ms", "use 1ms or more, or omit the field")
         }
         Ok(duration) if duration.subsec_nanos() % 1_000_000 != 0 => {
-            errors.add(path, "must be whole milliseconds", format!("write {}ms", duration.as_millis()));
+            errors.add(path, "must be a whole number of milliseconds", format!("use {}ms", duration.as_millis()));
         }
         Ok(duration) => return Some(duration),
         Err(mistake) => errors.note(path, mistake),
@@ -45,18 +45,14 @@ pub(super) fn duration(path: impl Into<String>, text: &Option<String>, errors: &
 /// A count that is not negative and fits its 32 bits.
 pub(super) fn count(path: impl Into<String>, value: i64, errors: &mut FieldErrors) {
     if u32::try_from(value).is_err() {
-        errors.add(
-            path,
-            format!("{value} must not be negative, and at most {}", u32::MAX),
-            "write a whole number from 0 on",
-        );
+        errors.add(path, format!("{value} must be between 0 and {}", u32::MAX), "use a non-negative integer");
     }
 }
 
 /// 0 to 100.
 pub(super) fn percent(path: impl Into<String>, value: f64, errors: &mut FieldErrors) {
     if !(0.0..=100.0).contains(&value) {
-        errors.add(path, format!("{value} must be a percentage, 0 to 100"), "write a number such as 50 or 0.5");
+        errors.add(path, format!("{value} must be a percentage from 0 to 100"), "use a number such as 50 or 0.5");
     }
 }
 
@@ -69,17 +65,17 @@ pub(super) fn port(path: impl Into<String>, value: i64, errors: &mut FieldErrors
 pub(super) fn fqdn(value: &str) -> ValidationResult {
     let wrong = |why: &str| {
         let hint = match value.contains([':', '/']) {
-            true => "write the host alone, such as api.example.com, without scheme, port and path",
-            false => "write a name such as reviews, reviews.shop.svc.cluster.local or api.example.com",
+            true => "use only the host name, such as api.example.com, without scheme, port or path",
+            false => "use a name such as reviews, reviews.shop.svc.cluster.local or api.example.com",
         };
-        Err(ValidationError::new(format!("{value:?} is no host name: {why}"), hint))
+        Err(ValidationError::new(format!("invalid host name {value:?}: {why}"), hint))
     };
     let name = value.strip_suffix('.').unwrap_or(value).to_ascii_lowercase();
     if name.is_empty() || name.len() > 253 {
         return wrong("it must have 1 to 253 characters");
     }
     if !name.split('.').all(|part| rules::label(part).is_ok()) {
-        return wrong("labels of letters, digits and '-' joined by dots");
+        return wrong("expected labels of letters, digits and '-' separated by dots");
     }
     match name.rsplit('.').next() {
         Some(last) if last.bytes().all(|byte| byte.is_ascii_digit()) => wrong("its last label is a number"),
@@ -96,7 +92,8 @@ pub(super) fn wildcard_domain(value: &str) -> ValidationResult {
     }
 }
 
-/// The same, or `outbound_.<port>_.<subset>_.<host>`: the SNI of Istio's sidecars, by which gateways can route.
+/// Validates a host name or `outbound_.<port>_.<subset>_.<host>`, the SNI of Istio sidecars, which gateways can route
+/// by.
 pub(super) fn server_name(value: &str) -> ValidationResult {
     match value.split("_.").collect::<Vec<_>>()[..] {
         ["outbound", port, subset, host]
@@ -114,7 +111,7 @@ pub(super) fn is_zero(text: &Option<String>) -> bool {
 }
 
 pub(super) const SUBNET_HINT: &str =
-    "write an address in full, or a range as its address and up to 32 (IPv6: 128) bits: 10.0.0.1, 10.0.0.0/8, fd00::/8";
+    "use a full address, or an address with a prefix length of up to 32 (IPv6: 128): 10.0.0.1, 10.0.0.0/8, fd00::/8";
 
 /// An address, or a range of them.
 pub(super) fn subnet(value: &str) -> ValidationResult {
@@ -131,22 +128,22 @@ pub(super) fn subnet(value: &str) -> ValidationResult {
 
 /// A regular expression in RE2 syntax.
 pub(super) fn regex(path: impl Into<String>, value: &str, errors: &mut FieldErrors) {
-    const HINT: &str = "the syntax is RE2's: https://github.com/google/re2/wiki/Syntax";
+    const HINT: &str = "use RE2 syntax: https://github.com/google/re2/wiki/Syntax";
     if value.is_empty() {
-        return errors.add(path, "must not be an empty expression", "write .* for any text");
+        return errors.add(path, "must not be an empty expression", "use .* to match any text");
     }
     if value.len() > REGEX_MAX {
         return errors.add(
             path,
             format!("is longer than {REGEX_MAX} characters"),
-            "match a prefix, or divide it between several matches",
+            "match a prefix, or split the expression into several matches",
         );
     }
     // The proxies have the same limit, so valid expressions compile there.
     if let Err(error) = regex::RegexBuilder::new(&format!("^(?:{value})$")).size_limit(1 << 20).build() {
         let why = error.to_string();
         let why = why.lines().last().unwrap_or_default().trim_start_matches("error: ");
-        errors.add(path, format!("{value:?} is no regular expression: {why}"), HINT);
+        errors.add(path, format!("invalid regular expression {value:?}: {why}"), HINT);
     }
 }
 
@@ -156,7 +153,7 @@ pub(super) fn labels(path: &str, labels: &BTreeMap<String, String>, errors: &mut
         return errors.add(
             format!("{path}[{key:?}]"),
             "wildcards are not supported in labels",
-            "write the label's value in full",
+            "use the full label value",
         );
     }
     super::metadata::check_labels(labels, path, errors);
@@ -180,25 +177,29 @@ pub(super) fn export_to(namespace: &str, values: &[String], exporter: ExportToKi
         let path = format!("spec.exportTo[{index}]");
         let own = if value == "." { namespace } else { value };
         if !seen.insert(own) {
-            errors.add(&path, format!("{value:?} is named twice"), "remove one of the two");
+            errors.add(&path, format!("{value:?} is listed twice"), "remove one of the two");
         }
         match value.as_str() {
             "." | "*" => {}
             "~" if exporter == ExportToKind::ServiceEntry => {}
-            "~" => errors.add(&path, "~ is for ServiceEntries only", "write . for the own namespace only"),
+            "~" => errors.add(
+                &path,
+                "~ is allowed only in ServiceEntries",
+                "use . to export only to the object's own namespace",
+            ),
             other => errors.check(&path, rules::label(other)),
         }
     }
     if values.len() > 1
         && let Some(index) = values.iter().position(|value| value == "*" || value == "~")
     {
-        let hint = "* is everybody and ~ nobody; either stands alone";
+        let hint = "* means all namespaces and ~ means none; neither can be combined with other values";
         let path = format!("spec.exportTo[{index}]");
-        errors.add(path, format!("{:?} excludes other values", values[index]), hint);
+        errors.add(path, format!("{:?} cannot be combined with other values", values[index]), hint);
     }
     if exporter == ExportToKind::Selective && !values.is_empty() && seen != BTreeSet::from([namespace]) {
-        let message = "a rule with a workloadSelector is for its own namespace";
-        errors.add("spec.exportTo", message, "write exportTo: [\".\"], or leave it out");
+        let message = "a rule with a workloadSelector can be exported only to its own namespace";
+        errors.add("spec.exportTo", message, "set exportTo: [\".\"], or omit the field");
     }
 }
 
@@ -207,8 +208,8 @@ pub(super) fn destination(path: &str, destination: &Destination, errors: &mut Fi
     if destination.host == "*" {
         errors.add(
             format!("{path}.host"),
-            "\"*\" is no destination",
-            "name one host; services of other names are reached without a rule of their own",
+            "\"*\" is not allowed as a destination",
+            "specify one host; other services are reachable without a dedicated rule",
         );
     } else {
         errors.check(format!("{path}.host"), wildcard_domain(&destination.host));
@@ -255,7 +256,7 @@ pub(super) fn protocol(path: impl Into<String>, value: &str, errors: &mut FieldE
         "HBONE",
     ];
     if !value.is_empty() && !KNOWN.contains(&value.to_ascii_uppercase().as_str()) {
-        errors.add(path, format!("{value:?} is no protocol"), format!("one of {}", KNOWN.join(", ")));
+        errors.add(path, format!("unknown protocol {value:?}"), format!("use one of {}", KNOWN.join(", ")));
     }
 }
 
@@ -270,8 +271,8 @@ pub(super) fn header_name(name: &str) -> ValidationResult {
     match !name.is_empty() && name.bytes().all(token) {
         true => Ok(()),
         false => Err(ValidationError::new(
-            format!("{name:?} is no header name"),
-            "write the name alone, such as x-request-id, without colon and spaces",
+            format!("invalid header name {name:?}"),
+            "use only the name, such as x-request-id, without a colon or spaces",
         )),
     }
 }

@@ -41,12 +41,12 @@ pub(super) fn check(object: &VirtualService, errors: &mut FieldErrors) {
 
 /// A VirtualService without hosts is a delegate: it may only have HTTP rules.
 fn check_delegate(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
-    let hint = "a VirtualService without hosts is a delegate; add spec.hosts if it is none";
+    let hint = "a VirtualService without hosts is a delegate; add spec.hosts if this is not a delegate";
     for (field, given) in
         [("gateways", !spec.gateways.is_empty()), ("tls", !spec.tls.is_empty()), ("tcp", !spec.tcp.is_empty())]
     {
         if given {
-            errors.add(format!("spec.{field}"), "must be absent from a delegate", hint);
+            errors.add(format!("spec.{field}"), "must not be set in a delegate", hint);
         }
     }
 }
@@ -57,7 +57,7 @@ fn check_hosts(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
     for (index, host) in spec.hosts.iter().enumerate() {
         let path = format!("spec.hosts[{index}]");
         if host == "*" && for_mesh {
-            let hint = "name the hosts, or name the gateways that it is for in spec.gateways";
+            let hint = "list specific hosts, or bind the VirtualService to gateways in spec.gateways";
             errors.add(path, "\"*\" is not allowed for sidecars (gateway mesh)", hint);
         } else if host.parse::<std::net::IpAddr>().is_err() {
             let rule = if for_mesh || spec.tls.is_empty() { traffic::wildcard_domain } else { traffic::server_name };
@@ -71,8 +71,8 @@ fn check_hosts(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
         if let Some(first) = spec.hosts[..index].iter().find(|first| overlap(first, host)) {
             errors.add(
                 format!("spec.hosts[{index}]"),
-                format!("{host:?} and {first:?} are hosts of each other"),
-                "remove the one that the other contains",
+                format!("host {host:?} overlaps {first:?}"),
+                "remove the host that the other one already covers",
             );
         }
     }

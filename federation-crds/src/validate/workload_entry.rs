@@ -31,8 +31,8 @@ pub(super) fn check_endpoint(
         errors.check(&path, rules::label_of_any_case(name));
         traffic::port(&path, *port, errors);
         if context.ports.is_some_and(|ports| !ports.contains(&name.as_str())) {
-            let hint = format!("its ports are {}", context.ports.unwrap_or_default().join(", "));
-            errors.add(path, format!("{name:?} is no port of the ServiceEntry"), hint);
+            let hint = format!("available ports: {}", context.ports.unwrap_or_default().join(", "));
+            errors.add(path, format!("{name:?} is not a port of the ServiceEntry"), hint);
         }
     }
     traffic::labels(&format!("{path}.labels"), &endpoint.labels, errors);
@@ -50,7 +50,7 @@ fn check_address(path: &str, endpoint: &WorkloadEntrySpec, context: &EndpointCon
             errors.add(
                 path_of,
                 "is required",
-                "write the workload's address, or the network whose gateway leads to it",
+                "set the workload's address, or the network whose gateway leads to the workload",
             );
         }
         return;
@@ -60,14 +60,14 @@ fn check_address(path: &str, endpoint: &WorkloadEntrySpec, context: &EndpointCon
             errors.add(
                 path_of,
                 format!("{socket:?} must be an absolute path or begin with '@'"),
-                "write unix:///<path>, or unix://@<name> for an abstract socket",
+                "use unix:///<path>, or unix://@<name> for an abstract socket",
             );
         }
         if !endpoint.ports.is_empty() {
             errors.add(
                 format!("{path}.ports"),
-                "must be absent when the address is a socket",
-                "remove them: a socket has no ports",
+                "must not be set when the address is a Unix socket",
+                "remove the ports: a Unix socket has none",
             );
         }
         return;
@@ -82,7 +82,7 @@ fn check_address(path: &str, endpoint: &WorkloadEntrySpec, context: &EndpointCon
         errors.add(
             path_of,
             format!("{address:?} must be an IP address or a host name"),
-            "write 10.0.0.1, or a name such as db.example.com, without a port",
+            "use an address such as 10.0.0.1 or a name such as db.example.com, without a port",
         );
     }
 }

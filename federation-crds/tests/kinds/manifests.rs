@@ -120,7 +120,7 @@ fn every_error_names_its_field() {
         (
             service("spec: {ports: [{port: \"80\", name: 7}], selectors: {}}\nstatus: 3"),
             &[
-                "spec.ports[0].port: must be an integer, not the string \"80\" (write it without quotes)",
+                "spec.ports[0].port: must be an integer, not the string \"80\" (remove the quotes)",
                 "spec.ports[0].name: must be a string, not the number 7 (put it in quotes: \"7\")",
                 "spec.selectors: unknown field (did you mean selector?)",
                 "status: must be an object, not the number 3",
@@ -133,20 +133,18 @@ fn every_error_names_its_field() {
         (
             export("metadata: {name: web, annotations: {isthmus.dev/unmeshed-service-account: old}}"),
             &[
-                "metadata.annotations[\"isthmus.dev/unmeshed-service-account\"]: has no effect: gateways do not serve unmeshed pods (add isthmus.dev/unmeshed: allow, or leave the account out)",
+                "metadata.annotations[\"isthmus.dev/unmeshed-service-account\"]: has no effect: gateways do not serve unmeshed pods (add isthmus.dev/unmeshed: allow, or remove the service account annotation)",
             ],
         ),
-        (service("spec: {ports: [{name: a}]}"), &["spec.ports[0].port: is required (add port: and a number)"]),
+        (service("spec: {ports: [{name: a}]}"), &["spec.ports[0].port: is required (add port: <number>)"]),
         (
             service("spec: {ports: [{port: 5000000000}]}"),
-            &[
-                "spec.ports[0].port: must be an integer, not the number 5000000000 (write a number of at most 2147483647)",
-            ],
+            &["spec.ports[0].port: must be an integer, not the number 5000000000 (use a number of at most 2147483647)"],
         ),
-        (service("spec: {ports: [{port: 0}]}"), &["spec.ports[0].port: 0 must be a port, 1 to 65535"]),
+        (service("spec: {ports: [{port: 0}]}"), &["spec.ports[0].port: 0 must be a port from 1 to 65535"]),
         (
             service("spec: {ports: []}"),
-            &["spec.ports: at least one port is required (only a headless Service may have none)"],
+            &["spec.ports: at least one port is required (add a port; only a headless Service may have no ports)"],
         ),
         (service(""), &["spec: is required (add spec: {selector: {…}, ports: [{port: …}]})"]),
         (
@@ -163,42 +161,42 @@ fn every_error_names_its_field() {
             &[
                 "spec.type: \"Clusterip\" must be one of ClusterIP, NodePort, LoadBalancer, ExternalName",
                 "spec.clusterIP: \"1.2.3\" must be an IP address",
-                "spec.ports[0].targetPort: -1 must be a port, 1 to 65535",
+                "spec.ports[0].targetPort: -1 must be a port from 1 to 65535",
             ],
         ),
         (
             slice("addressType: IPv4\nendpoints: [{addresses: [\"::1\"]}, {addresses: []}, {addresses: [0.0.0.0]}]"),
             &[
-                "endpoints[0].addresses[0]: \"::1\" must be an IPv4 address, as addressType says",
+                "endpoints[0].addresses[0]: \"::1\" must be an IPv4 address to match addressType",
                 "endpoints[1].addresses: must have 1 to 100 addresses",
-                "endpoints[2].addresses[0]: \"0.0.0.0\" cannot be the address of an endpoint",
+                "endpoints[2].addresses[0]: \"0.0.0.0\" is not allowed as an endpoint address",
             ],
         ),
         (slice("endpoints: []"), &["addressType: is required"]),
         (
             slice("addressType: IPv4\nendpoints: [{addresses: [1.2.3.4], ready: true}]"),
             &[
-                "endpoints[0].ready: unknown field (possible are addresses, conditions, deprecatedTopology, hints, hostname, nodeName, targetRef, zone)",
+                "endpoints[0].ready: unknown field (expected one of: addresses, conditions, deprecatedTopology, hints, hostname, nodeName, targetRef, zone)",
             ],
         ),
         (
             export("metadata: {name: web, annotations: {isthmus.dev/exportto: west}}"),
             &[
-                "metadata.annotations[\"isthmus.dev/exportto\"]: means nothing here (did you mean isthmus.dev/export-to?)",
+                "metadata.annotations[\"isthmus.dev/exportto\"]: is not recognized and has no effect (did you mean isthmus.dev/export-to?)",
             ],
         ),
         (
             export("metadata: {name: web, annotations: {isthmus.dev/export-to: \"west,,West\"}}"),
             &[
-                "metadata.annotations[\"isthmus.dev/export-to\"]: \"\" must be an RFC 1123 label: 1 to 63 lower-case letters, digits or '-', a letter or digit at both ends (write cluster names separated by commas, or leave the annotation out to export to every member)",
-                "metadata.annotations[\"isthmus.dev/export-to\"]: \"West\" must be an RFC 1123 label: 1 to 63 lower-case letters, digits or '-', a letter or digit at both ends (write cluster names separated by commas, or leave the annotation out to export to every member)",
+                "metadata.annotations[\"isthmus.dev/export-to\"]: \"\" must be an RFC 1123 label: 1 to 63 lower-case letters, digits or '-', a letter or digit at both ends (use comma-separated cluster names, or omit the annotation to export to every member cluster)",
+                "metadata.annotations[\"isthmus.dev/export-to\"]: \"West\" must be an RFC 1123 label: 1 to 63 lower-case letters, digits or '-', a letter or digit at both ends (use comma-separated cluster names, or omit the annotation to export to every member cluster)",
             ],
         ),
         (
             export("metadata: {name: web}\nspec: {exportTo: [a]}"),
-            &["spec.exportTo: unknown field (possible are exportedLabels, exportedAnnotations)"],
+            &["spec.exportTo: unknown field (expected one of: exportedLabels, exportedAnnotations)"],
         ),
-        (export("metadata: {}"), &["metadata.name: is required (write metadata: {name: …})"]),
+        (export("metadata: {}"), &["metadata.name: is required (add metadata: {name: …})"]),
         (
             import("{type: headless, ports: [{}], ips: [a, b, c], ipFamilies: [IPv5]}"),
             &[
@@ -212,14 +210,14 @@ fn every_error_names_its_field() {
             import("{type: ClusterSetIP, ports: [], ips: [1.2.3.4, 1.2.3.5], ipFamilies: [IPv6, IPv6]}"),
             &[
                 "spec.ipFamilies[1]: must differ from the first",
-                "spec.ips[0]: \"1.2.3.4\" must be of the family that spec.ipFamilies[0] says",
-                "spec.ips[1]: must be of the other family than the first",
-                "spec.ips[1]: \"1.2.3.5\" must be of the family that spec.ipFamilies[1] says",
+                "spec.ips[0]: \"1.2.3.4\" must match the IP family in spec.ipFamilies[0]",
+                "spec.ips[1]: must be of a different IP family than the first address",
+                "spec.ips[1]: \"1.2.3.5\" must match the IP family in spec.ipFamilies[1]",
             ],
         ),
         (
             import("{type: Headless, ports: [], ips: [1.2.3.4]}"),
-            &["spec.ips: must be absent when the type is Headless"],
+            &["spec.ips: must not be set when the type is Headless"],
         ),
         (
             "apiVersion: v1\nkind: Servise".to_owned(),
@@ -227,13 +225,13 @@ fn every_error_names_its_field() {
         ),
         (
             "apiVersion: v2\nkind: Service".to_owned(),
-            &["apiVersion: v2 of Service is not a version that exists here (write apiVersion: v1)"],
+            &["apiVersion: version v2 of Service is not supported (set apiVersion: v1)"],
         ),
         (
             "serving.knative.dev: 1".to_owned(),
-            &["apiVersion: is required, as a string", "kind: is required, as a string"],
+            &["apiVersion: is required and must be a string", "kind: is required and must be a string"],
         ),
-        ("- 1".to_owned(), &[": is not an object (a manifest begins with apiVersion: and kind:)"]),
+        ("- 1".to_owned(), &[": is not an object (a manifest must have the fields apiVersion and kind)"]),
     ];
     for (text, expected) in cases {
         let errors = crate::advice::errors(&text, "x.yaml");
@@ -267,7 +265,10 @@ fn all_documents_are_checked_and_nothing_is_partly_read() {
         ),
         "{shown}"
     );
-    assert!(shown.contains("the same object stands in document 1\n  hint: remove one of the two"), "{shown}");
+    assert!(
+        shown.contains("the same object is already defined in document 1\n  hint: remove one of the two"),
+        "{shown}"
+    );
 }
 
 #[test]
@@ -284,7 +285,7 @@ fn one_object_in_two_files_is_one_too_many() {
     let errors = validate_manifest_set([("a.yaml", &manifests[..]), ("b.yaml", &manifests[..1])]).unwrap_err();
     assert_eq!(errors.0.len(), 1);
     assert_eq!(errors.0[0].object, "Service default/reviews");
-    assert_eq!(errors.0[0].message, "the same object stands in a.yaml");
+    assert_eq!(errors.0[0].message, "the same object is already defined in a.yaml");
     assert_eq!(manifests[0].kind(), Kind::Service);
 }
 

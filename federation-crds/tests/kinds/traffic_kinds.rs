@@ -26,11 +26,11 @@ fn virtual_services() {
             ("{hosts: ['*'], gateways: [g], http: [{route: [{destination: {host: a}}]}]}", &[]),
             (
                 "{hosts: ['a b'], http: [{route: [{destination: {host: a}}]}]}",
-                &["spec.hosts[0]: \"a b\" is no host name"],
+                &["spec.hosts[0]: invalid host name \"a b\""],
             ),
             (
                 "{hosts: ['a*.com'], http: [{route: [{destination: {host: a}}]}]}",
-                &["spec.hosts[0]: \"a*.com\" is no host"],
+                &["spec.hosts[0]: invalid host name \"a*.com\""],
             ),
             ("{hosts: ['*.a.com', b.a.com], http: [{route: [{destination: {host: a}}]}]}", &["spec.hosts[1]: "]),
             ("{hosts: [10.0.0.1], http: [{route: [{destination: {host: a}}]}]}", &[]),
@@ -42,20 +42,20 @@ fn virtual_services() {
             ("{hosts: [a], exportTo: ['*', b], http: [{route: [{destination: {host: a}}]}]}", &["spec.exportTo[0]: "]),
             (
                 "{hosts: [a], exportTo: ['~'], http: [{route: [{destination: {host: a}}]}]}",
-                &["spec.exportTo[0]: ~ is for"],
+                &["spec.exportTo[0]: ~ is allowed only in"],
             ),
             (
                 "{hosts: [a], exportTo: [., shop], http: [{route: [{destination: {host: a}}]}]}",
-                &["spec.exportTo[1]: \"shop\" is named twice"],
+                &["spec.exportTo[1]: \"shop\" is listed twice"],
             ),
             (
                 "{gateways: [g], http: [{route: [{destination: {host: a}}]}]}",
-                &["spec.gateways: must be absent from a delegate"],
+                &["spec.gateways: must not be set in a delegate"],
             ),
-            ("{http: [{delegate: {name: d}}]}", &["spec.http[0].delegate: must be absent from a delegate"]),
+            ("{http: [{delegate: {name: d}}]}", &["spec.http[0].delegate: must not be set in a delegate"]),
             (
                 "{hosts: [a], http: [{delegate: {name: d}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].route: must be absent from a rule that delegates"],
+                &["spec.http[0].route: must not be set in a rule that delegates"],
             ),
             ("{hosts: [a], htp: []}", &["spec.htp: unknown field"]),
         ],
@@ -99,7 +99,7 @@ fn http_rules() {
             ),
             (
                 "{hosts: [a], http: [{redirect: {uri: /}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].route: must be absent beside redirect"],
+                &["spec.http[0].route: cannot be set together with redirect"],
             ),
             (
                 "{hosts: [a], http: [{redirect: {uri: /}, rewrite: {uri: /}, fault: {abort: {httpStatus: 500}}}]}",
@@ -107,7 +107,7 @@ fn http_rules() {
             ),
             (
                 "{hosts: [a], http: [{redirect: {uri: /}, directResponse: {status: 200}}]}",
-                &["spec.http[0].directResponse: must be absent beside redirect"],
+                &["spec.http[0].directResponse: cannot be set together with redirect"],
             ),
             ("{hosts: [a], http: [{redirect: {}}]}", &["spec.http[0].redirect: uri, prefixRewrite"]),
             (
@@ -142,7 +142,7 @@ fn http_rules() {
             ),
             (
                 "{hosts: [a], http: [{timeout: 5x, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].timeout: \"5x\" is not a duration"],
+                &["spec.http[0].timeout: invalid duration \"5x\""],
             ),
             (
                 "{hosts: [a], http: [{timeout: 1us, route: [{destination: {host: a}}]}]}",
@@ -156,7 +156,7 @@ fn http_rules() {
             ("{hosts: [a], http: [{headers: {request: {set: {host: b}}}, route: [{destination: {host: a}}]}]}", &[]),
             (
                 "{hosts: [a], http: [{headers: {request: {set: {host: b}}}, rewrite: {authority: c}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].headers.request: the authority is set several times"],
+                &["spec.http[0].headers.request: the authority is set more than once"],
             ),
             (
                 "{hosts: [a], http: [{headers: {response: {remove: [host]}}, route: [{destination: {host: a}}]}]}",
@@ -164,7 +164,7 @@ fn http_rules() {
             ),
             (
                 "{hosts: [a], http: [{mirror: {host: b}, mirrors: [{destination: {host: c}}], route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].mirrors: must be absent beside mirror"],
+                &["spec.http[0].mirrors: cannot be set together with mirror"],
             ),
             (
                 "{hosts: [a], http: [{mirror: {host: b}, mirrorPercentage: {value: 101}, route: [{destination: {host: a}}]}]}",
@@ -185,7 +185,7 @@ fn http_conditions() {
         &[
             (
                 "{hosts: [a], http: [{match: [{uri: {regex: '('}}], route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].match[0].uri.regex: \"(\" is no regular expression"],
+                &["spec.http[0].match[0].uri.regex: invalid regular expression \"(\""],
             ),
             (
                 "{hosts: [a], http: [{match: [{uri: {regex: '(?=a)'}}], route: [{destination: {host: a}}]}]}",
@@ -210,7 +210,7 @@ fn http_conditions() {
             ),
             (
                 "{hosts: [a], http: [{match: [{headers: {'@request.auth.claims.sub': {exact: c}}}], route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].match[0].headers[\"@request.auth.claims.sub\"]: claims of tokens"],
+                &["spec.http[0].match[0].headers[\"@request.auth.claims.sub\"]: JWT claims"],
             ),
             (
                 "{hosts: [a], gateways: [g], http: [{match: [{headers: {'@request.auth.claims.sub': {exact: c}}}], route: [{destination: {host: a}}]}]}",
@@ -279,7 +279,7 @@ fn faults_retries_and_origins() {
             ),
             (
                 "{hosts: [a], http: [{retries: {attempts: 0, retryOn: 5xx}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].retries.attempts: 0 switches retries off"],
+                &["spec.http[0].retries.attempts: 0 disables retries"],
             ),
             (
                 "{hosts: [a], http: [{retries: {attempts: 1, retryOn: '5xx,503,retriable-headers'}, route: [{destination: {host: a}}]}]}",
@@ -307,7 +307,7 @@ fn faults_retries_and_origins() {
             ),
             (
                 "{hosts: [a], http: [{corsPolicy: {maxAge: 1500ms}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].corsPolicy.maxAge: must be whole seconds"],
+                &["spec.http[0].corsPolicy.maxAge: must be a whole number of seconds"],
             ),
             (
                 "{hosts: [a], http: [{corsPolicy: {unmatchedPreflights: MAYBE}, route: [{destination: {host: a}}]}]}",
@@ -333,7 +333,7 @@ fn tls_and_tcp_rules() {
             ),
             (
                 "{hosts: [a.com], tls: [{match: [{sniHosts: [b.com]}], route: [{destination: {host: a.com}}]}]}",
-                &["spec.tls[0].match[0].sniHosts[0]: \"b.com\" is none of spec.hosts"],
+                &["spec.tls[0].match[0].sniHosts[0]: \"b.com\" does not match any of spec.hosts"],
             ),
             (
                 "{hosts: ['*.a.com'], tls: [{match: [{sniHosts: ['*.b.a.com', c.a.com]}], route: [{destination: {host: a.com}}]}]}",
@@ -420,7 +420,7 @@ fn destination_rules() {
             ),
             (
                 "{host: a, trafficPolicy: {loadBalancer: {localityLbSetting: {failover: [{from: r, to: r}]}}}}",
-                &["spec.trafficPolicy.loadBalancer.localityLbSetting.failover[0].to: must be another region"],
+                &["spec.trafficPolicy.loadBalancer.localityLbSetting.failover[0].to: must be a different region"],
             ),
             (
                 "{host: a, trafficPolicy: {loadBalancer: {warmup: {duration: 10s, aggression: 0}}}}",
@@ -432,11 +432,11 @@ fn destination_rules() {
             ),
             (
                 "{host: a, trafficPolicy: {tls: {mode: SIMPLE, credentialName: c, caCertificates: /ca}}}",
-                &["spec.trafficPolicy.tls.caCertificates: must be absent beside credentialName"],
+                &["spec.trafficPolicy.tls.caCertificates: cannot be set together with credentialName"],
             ),
             (
                 "{host: a, trafficPolicy: {tls: {mode: SIMPLE, insecureSkipVerify: true, subjectAltNames: [b]}}}",
-                &["spec.trafficPolicy.tls.subjectAltNames: must be absent when"],
+                &["spec.trafficPolicy.tls.subjectAltNames: must not be set when"],
             ),
             (
                 "{host: a, trafficPolicy: {portLevelSettings: [{tls: {mode: SIMPLE}}]}}",
@@ -478,13 +478,13 @@ fn service_entries() {
         &[
             ("{hosts: [a.com], ports: [{number: 443, name: tls, protocol: TLS}], resolution: DNS}", &[]),
             ("{ports: [{number: 443, name: tls, protocol: TLS}]}", &["spec.hosts: at least one host is required"]),
-            ("{hosts: ['*']}", &["spec.hosts[0]: \"*\" is no host"]),
+            ("{hosts: ['*']}", &["spec.hosts[0]: \"*\" is not allowed as a ServiceEntry host"]),
             ("{hosts: ['*.a.com'], resolution: DNS}", &["spec.hosts[0]: a wildcard cannot be resolved"]),
             ("{hosts: ['*.a.com'], resolution: NONE}", &[]),
             ("{hosts: [a.com], resolution: DYNAMIC_DNS}", &["spec.resolution: DYNAMIC_DNS is not supported"]),
             (
                 "{hosts: [a.com], resolution: NONE, endpoints: [{address: 10.0.0.1}]}",
-                &["spec.endpoints: must be absent when the resolution is NONE"],
+                &["spec.endpoints: must not be set when the resolution is NONE"],
             ),
             (
                 "{hosts: [a.com], resolution: STATIC, endpoints: [{address: b.com}]}",
@@ -498,13 +498,16 @@ fn service_entries() {
             ),
             (
                 "{hosts: [a.com], resolution: STATIC, endpoints: [{address: 10.0.0.1, ports: {http: 80}}]}",
-                &["spec.endpoints[0].ports[\"http\"]: \"http\" is no port of the ServiceEntry"],
+                &["spec.endpoints[0].ports[\"http\"]: \"http\" is not a port of the ServiceEntry"],
             ),
             (
                 "{hosts: [a.com], resolution: STATIC, workloadSelector: {labels: {a: b}}, endpoints: [{address: 10.0.0.1}]}",
-                &["spec.endpoints: must be absent beside workloadSelector"],
+                &["spec.endpoints: cannot be set together with workloadSelector"],
             ),
-            ("{hosts: [a.com], resolution: DNS, addresses: [10.0.0.0/8]}", &["spec.addresses[0]: ranges are for"]),
+            (
+                "{hosts: [a.com], resolution: DNS, addresses: [10.0.0.0/8]}",
+                &["spec.addresses[0]: CIDR ranges are allowed only"],
+            ),
             ("{hosts: [a.com], addresses: [10.0.0]}", &["spec.addresses[0]: "]),
             (
                 "{hosts: [a.com], ports: [{number: 80, name: a}, {number: 80, name: a}]}",
@@ -513,7 +516,7 @@ fn service_entries() {
             ("{hosts: [a.com], ports: [{number: 0, name: a}]}", &["spec.ports[0].number: 0 must be a port"]),
             (
                 "{hosts: [a.com], ports: [{number: 80, name: a, protocol: SPDY}]}",
-                &["spec.ports[0].protocol: \"SPDY\" is no protocol"],
+                &["spec.ports[0].protocol: unknown protocol \"SPDY\""],
             ),
             (
                 "{hosts: [a.com, b.com], resolution: DNS, ports: [{number: 80, name: a, protocol: TCP}]}",
@@ -533,7 +536,7 @@ fn workload_entries_and_sidecars() {
             ("{address: vm.example.com}", &[]),
             ("{}", &["spec.address: is required"]),
             ("{address: 'a b'}", &["spec.address: "]),
-            ("{address: 'unix:///run/a', ports: {http: 80}}", &["spec.ports: must be absent"]),
+            ("{address: 'unix:///run/a', ports: {http: 80}}", &["spec.ports: must not be set"]),
             ("{address: 10.0.0.1, ports: {http: 0}}", &["spec.ports[\"http\"]: 0 must be a port"]),
         ],
     );
@@ -565,7 +568,7 @@ fn workload_entries_and_sidecars() {
             ("{outboundTrafficPolicy: {mode: REGISTRY_ONLY}}", &[]),
             (
                 "{outboundTrafficPolicy: {egressProxy: {host: a.com, port: {number: 80}}}}",
-                &["spec.outboundTrafficPolicy.egressProxy: is for mode ALLOW_ANY only"],
+                &["spec.outboundTrafficPolicy.egressProxy: is allowed only with mode ALLOW_ANY"],
             ),
             (
                 "{outboundTrafficPolicy: {mode: ALLOW_ANY, egressProxy: {host: a.com}}}",

@@ -77,11 +77,11 @@ async fn operators_see_the_mesh_and_why_a_request_goes_where_it_goes() {
         assert!(refused.contains("hint: the clusters are east, west"), "{command:?}: {refused}");
     }
     let short = scenario.hubctl(&["fleet", "call", "east/web", "http://reviews:9080/"]).await;
-    assert!(String::from_utf8_lossy(&short.stdout).contains(&format!("write {REVIEWS}")), "{short:?}");
+    assert!(String::from_utf8_lossy(&short.stdout).contains(&format!("use {REVIEWS}")), "{short:?}");
     for (host, hinted) in [("reviews", true), (REVIEWS, false), ("secret", false)] {
         let failed =
             scenario.hubctl(&["fleet", "exec", "east/web", "--", "false", &format!("http://{host}:9080")]).await;
-        assert_eq!(String::from_utf8_lossy(&failed.stderr).contains(&format!("write {REVIEWS}")), hinted, "{host}");
+        assert_eq!(String::from_utf8_lossy(&failed.stderr).contains(&format!("use {REVIEWS}")), hinted, "{host}");
     }
 
     // Probes and explanations need no hub.

@@ -115,11 +115,11 @@ async fn ready(scenario: &Scenario, service: &str, status: &str) -> String {
 async fn refused_exports_say_why_hold_up_no_other_and_pass_when_the_quota_is_raised() {
     let scenario = &Scenario::up(SMALL).await;
     let large = exported("a-large", &json!({"exportedAnnotations": {"note": "x".repeat(70_000)}}));
-    assert!(scenario.apply_refused("west", &large).await.contains("more than 16384"));
+    assert!(scenario.apply_refused("west", &large).await.contains("at most 16384"));
     scenario.ok(&["quota", "set", "west", "--exports", "2"]).await;
     write_manifest(scenario, &[large, exported("b-fits", &json!({})), exported("c-over", &json!({}))].concat());
     agent_shows(scenario, "east", "/debug/imports", "default/b-fits").await;
-    for (service, why) in [("default/a-large", "spec.exportedAnnotations"), ("default/c-over", "the hub refuses it")] {
+    for (service, why) in [("default/a-large", "spec.exportedAnnotations"), ("default/c-over", "the hub rejected")] {
         let message = ready(scenario, service, "False").await;
         println!("{service}: {message}");
         assert!(message.contains(why));

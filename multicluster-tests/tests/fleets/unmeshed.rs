@@ -78,7 +78,7 @@ async fn a_server_without_a_sidecar_is_refused_with_the_reason(scenario: &Scenar
     let (status, body) = legacy(scenario).await;
     assert_eq!(status, 503, "{body}");
     let explained = scenario.ok(&["explain", "--from", "east/web", "--to", LEGACY]).await;
-    assert!(explained.contains("its export does not let gateways speak for them"), "{explained}");
+    assert!(explained.contains("its export does not allow gateways to serve them"), "{explained}");
     let exports = scenario.ok(&["exports"]).await;
     let line = exports.lines().find(|line| line.contains("default/legacy")).unwrap_or_default();
     assert!(line.contains("denied"), "{exports}");

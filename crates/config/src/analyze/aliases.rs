@@ -34,7 +34,7 @@ fn external_name(resolved: &Resolved<'_>, manifest: &Manifest, service: &Service
     {
         let details = FindingDetails {
             path: "spec.externalName",
-            message: format!("there is no host {:?}", alias.host),
+            message: format!("host {:?} not found", alias.host),
             hint: missing.hint(),
         };
         findings.add_for(manifest, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
@@ -48,8 +48,10 @@ fn external_name(resolved: &Resolved<'_>, manifest: &Manifest, service: &Service
         };
         if leads_elsewhere {
             let path = format!("spec.ports[{index}].targetPort");
-            let message = "an ExternalName is a name in DNS: no port is translated".to_owned();
-            let hint = "dial the port of what it names; a ServiceEntry can lead a port to another one";
+            let message =
+                "has no effect: an ExternalName Service is a DNS alias and does not translate ports".to_owned();
+            let hint =
+                "connect to the port of the external host directly, or use a ServiceEntry to map one port to another";
             findings.add_for(manifest, codes::WITHOUT_EFFECT, FindingDetails { path: &path, message, hint });
         }
     }
@@ -60,7 +62,7 @@ fn rule_of(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, path: &str,
     let Some(alias) = resolved.hosts.alias_target(host, &manifest.key().namespace).filter(|alias| alias.in_mesh) else {
         return;
     };
-    let message = format!("{host} is another name of {}, whose routes and policies count", alias.host);
-    let hint = format!("write {}", alias.host);
+    let message = format!("{host} is an alias of {}, whose routes and policies apply instead", alias.host);
+    let hint = format!("use {}", alias.host);
     findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path, message, hint: &hint });
 }

@@ -22,7 +22,7 @@ const HINT: &str = "add exportTo: [\".\"], or move the object to the namespace t
 pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings: &mut Findings) {
     let mut report = |manifest: &Manifest, path: String, owner: Option<String>| {
         let Some(owner) = owner else { return };
-        let message = format!("it captures traffic for {owner}, also that of clients in other namespaces");
+        let message = format!("captures traffic for {owner}, including traffic from clients in other namespaces");
         findings.add_for(manifest, codes::CAPTURES_FOREIGN_HOST, FindingDetails { path: &path, message, hint: HINT });
     };
     for Route { manifest, object, namespace, .. } in routes {

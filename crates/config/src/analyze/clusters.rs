@@ -20,7 +20,7 @@ use crate::local::{LocalCluster, LocalService};
 pub struct ClusterManifests {
     /// Its mesh, name and trust domain.
     pub mesh: MeshInfo,
-    /// Its objects.
+    /// The objects in the cluster.
     pub manifests: Vec<Manifest>,
     /// The services, endpoints and workloads among them.
     pub local: LocalCluster,
@@ -142,8 +142,9 @@ fn exports(own: &ClusterManifests, other: &ClusterManifests, findings: &mut Find
             namespace: name.namespace().to_string(),
             name: name.name().to_owned(),
         };
-        let message = format!("{} exports {name} too, and they differ: {}", other.mesh.cluster, differing.join("; "));
-        let hint = "give the Services the same ports and protocols; the oldest export decides";
+        let message =
+            format!("{} also exports {name}, with different settings: {}", other.mesh.cluster, differing.join("; "));
+        let hint = "give the Services the same ports and protocols; the oldest export takes precedence";
         findings.add(object, codes::INCONSISTENT_ACROSS_CLUSTERS, FindingDetails { path: "", message, hint });
     }
 }
@@ -155,11 +156,13 @@ fn differing(own: &[ServicePort], theirs: &[ServicePort]) -> Vec<String> {
     let (own, theirs) = (by_number(own), by_number(theirs));
     let numbers: BTreeSet<u16> = own.keys().chain(theirs.keys()).copied().collect();
     let describe = |number: &u16| match (own.get(number), theirs.get(number)) {
-        (Some(a), Some(b)) if a.protocol != b.protocol => {
-            Some(format!("port {number} is {} here and {} there", a.protocol.as_str(), b.protocol.as_str()))
-        }
-        (Some(_), None) => Some(format!("port {number} is only here")),
-        (None, Some(_)) => Some(format!("port {number} is only there")),
+        (Some(a), Some(b)) if a.protocol != b.protocol => Some(format!(
+            "port {number} is {} in this cluster and {} in the other",
+            a.protocol.as_str(),
+            b.protocol.as_str()
+        )),
+        (Some(_), None) => Some(format!("port {number} exists only in this cluster")),
+        (None, Some(_)) => Some(format!("port {number} exists only in the other cluster")),
         _ => None,
     };
     numbers.iter().filter_map(describe).collect()
@@ -179,8 +182,11 @@ fn differences(own: &ClusterManifests, other: &ClusterManifests, findings: &mut 
             _ => continue,
         };
         let Some(service) = shared(manifest, own, other).filter(|_| differs) else { continue };
-        let message = format!("{} has another one of that name, and both clusters use {service}", other.mesh.cluster);
-        let hint = "apply the same object to both clusters, if clients are to be treated alike";
+        let message = format!(
+            "{} has a different object with the same name, and both clusters use {service}",
+            other.mesh.cluster
+        );
+        let hint = "apply the same object to both clusters if their clients should behave the same way";
         findings.add(
             crate::reference_of(key),
             codes::DIFFERENT_ACROSS_CLUSTERS,

@@ -31,81 +31,96 @@ macro_rules! codes {
 
 codes! {
     DEPRECATED = "IST0002", "Deprecated", Warning:
-        "A field is deprecated. It works as far as the support table says so; the hint names what replaces it.";
+        "A field is deprecated. The field support page shows whether it still works, and the hint gives its \
+         replacement.";
     REFERENCED_RESOURCE_NOT_FOUND = "IST0101", "ReferencedResourceNotFound", Error:
-        "A host, subset, gateway, delegate, Secret, provider or service that an object names does not exist.";
+        "An object refers to a host, subset, gateway, delegate, Secret, provider or service that does not exist.";
     UNKNOWN_ANNOTATION = "IST0108", "UnknownAnnotation", Warning:
-        "An annotation in the group of Istio or of Isthmus has no meaning here.";
+        "An object has an Istio or Isthmus annotation that Isthmus does not recognize.";
     CONFLICTING_MESH_HOSTS = "IST0109", "ConflictingMeshGatewayVirtualServiceHosts", Error:
-        "Several VirtualServices for sidecars have the same host; only the first one that a client sees counts.";
+        "Several VirtualServices for sidecars have the same host. Only the first one that is visible to a client \
+         applies.";
     CONFLICTING_SIDECARS = "IST0110", "ConflictingSidecarWorkloadSelectors", Error:
-        "Several Sidecars select the same workload; only the oldest one counts.";
+        "Several Sidecars select the same workload. Only the oldest Sidecar applies.";
     SIDECARS_WITHOUT_SELECTOR = "IST0111", "MultipleSidecarsWithoutWorkloadSelectors", Error:
-        "Several Sidecars of a namespace have no workloadSelector; only the oldest one counts.";
+        "Several Sidecars in a namespace have no workloadSelector. Only the oldest Sidecar applies.";
     PORT_REQUIRED = "IST0112", "VirtualServiceDestinationPortSelectorRequired", Error:
-        "A destination names no port although its service has several, and the request's port is none of them.";
+        "A destination specifies no port, its service has several ports, and the request's port is not one of them.";
     MTLS_CONFLICT = "IST0113", "MTLSPolicyConflict", Error:
-        "A DestinationRule says another TLS than the server's PeerAuthentication accepts, or mTLS to endpoints without a sidecar.";
+        "A DestinationRule sets a TLS mode that the server's PeerAuthentication does not accept, or requires \
+         mTLS to endpoints without a sidecar.";
     PORT_NAME = "IST0118", "PortNameIsNotUnderNamingConvention", Info:
-        "Neither the name nor appProtocol of a port says its protocol, so it is detected from the first bytes.";
+        "Neither the name nor the appProtocol of a port declares its protocol, so the protocol is detected from \
+         the first bytes.";
     NO_MATCHING_WORKLOADS = "IST0127", "NoMatchingWorkloadsFound", Warning:
-        "A selector matches no workload of the cluster, so the object has no effect.";
+        "A selector matches no workload in the cluster, so the object has no effect.";
     NO_SERVER_VERIFICATION = "IST0128", "NoServerCertificateVerificationDestinationLevel", Warning:
-        "TLS is originated without any verification of the server's certificate.";
+        "A DestinationRule originates TLS without verifying the server's certificate.";
     NO_SERVER_VERIFICATION_PORT = "IST0129", "NoServerCertificateVerificationPortLevel", Warning:
-        "The same for one port.";
+        "A DestinationRule originates TLS on a specific port without verifying the server's certificate.";
     UNREACHABLE_RULE = "IST0130", "VirtualServiceUnreachableRule", Warning:
-        "A rule is never used, because an earlier one takes everything that it matches.";
+        "A rule is unreachable, because an earlier rule matches all of its requests.";
     INEFFECTIVE_MATCH = "IST0131", "VirtualServiceIneffectiveMatch", Info:
-        "One of several matches of a rule repeats a match of an earlier rule.";
+        "One of a rule's matches duplicates a match in an earlier rule.";
     HOST_NOT_IN_GATEWAY = "IST0132", "VirtualServiceHostNotFoundInGateway", Warning:
-        "A VirtualService is bound to a Gateway none of whose servers has one of its hosts.";
+        "A VirtualService is bound to a Gateway that serves none of the VirtualService's hosts.";
     SCHEMA_WARNING = "IST0133", "SchemaWarning", Warning:
-        "A field is valid but probably not meant as it is written.";
+        "A field is valid, but probably does not do what was intended.";
     DUPLICATE_CERTIFICATE = "IST0138", "GatewayDuplicateCertificate", Warning:
-        "Servers of different Gateways on one workload share a certificate; HTTP/2 clients may reuse a connection for the wrong one.";
+        "Servers of different Gateways on one workload share a certificate. HTTP/2 clients may reuse a \
+         connection for the wrong server.";
     SUBSETS_BYPASSED = "IST0140", "IngressRouteRulesNotAffected", Warning:
-        "A gateway sends to all endpoints of a host for which another VirtualService chooses subsets; that one applies at sidecars only.";
+        "A gateway routes to all endpoints of a host, while another VirtualService selects subsets of that host. \
+         The subset routes apply only at sidecars.";
     CONFLICTING_GATEWAYS = "IST0145", "ConflictingGateways", Error:
-        "Servers on the same port of the same workload conflict: the same hosts, or protocols that cannot share a port.";
+        "Servers on the same port of the same workload conflict: they have the same hosts, or protocols that \
+         cannot share a port.";
     CLAIM_ROUTING = "IST0149", "JwtClaimBasedRoutingWithoutRequestAuthN", Error:
-        "A VirtualService routes by claims of a token that no RequestAuthentication verifies.";
+        "A VirtualService routes by JWT claims, but no RequestAuthentication verifies the token.";
     EXTERNAL_NAME_PORT = "IST0150", "ExternalNameServiceTypeInvalidPortName", Warning:
-        "A port of a Service of type ExternalName that leads out of the mesh does not say its protocol.";
+        "An ExternalName Service that points outside the mesh has a port that does not declare its protocol.";
     INVALID_CREDENTIAL = "IST0161", "InvalidGatewayCredential", Error:
-        "A Secret that is named as a credential has no certificate and key that can be used: one is missing, they do not belong together, or the certificate is not valid now.";
+        "A Secret that is used as a credential has no usable certificate and key: one of them is missing, they \
+         do not match, or the certificate is expired or not yet valid.";
     GATEWAY_PORT_NOT_ON_SERVICE = "IST0162", "GatewayPortNotDefinedOnService", Warning:
-        "A server listens on a port that the gateway's Service does not have.";
+        "A server listens on a port that the gateway's Service does not expose.";
     INCONSISTENT_ACROSS_CLUSTERS = "IST0165", "MultiClusterInconsistentService", Warning:
-        "Clusters export a service under one name with ports or protocols that differ.";
+        "Clusters export the same service with different ports or protocols.";
     CONFLICTING_ENTRY_PROTOCOLS = "IST0177", "ConflictingServiceEntryProtocol", Warning:
-        "ServiceEntries that one namespace sees give the same port of a host different protocols.";
+        "ServiceEntries that are visible in the same namespace declare different protocols for the same host and \
+         port.";
     WITHOUT_EFFECT = "ISM0001", "FieldWithoutEffect", Warning:
-        "A field is accepted and has no effect here; the hint says why.";
+        "A field is accepted but has no effect in Isthmus. The hint explains why.";
     OBJECT_WITHOUT_EFFECT = "ISM0002", "ObjectWithoutEffect", Warning:
-        "An object is valid and has no effect, because another one takes precedence or it stands where it is not looked for.";
+        "An object is valid but has no effect, because another object takes precedence or because it is in a \
+         place where it does not apply.";
     IDENTITY_NEEDS_MTLS = "ISM0003", "IdentityNeedsMtls", Warning:
-        "A rule asks for the client's identity on a port that accepts no mTLS, so it never matches.";
+        "A rule requires the client's identity on a port that does not accept mTLS, so the rule never matches.";
     PLAIN_TEXT_STAYS_LOCAL = "ISM0004", "PlainTextStaysLocal", Info:
-        "A DestinationRule switches mTLS off for a service that other clusters export; flows between clusters have mTLS all the same.";
+        "A DestinationRule disables mTLS for a service that other clusters export. Traffic between clusters \
+         still uses mTLS.";
     DIFFERENT_ACROSS_CLUSTERS = "ISM0005", "DifferentAcrossClusters", Warning:
-        "Two clusters have an object of the same kind and name with different content for a service that both use.";
+        "Two clusters have objects of the same kind and name, but with different content, for a service that \
+         both clusters use.";
     SUBSET_NOT_EVERYWHERE = "ISM0006", "SubsetMatchesNothing", Warning:
-        "A subset's labels match no endpoint of the cluster, and no group that other clusters export to it.";
+        "A subset's labels match no endpoint in the cluster and no endpoint group that other clusters export to it.";
     MESH_CONFIG = "ISM0007", "MeshConfigUnreadable", Error:
-        "A field of MeshConfig is unknown or has a value that cannot be, so its default stays in force.";
+        "A MeshConfig field is unknown or has an invalid value, so its default stays in effect.";
     TARGET_IN_OTHER_NAMESPACE = "ISM0008", "TargetInOtherNamespace", Error:
         "A policy targets a Gateway whose pods are in another namespace. It does not apply to those pods.";
     CAPTURES_FOREIGN_HOST = "ISM0009", "CapturesForeignHost", Warning:
-        "A VirtualService or ServiceEntry claims a host or address of another namespace, and clients outside its own namespace see it.";
+        "A VirtualService or ServiceEntry claims a host or address that belongs to another namespace, and is \
+         visible to clients outside its own namespace.";
     NOT_DISCOVERED = "ISM0010", "NamespaceNotDiscovered", Info:
-        "An object is ignored because no discoverySelector of MeshConfig matches its namespace.";
+        "An object is ignored because no discoverySelector in MeshConfig matches its namespace.";
     REJECTED = "ISM0011", "ObjectRejected", Error:
-        "The cluster has an object that is not valid. Its last valid version, if there is one, stays in force.";
+        "The cluster contains an invalid object. The object's last valid version, if any, stays in effect.";
     NOT_IN_EFFECT = "ISM0012", "ObjectNotInEffect", Error:
-        "An object is valid, and the agent reports that it is not in effect: it is held, or it is an export that is refused or has no Service.";
+        "An object is valid, but the agent reports that it is not in effect: it is on hold, or it is an export \
+         that was rejected or has no Service.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
-        "A part of an object could not be turned into configuration and has no effect; a defect of the validator, please report it.";
+        "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
+         the validator; please report it.";
 }
 
 /// The description of a code.

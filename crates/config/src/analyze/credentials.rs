@@ -30,7 +30,7 @@ pub fn check_key_pairs(
         named.extend(namespaces.is_empty().then(|| secrets.of_rule(object.namespace(), credential.name)));
         for named in named.iter().filter(|_| credential.is_key_pair) {
             let Some(Err(why)) = named.secret.map(|secret| check(&material(&named.key, secret))) else { continue };
-            let hint = "put a valid certificate and its own key into the Secret; until then handshakes fail";
+            let hint = "put a valid certificate and its matching key in the Secret; TLS handshakes fail until then";
             let details =
                 FindingDetails { path: &credential.path, message: format!("Secret {}: {why}", named.key), hint };
             found.add_for(object, codes::INVALID_CREDENTIAL, details);

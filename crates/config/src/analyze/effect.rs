@@ -30,7 +30,10 @@ pub fn not_in_effect(object: &ObjectRef, served: &Value) -> Option<Finding> {
     let first = false_ones.next().filter(|it| !EXCUSED.iter().any(|reason| it["reason"] == *reason))?;
     let [kind, reason, message] = ["type", "reason", "message"].map(|name| first[name].as_str().unwrap_or_default());
     let message = format!("{kind} is False ({reason}): {message}");
-    Some(finding(object, "", codes::NOT_IN_EFFECT, message).hint("`kubectl describe` shows its conditions and events"))
+    Some(
+        finding(object, "", codes::NOT_IN_EFFECT, message)
+            .hint("run `kubectl describe` on the object to see its conditions and events"),
+    )
 }
 
 #[cfg(test)]

@@ -44,12 +44,12 @@ pub(super) fn check(resolved: &Resolved<'_>, findings: &mut Findings) {
             let details = FindingDetails {
                 path: &format!("spec.ports[{}].protocol", own.index),
                 message: format!(
-                    "{host}:{port} is {:?} here and {:?} in {}",
+                    "{host}:{port} is {:?} in this ServiceEntry and {:?} in {}",
                     own.protocol,
                     other.protocol,
                     other.manifest.key()
                 ),
-                hint: "write the same protocol, or export them to different namespaces",
+                hint: "use the same protocol in both ServiceEntries, or export them to different namespaces",
             };
             findings.add_for(own.manifest, codes::CONFLICTING_ENTRY_PROTOCOLS, details);
         }

@@ -48,7 +48,7 @@ impl Gaps {
             let of_secret = finding.path.to_ascii_lowercase().contains("credentialname");
             if (of_secret && !secrets) || (finding.path == "spec.provider.name" && !mesh_config) {
                 finding.severity = Severity::Info;
-                finding.hint = "the cluster may have it: add it to the files, or analyze with --cluster".to_owned();
+                finding.hint = "it may exist in the cluster: add it to the files, or analyze with --cluster".to_owned();
             }
         }
     }

@@ -42,7 +42,7 @@ fn shared_certificates(resolved: &Resolved<'_>, findings: &mut Findings) {
             let details = FindingDetails {
                 path: &format!("spec.servers[{index}].tls"),
                 message: format!(
-                    "Gateway {other} presents {certificate} too; a client that reuses its connection finds no route"
+                    "Gateway {other} also presents {certificate}; a client that reuses its connection finds no route"
                 ),
                 hint: "list all hosts of the certificate in one server, or give each server its own certificate",
             };
@@ -66,7 +66,7 @@ fn unverified_claims(resolved: &Resolved<'_>, gaps: &Gaps, compiled: &Compiled, 
                 if here.any(|it| !it.claims.is_empty() || !it.without_claims.is_empty()) {
                     let details = FindingDetails {
                         path: &format!("{}.match", rule.origin.path),
-                        message: format!("Gateway {} verifies no token, so no request has claims", server.gateway),
+                        message: format!("Gateway {} does not verify tokens, so no request has claims", server.gateway),
                         hint: "add a RequestAuthentication that selects the gateway's pods",
                     };
                     findings.add(rule.origin.object.as_ref().clone(), codes::CLAIM_ROUTING, details);
@@ -114,10 +114,10 @@ fn bypassed_subsets(resolved: &Resolved<'_>, findings: &mut Findings) {
                 let details = FindingDetails {
                     path: &format!("spec.http[{index}].route[{number}].destination"),
                     message: format!(
-                        "{other} chooses subsets of {}, but not for requests through a gateway",
+                        "{other} selects subsets of {}, but not for requests through a gateway",
                         destination.host
                     ),
-                    hint: "name the subsets here too",
+                    hint: "specify the subsets in this VirtualService too",
                 };
                 findings.add_for(manifest, codes::SUBSETS_BYPASSED, details);
             }

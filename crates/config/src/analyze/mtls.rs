@@ -71,7 +71,8 @@ impl ServiceRules<'_> {
             conflicts.extend(ports.filter_map(|(_, target)| self.conflict(policy.tls, endpoint, *target)));
         }
         for message in conflicts {
-            let hint = "say the same on both sides; without trafficPolicy.tls clients follow the server";
+            let hint = "use the same TLS mode on both sides, or remove trafficPolicy.tls so that clients follow the \
+                 server's mode";
             findings.add(
                 self.rules.origin.clone(),
                 codes::MTLS_CONFLICT,
@@ -85,14 +86,14 @@ impl ServiceRules<'_> {
     fn conflict(&self, tls: &ClientTls, endpoint: &Endpoint, port: u16) -> Option<String> {
         if endpoint.identity.is_none() {
             return (*tls == ClientTls::Mutual)
-                .then(|| format!("mTLS is demanded of {}, but its pods have no sidecar", self.name));
+                .then(|| format!("mTLS is required for {}, but its pods have no sidecar", self.name));
         }
         let pod = workload_key(self.name.namespace(), endpoint);
         let inbound = self.compiled.workloads.get(&pod).map(|config| &config.inbound);
         let rule = inbound.and_then(|inbound| inbound.port_mtls.get(&port).or(inbound.mtls.as_ref()))?;
         let accepts = match (tls, rule.mode) {
             (ClientTls::Disable | ClientTls::Originate(_), MtlsMode::Strict) => "accepts mTLS only",
-            (ClientTls::Mutual, MtlsMode::Disable) => "accepts no mTLS",
+            (ClientTls::Mutual, MtlsMode::Disable) => "does not accept mTLS",
             _ => return None,
         };
         Some(format!("{} {accepts} ({})", self.name, rule.origin))
@@ -103,8 +104,8 @@ impl ServiceRules<'_> {
         if *policy.tls != ClientTls::Disable || !self.resolved.imported.contains_key(self.name) {
             return;
         }
-        let message = format!("other clusters export {}; flows to them have mTLS all the same", self.name);
-        let hint = "nothing to do: gateways carry nothing else";
+        let message = format!("other clusters export {}; traffic to those clusters still uses mTLS", self.name);
+        let hint = "no action is needed: traffic between clusters always uses mTLS";
         findings.add(
             self.rules.origin.clone(),
             codes::PLAIN_TEXT_STAYS_LOCAL,
@@ -118,8 +119,9 @@ fn verification(rules: &DestinationRules, policy: &TlsPolicy<'_>, findings: &mut
         return;
     }
     let code = if policy.port.is_some() { codes::NO_SERVER_VERIFICATION_PORT } else { codes::NO_SERVER_VERIFICATION };
-    let message = "the server's certificate is not verified: anyone may answer in its place".to_owned();
-    let hint = "remove insecureSkipVerify; name roots by caCertificates or credentialName if the system's do not do";
+    let message = "the server's certificate is not verified, so anyone can impersonate the server".to_owned();
+    let hint = "remove insecureSkipVerify; if the system's root certificates are not enough, set caCertificates or \
+         credentialName";
     findings.add(rules.origin.clone(), code, FindingDetails { path: &policy.path, message, hint });
 }
 
@@ -136,7 +138,7 @@ fn identities(compiled: &Compiled, findings: &mut Findings) {
             if !seen.insert(rules.origin.clone()) {
                 continue;
             }
-            let message = format!("asks for the client's identity, but {pod} accepts no mTLS");
+            let message = format!("requires the client's identity, but {pod} does not accept mTLS");
             let hint = "set PeerAuthentication to PERMISSIVE or STRICT for the workload";
             findings.add(
                 rules.origin.clone(),

@@ -55,8 +55,8 @@ fn annotations(manifest: &Manifest, findings: &mut Findings) {
         let istio = group == "istio.io" || group.ends_with(".istio.io");
         if istio && !KNOWN_ANNOTATIONS.contains(&(manifest.kind(), name.as_str())) {
             let path = format!("metadata.annotations[{name:?}]");
-            let message = "means nothing here".to_owned();
-            let hint = "docs/config has a page per kind with the annotations that mean something";
+            let message = "is not recognized and has no effect".to_owned();
+            let hint = "see the page for this kind in docs/config for the supported annotations";
             findings.add_for(manifest, codes::UNKNOWN_ANNOTATION, FindingDetails { path: &path, message, hint });
         }
     }
@@ -66,8 +66,8 @@ fn annotations(manifest: &Manifest, findings: &mut Findings) {
 fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findings) {
     let Some(spec) = &service.spec else { return };
     if spec.internal_traffic_policy.as_deref() == Some("Local") {
-        let message = "nodes are not known: clients use the endpoints of all nodes".to_owned();
-        let hint = "set trafficDistribution: PreferClose for the nearest endpoints first, or leave the field out";
+        let message = "node-local routing is not supported: clients use the endpoints on all nodes".to_owned();
+        let hint = "set trafficDistribution: PreferClose to prefer the nearest endpoints, or remove the field";
         findings.add_for(
             manifest,
             codes::WITHOUT_EFFECT,
@@ -77,11 +77,13 @@ fn node_preferences(manifest: &Manifest, service: &Service, findings: &mut Findi
     let annotation = format!("metadata.annotations[{TRAFFIC_DISTRIBUTION_ANNOTATION:?}]");
     let path = if spec.traffic_distribution.is_some() { "spec.trafficDistribution" } else { annotation.as_str() };
     let message = match distribution::traffic_distribution(service).map(TrafficDistribution::parse) {
-        Some(TrafficDistribution::Node) => "nodes are not known: it is taken for PreferSameZone",
-        Some(TrafficDistribution::Unknown) => "is no distribution that has an effect",
+        Some(TrafficDistribution::Node) => {
+            "node-local routing is not supported: the value is treated as PreferSameZone"
+        }
+        Some(TrafficDistribution::Unknown) => "unknown traffic distribution; it has no effect",
         Some(TrafficDistribution::Zone) | None => return,
     };
-    let hint = "write PreferSameZone";
+    let hint = "use PreferSameZone";
     findings.add_for(manifest, codes::WITHOUT_EFFECT, FindingDetails { path, message: message.to_owned(), hint });
 }
 
@@ -103,8 +105,11 @@ fn port_names(resolved: &Resolved<'_>, manifest: &Manifest, findings: &mut Findi
     }
     let code = if external { codes::EXTERNAL_NAME_PORT } else { codes::PORT_NAME };
     for port in service.ports.iter().filter(|port| port.protocol == Protocol::Auto) {
-        let message = format!("port {} ({:?}) does not say its protocol; it is detected", port.number, port.name);
-        let hint = "set appProtocol, or begin the name with the protocol, such as http-web";
+        let message = format!(
+            "port {} ({:?}) does not declare its protocol, so the protocol is detected automatically",
+            port.number, port.name
+        );
+        let hint = "set appProtocol, or prefix the port name with the protocol, such as http-web";
         findings.add_for(manifest, code, FindingDetails { path: "spec.ports", message, hint });
     }
 }
@@ -143,7 +148,7 @@ fn subset_labels(
     }
     let labels: Vec<String> = labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let message = format!("no endpoint of {name} has the labels {}", labels.join(","));
-    let hint = "mend the labels; until then requests for the subset get 503";
+    let hint = "fix the labels; until then, requests for the subset get 503";
     findings.add_for(manifest, codes::SUBSET_NOT_EVERYWHERE, FindingDetails { path: &subset_ref.path, message, hint });
 }
 

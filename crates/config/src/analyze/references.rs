@@ -34,7 +34,7 @@ fn destination_rule(resolved: &Resolved<'_>, manifest: &Manifest, host: &str, fi
     }
     if let Err(missing) = resolved.hosts.lookup(host, manifest.namespace()) {
         let details =
-            FindingDetails { path: "spec.host", message: format!("there is no host {host:?}"), hint: missing.hint() };
+            FindingDetails { path: "spec.host", message: format!("host {host:?} not found"), hint: missing.hint() };
         findings.add_for(manifest, codes::OBJECT_WITHOUT_EFFECT, details);
     }
 }
@@ -54,8 +54,8 @@ impl RouteCheck<'_> {
 
     fn parents(&mut self) {
         for parent in self.route.parents.iter().filter(|parent| parent.gateway.is_none()) {
-            let hint = "apply the Gateway, or write <namespace>/<name> if it is in another namespace";
-            self.missing(&parent.path, format!("there is no Gateway {}", parent.name), hint);
+            let hint = "apply the Gateway, or use <namespace>/<name> if it is in another namespace";
+            self.missing(&parent.path, format!("Gateway {} not found", parent.name), hint);
         }
     }
 
@@ -67,7 +67,7 @@ impl RouteCheck<'_> {
             let (namespace, name) = (namespace.unwrap_or(self.route.namespace.as_str()), &delegate.name);
             if !names.contains(&(namespace, Some(name))) {
                 let hint = "apply the VirtualService that the rules are delegated to";
-                let message = format!("there is no VirtualService {namespace}/{name}");
+                let message = format!("VirtualService {namespace}/{name} not found");
                 self.missing(&format!("spec.http[{index}].delegate"), message, hint);
             }
         }
@@ -77,22 +77,23 @@ impl RouteCheck<'_> {
         let (host, subset) = (&destination.host, &destination.subset);
         let known = match outcome {
             Ok(known) => known,
-            Err(why) => return self.missing(&format!("{path}.host"), format!("there is no host {host:?}"), why.hint()),
+            Err(why) => return self.missing(&format!("{path}.host"), format!("host {host:?} not found"), why.hint()),
         };
         if !subset.is_empty() && !subsets.has(self.resolved, host, &self.route.namespace, subset) {
-            let hint = "add it to spec.subsets of a DestinationRule for the host; until then such requests get 503";
-            let message = format!("no DestinationRule of {host} has a subset {subset:?}");
+            let hint =
+                "add the subset to spec.subsets of a DestinationRule for the host; until then, these requests get 503";
+            let message = format!("no DestinationRule for {host} defines subset {subset:?}");
             self.missing(&format!("{path}.subset"), message, hint);
         }
         let ports = || known.ports.iter().map(u16::to_string).collect::<Vec<_>>().join(", ");
         match destination.port.as_ref().and_then(|port| u16::try_from(port.number).ok()) {
             Some(port) if !known.ports.contains(&port) && !known.ports.is_empty() => {
-                let hint = format!("its ports are {}", ports());
+                let hint = format!("available ports: {}", ports());
                 self.missing(&format!("{path}.port"), format!("{host} has no port {port}"), &hint);
             }
             None if known.ports.len() > 1 && !self.is_own_host(host) => {
-                let message = format!("{host} has several ports and none is named");
-                let details = FindingDetails { path, message, hint: &format!("add port.number, one of {}", ports()) };
+                let message = format!("{host} has several ports, but the destination does not specify one");
+                let details = FindingDetails { path, message, hint: &format!("set port.number to one of {}", ports()) };
                 self.findings.add_for(self.route.manifest, codes::PORT_REQUIRED, details);
             }
             _ => {}

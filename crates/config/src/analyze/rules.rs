@@ -45,14 +45,17 @@ fn rules<'a, M: Default + 'a>(
             .collect();
         if useless.len() == matches.len() {
             let by: Vec<String> = useless.iter().map(|(_, rule)| format!("spec.{list}[{rule}]")).collect();
-            let message = format!("never used: {} takes everything that it matches", unique(by).join(", "));
-            let details =
-                FindingDetails { path: &format!("spec.{list}[{number}]"), message, hint: "move it up, or remove it" };
+            let message = format!("unreachable: {} matches all requests that this rule matches", unique(by).join(", "));
+            let details = FindingDetails {
+                path: &format!("spec.{list}[{number}]"),
+                message,
+                hint: "move the rule up, or remove it",
+            };
             findings.add_for(manifest, codes::UNREACHABLE_RULE, details);
         } else {
             for (index, rule) in useless {
                 let path = format!("spec.{list}[{number}].match[{index}]");
-                let message = format!("has no effect: spec.{list}[{rule}] takes what it matches");
+                let message = format!("has no effect: spec.{list}[{rule}] already matches these requests");
                 findings.add_for(
                     manifest,
                     codes::INEFFECTIVE_MATCH,
@@ -110,7 +113,7 @@ fn tls_covers(wide: &TlsMatchAttributes, narrow: &TlsMatchAttributes) -> bool {
     listed(&wide.sni_hosts, &narrow.sni_hosts) && tcp_covers(&without_names(wide), &without_names(narrow))
 }
 
-/// Of lists of alternatives, where an empty one allows anything.
+/// Compares two lists of alternatives, where an empty list matches anything.
 fn listed(wide: &[String], narrow: &[String]) -> bool {
     wide.is_empty() || (!narrow.is_empty() && narrow.iter().all(|value| wide.contains(value)))
 }

@@ -29,7 +29,9 @@ pub(super) fn build(context: &Context<'_>, gateways: &[SelectedGateway<'_>], com
             });
             if let Some(message) = conflict(listener, bind, &compiled_server) {
                 let finding = object::finding(&own.origin, path, codes::CONFLICTING_GATEWAYS, message);
-                compiled.findings.push(finding.hint("this server is left out; give it a port or hosts of its own"));
+                compiled
+                    .findings
+                    .push(finding.hint("this server is ignored; give it a different port or different hosts"));
                 continue;
             }
             // Clients know a listener by the port of the Service.
@@ -86,7 +88,9 @@ fn target_port(
     let mut of_services = ports().filter(|own| !own.service_ports.is_empty()).peekable();
     if of_services.peek().is_some() && of_services.all(|own| own.number != port) {
         let path = format!("{path}.port.number");
-        let message = format!("no Service of the gateway has the port {port}, so only the pod's address reaches it");
+        let message = format!(
+            "no Service of the gateway exposes port {port}, so the port is reachable only at the pod's address"
+        );
         compiled.findings.push(object::finding(&own.origin, path, codes::GATEWAY_PORT_NOT_ON_SERVICE, message));
     }
     (port > 0).then_some(port)
@@ -96,7 +100,7 @@ fn target_port(
 fn conflict(listener: &Listener, bind: Option<std::net::IpAddr>, server: &Server) -> Option<String> {
     let other = listener.servers.first()?;
     if listener.bind != bind {
-        return Some(format!("{} binds another address on this port", other.origin));
+        return Some(format!("{} binds a different address on this port", other.origin));
     }
     match (&other.tls, &server.tls) {
         (None, None) if both_http(other, server) => None,
@@ -104,7 +108,7 @@ fn conflict(listener: &Listener, bind: Option<std::net::IpAddr>, server: &Server
             let owner = listener.servers.iter().find(|other| other.hosts.iter().any(|own| own.host == host.host))?;
             Some(format!("{} serves {} on this port", owner.origin, host.host))
         }),
-        _ => Some(format!("{} uses another protocol on this port", other.origin)),
+        _ => Some(format!("{} uses a different protocol on this port", other.origin)),
     }
 }
 

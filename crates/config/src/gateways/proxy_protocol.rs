@@ -32,7 +32,7 @@ pub(super) fn is_enabled(context: &Context<'_>, gateways: &[SelectedGateway<'_>]
             let finding = object::finding(&gateway.origin, "spec.selector", codes::WITHOUT_EFFECT, &message);
             compiled
                 .findings
-                .push(finding.hint("to enable the PROXY protocol, write gatewayTopology: {proxyProtocol: {}}"));
+                .push(finding.hint("to enable the PROXY protocol, set gatewayTopology: {proxyProtocol: {}}"));
         }
         false
     });

@@ -44,7 +44,7 @@ pub(super) fn share_checked_secret(
     let key = &found.key;
     share_secret(found, reader, compiled);
     let Some(SharedSecret { secret, .. }) = compiled.secrets.get(key) else {
-        return Some((codes::REFERENCED_RESOURCE_NOT_FOUND, format!("there is no Secret {key}")));
+        return Some((codes::REFERENCED_RESOURCE_NOT_FOUND, format!("Secret {key} not found")));
     };
     let wrong = match kind {
         CredentialKind::KeyPair => {

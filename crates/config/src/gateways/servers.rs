@@ -31,9 +31,9 @@ pub(super) fn compile(
             &own.origin,
             format!("{path}.tls.credentialName"),
             codes::WITHOUT_EFFECT,
-            "a port of plain HTTP has no TLS",
+            "TLS settings do not apply to a plain HTTP port",
         );
-        compiled.findings.push(finding.hint("remove the field, or write protocol: HTTPS and mode: SIMPLE"));
+        compiled.findings.push(finding.hint("remove the field, or set protocol: HTTPS and mode: SIMPLE"));
     }
     Server {
         origin: Origin { object: Arc::new(own.origin.clone()), path: path.clone(), name: server.name.clone() },

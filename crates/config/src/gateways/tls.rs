@@ -21,7 +21,9 @@ pub(super) fn compile(
     if !settings.alpn_protocols.is_empty() {
         let finding =
             object::finding(&own.origin, format!("{path}.alpnProtocols"), codes::WITHOUT_EFFECT, "is not implemented");
-        compiled.findings.push(finding.hint("remove the field: the protocol of the port decides what is offered"));
+        compiled
+            .findings
+            .push(finding.hint("remove the field: the port's protocol determines which ALPN protocols are offered"));
     }
     let mode = mode(settings.mode);
     let ends_here = matches!(mode, ServerTlsMode::Simple | ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual);
@@ -81,9 +83,9 @@ fn cipher_suites(
             continue;
         }
         let path = format!("{path}.cipherSuites[{index}]");
-        let message = format!("{suite} does not exist here");
+        let message = format!("cipher suite {suite} is not supported");
         let finding = object::finding(&own.origin, path, codes::WITHOUT_EFFECT, message);
-        compiled.findings.push(finding.hint("only suites with ECDHE and an AEAD cipher exist"));
+        compiled.findings.push(finding.hint("only cipher suites with ECDHE and an AEAD cipher are supported"));
     }
     suites
 }
@@ -101,9 +103,9 @@ fn ecdh_curves(
             &own.origin,
             format!("{path}.ecdhCurves"),
             codes::WITHOUT_EFFECT,
-            format!("{curve} does not exist here"),
+            format!("curve {curve} is not supported"),
         );
-        compiled.findings.push(finding.hint(format!("possible are {}", ECDH_CURVES.join(", "))));
+        compiled.findings.push(finding.hint(format!("valid values: {}", ECDH_CURVES.join(", "))));
     }
     known
 }
@@ -170,7 +172,7 @@ impl MaterialResolver<'_, '_> {
             secrets::share_checked_secret(&found, &secrets::gateway_node_id(self.context.key), kind, self.compiled);
         if let Some((code, message)) = problem {
             let path = format!("{}.{field}", self.path);
-            let hint = "until there is one, handshakes are refused";
+            let hint = "create or fix the Secret; TLS handshakes are rejected until then";
             self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
         }
         TlsMaterial::Secret(found.key)

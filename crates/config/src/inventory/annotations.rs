@@ -53,8 +53,8 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
                 let contradicted = add_endpoints(&mut pods, slice, &description);
                 problems.extend(contradicted.into_iter().map(|(pod, annotation)| {
                     format!(
-                        "EndpointSlice {own_name}: annotation {annotation}: another slice says something else of the pod \
-                         {pod}; hint: give all slices of a pod the same annotations"
+                        "EndpointSlice {own_name}: annotation {annotation}: another slice has a different value \
+                         for pod {pod}; hint: give all slices of a pod the same annotations"
                     )
                 }));
             }
@@ -162,7 +162,9 @@ fn read_annotations(slice: &EndpointSlice) -> Result<Description, String> {
         Some("false") => Some(false),
         Some("true") => Some(true),
         Some(other) => {
-            return Err(format!("annotation {MESHED_ANNOTATION}: {other:?} is neither \"true\" nor \"false\""));
+            return Err(format!(
+                "annotation {MESHED_ANNOTATION}: invalid value {other:?}: expected \"true\" or \"false\""
+            ));
         }
     };
     let mtls = match annotations.get(MTLS_ANNOTATION).map(String::as_str) {
@@ -170,7 +172,9 @@ fn read_annotations(slice: &EndpointSlice) -> Result<Description, String> {
         Some("permissive") => Some(MtlsMode::Permissive),
         Some("strict") => Some(MtlsMode::Strict),
         Some(other) => {
-            return Err(format!("annotation {MTLS_ANNOTATION}: {other:?} is neither \"permissive\" nor \"strict\""));
+            return Err(format!(
+                "annotation {MTLS_ANNOTATION}: invalid value {other:?}: expected \"permissive\" or \"strict\""
+            ));
         }
     };
     Ok(Description {
@@ -187,7 +191,7 @@ fn parse_labels(text: &str) -> Result<Labels, String> {
     let pairs = text.split(',').map(str::trim).filter(|pair| !pair.is_empty());
     let pair = |pair: &str| match pair.split_once('=') {
         Some((key, value)) if !key.is_empty() => Ok((key.to_owned(), value.to_owned())),
-        _ => Err(format!("annotation {POD_LABELS_ANNOTATION}: {pair:?} is not key=value")),
+        _ => Err(format!("annotation {POD_LABELS_ANNOTATION}: invalid value {pair:?}: expected key=value")),
     };
     pairs.map(pair).collect()
 }

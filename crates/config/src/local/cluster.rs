@@ -91,7 +91,7 @@ pub enum InvalidExport {
     NoService,
     /// The Service has the type ExternalName, so the cluster has no endpoints for it.
     InvalidServiceType,
-    /// It names clusters with invalid names.
+    /// The export lists an invalid cluster name.
     Audience,
     /// MeshConfig's `discoverySelectors` do not select its namespace.
     NotDiscovered,
@@ -111,10 +111,10 @@ impl InvalidExport {
     /// The message for users.
     pub fn message(self) -> &'static str {
         match self {
-            Self::NoService => "there is no Service of that name",
+            Self::NoService => "no Service with the same name exists",
             Self::InvalidServiceType => "a Service of type ExternalName cannot be exported",
-            Self::Audience => "the annotation that names its clusters has a name that no cluster can have",
-            Self::NotDiscovered => "no discoverySelector of MeshConfig matches its namespace",
+            Self::Audience => "the isthmus.dev/export-to annotation contains an invalid cluster name",
+            Self::NotDiscovered => "no discoverySelector in MeshConfig matches its namespace",
         }
     }
 }

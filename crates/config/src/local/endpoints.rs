@@ -22,11 +22,11 @@ pub(super) struct GatheredEndpoint {
 /// Whether an endpoint may be used (Kubernetes: `endpoints[].conditions`).
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Condition {
-    /// It is.
+    /// The endpoint is ready.
     Ready,
-    /// It terminates but still serves: only where no endpoint is ready, as with kube-proxy.
+    /// The endpoint is terminating but still serving. As with kube-proxy, it is used only if no endpoint is ready.
     Terminating,
-    /// It is not.
+    /// The endpoint is not ready.
     NotReady,
 }
 

@@ -41,7 +41,7 @@ impl<'a> Pods<'a> {
             match self.identify(namespace, pod) {
                 Ok(identity) if pod.meshed => drop(local.workloads.insert(key.clone(), identity.workload(name))),
                 Ok(_) => {}
-                Err(error) => local.problems.push(format!("Pod {key}: it is left out: {error}")),
+                Err(error) => local.problems.push(format!("Pod {key}: skipped: {error}")),
             }
         }
     }

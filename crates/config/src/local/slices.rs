@@ -38,12 +38,12 @@ fn gather(
     gathered: &mut Gathered,
 ) -> Result<(), String> {
     let Some(service) = slice.metadata.labels.as_ref().and_then(|labels| labels.get(SERVICE_NAME_LABEL)) else {
-        return Err(format!("the label {SERVICE_NAME_LABEL} is missing, so it serves nothing"));
+        return Err(format!("the label {SERVICE_NAME_LABEL} is missing, so the slice belongs to no Service"));
     };
     let name = service_name(&slice.metadata.namespace, &Some(service.clone()));
     let known = name.and_then(|name| Some((local.services.get_mut(&name)?, name)));
     let Some((service, name)) = known else {
-        return Err(format!("there is no Service {service:?}, as {SERVICE_NAME_LABEL} says"));
+        return Err(format!("Service {service:?} from the label {SERVICE_NAME_LABEL} not found"));
     };
     let slice_name = slice.metadata.name.as_deref().unwrap_or_default();
     let slice_ports = slice.ports.as_deref().unwrap_or_default();

@@ -33,8 +33,11 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
         let name = service_name(&service.metadata.namespace, &service.metadata.name);
         let Some(known) = name.and_then(|name| local.services.get_mut(&name)) else { continue };
         let Ok(address) = entry.spec.address.parse::<IpAddr>() else {
-            let text =
-                format!("WorkloadEntry {own_name}: {:?} is no IP address, so no Service has it", entry.spec.address);
+            let text = format!(
+                "WorkloadEntry {own_name}: {:?} is not an IP address, so the entry is not an endpoint of any \
+                     Service",
+                entry.spec.address
+            );
             return local.problems.push(text);
         };
         let (ports, identity) = (ports(service, &entry.spec), identity(&entry.spec, &namespace, trust_domain));

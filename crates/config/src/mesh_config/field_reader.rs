@@ -21,7 +21,7 @@ impl FieldReader<'_> {
     }
 
     pub(super) fn without_effect(&mut self, path: &str, hint: &str) {
-        let finding = object::finding(self.origin, path, codes::WITHOUT_EFFECT, "has no effect here");
+        let finding = object::finding(self.origin, path, codes::WITHOUT_EFFECT, "has no effect in Isthmus");
         self.findings.push(finding.hint(hint));
     }
 
@@ -33,7 +33,7 @@ impl FieldReader<'_> {
                 let inner = error.path().to_string();
                 // The message names an unknown field.
                 let path = if inner == "." { path.to_owned() } else { format!("{path}.{inner}") };
-                self.invalid(&path, &error.into_inner().to_string(), "see Istio's reference of MeshConfig");
+                self.invalid(&path, &error.into_inner().to_string(), "see Istio's MeshConfig reference");
                 None
             }
         }

@@ -41,13 +41,13 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
             "statsTags",
             "defaultHttpRetryPolicyLog",
         ],
-        "metrics are at /metrics of every process's admin address",
+        "every process serves its metrics at /metrics on its admin address",
     ),
     (
         &["protocolDetectionTimeout", "connectTimeout", "tcpKeepalive", "h2UpgradePolicy", "h2Upgrade"],
-        "write it into connectionPool of a DestinationRule",
+        "set it in the connectionPool of a DestinationRule",
     ),
-    (&["defaultHttpRetryPolicy"], "write retries into the VirtualService"),
+    (&["defaultHttpRetryPolicy"], "set retries in the VirtualService"),
     (
         &[
             "ingressClass",
@@ -85,7 +85,7 @@ const IGNORED_FIELDS: &[(&[&str], &str)] = &[
             "mode",
             "meshNetworks",
         ],
-        "it concerns Istio's own installation",
+        "remove the field: it only configures an Istio installation",
     ),
 ];
 
@@ -130,7 +130,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
 fn unsupported(name: &str, path: &str, reader: &mut FieldReader<'_>) {
     match IGNORED_FIELDS.iter().find(|(names, _)| names.contains(&name)) {
         Some((_, hint)) => reader.without_effect(path, hint),
-        None => reader.invalid(path, "unknown field", &format!("possible are {}", SUPPORTED_FIELDS.join(", "))),
+        None => reader.invalid(path, "unknown field", &format!("valid fields: {}", SUPPORTED_FIELDS.join(", "))),
     }
 }
 
@@ -138,7 +138,7 @@ fn root_namespace(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
     let Some(name) = reader.typed::<String>(path, value).filter(|name| !name.is_empty()) else { return };
     match mesh::model::Namespace::new(name.as_str()) {
         Ok(_) => config.root_namespace = name,
-        Err(error) => reader.invalid(path, &error.to_string(), &format!("leave it out for {ROOT_NAMESPACE}")),
+        Err(error) => reader.invalid(path, &error.to_string(), &format!("remove the field to use {ROOT_NAMESPACE}")),
     }
 }
 
@@ -147,7 +147,7 @@ fn trust_domain(value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if value.as_str() != Some("cluster.local") {
         reader.without_effect(
             path,
-            "the trust domain is given to a cluster when it joins the mesh; add further names to trustDomainAliases",
+            "a cluster gets its trust domain when it joins the mesh; add other names to trustDomainAliases",
         );
     }
 }
@@ -157,8 +157,8 @@ fn outbound(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut Fie
         Some("ALLOW_ANY") | None => config.unknown_hosts = UnknownHosts::Allow,
         Some("REGISTRY_ONLY") => config.unknown_hosts = UnknownHosts::Refuse,
         Some(other) => {
-            let message = format!("{other:?} is no mode");
-            reader.invalid(&format!("{path}.mode"), &message, "write ALLOW_ANY or REGISTRY_ONLY");
+            let message = format!("invalid mode {other:?}");
+            reader.invalid(&format!("{path}.mode"), &message, "use ALLOW_ANY or REGISTRY_ONLY");
         }
     }
     for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "mode") {
@@ -175,15 +175,15 @@ fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader
             Some("MERGE_SLASHES") => PathNormalization::MergeSlashes,
             Some("DECODE_AND_MERGE_SLASHES") => PathNormalization::DecodeAndMergeSlashes,
             _ => {
-                let message = format!("{named} is no way to normalise paths; BASE stays");
-                let hint = "possible are DEFAULT, NONE, BASE, MERGE_SLASHES, DECODE_AND_MERGE_SLASHES";
+                let message = format!("invalid path normalization {named}; BASE is used instead");
+                let hint = "valid values: DEFAULT, NONE, BASE, MERGE_SLASHES, DECODE_AND_MERGE_SLASHES";
                 reader.invalid(&format!("{path}.normalization"), &message, hint);
                 PathNormalization::default()
             }
         },
     };
     if !value.is_object() {
-        reader.invalid(path, "is not an object", "write {normalization: BASE}");
+        reader.invalid(path, "is not an object", "set {normalization: BASE}");
     }
     for name in value.as_object().into_iter().flat_map(Map::keys).filter(|name| *name != "normalization") {
         reader.invalid(&format!("{path}.{name}"), "unknown field", "did you mean normalization?");
@@ -196,7 +196,7 @@ fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
         if name != "gatewayTopology" {
             reader.without_effect(
                 &path,
-                "the proxies of this mesh have configuration files of their own; see ARCHITECTURE.md",
+                "Isthmus proxies are configured by their own configuration files; see docs/reference/configuration.md",
             );
             continue;
         }
@@ -207,7 +207,7 @@ fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
                 "proxyProtocol" if member.is_object() || member.is_null() => config.proxy_protocol = member.is_object(),
                 "proxyProtocol" => {
                     let message = format!("invalid value {member}: expected an object");
-                    reader.invalid(&path, &message, "write proxyProtocol: {} to enable it, or remove the field");
+                    reader.invalid(&path, &message, "set proxyProtocol: {} to enable it, or remove the field");
                 }
                 _ => reader.without_effect(&path, "only numTrustedProxies and proxyProtocol are implemented"),
             }

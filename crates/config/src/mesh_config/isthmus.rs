@@ -5,7 +5,8 @@ use serde_json::Value;
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-const FIELDS: &str = "possible are unmeshedClients, unmeshedServers, clustersetEndpoints, network, accessLogKeys, federatedTrustDomains, bundleEndpoint";
+const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, accessLogKeys, \
+     federatedTrustDomains, bundleEndpoint";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -20,7 +21,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             "network" => {
                 config.network = value.as_str().filter(|name| is_network_name(name)).map(str::to_owned);
                 if config.network.is_none() {
-                    reader.invalid(&path, &format!("{value} is no name"), "write up to 63 letters, digits, - _ and .");
+                    reader.invalid(&path, &format!("invalid name {value}"), "use up to 63 letters, digits, - _ and .");
                 }
                 continue;
             }
@@ -40,7 +41,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
         };
         *setting = value == on;
         if value != on && value != off {
-            reader.invalid(&path, &format!("{value} is not known, so {off} applies"), &format!("write {on} or {off}"));
+            reader.invalid(&path, &format!("unknown value {value}, so {off} applies"), &format!("use {on} or {off}"));
         }
     }
 }

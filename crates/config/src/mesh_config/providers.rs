@@ -57,10 +57,10 @@ impl RawAuthorizer {
         let packed = self.include_request_body_in_check.as_ref().and_then(|body| body.pack_as_bytes);
         if packed == Some(true) {
             let path = format!("{path}.includeRequestBodyInCheck.packAsBytes");
-            reader.without_effect(&path, "the body goes in the field body; what is no UTF-8 in it is replaced");
+            reader.without_effect(&path, "the request body is sent in the `body` field, with invalid UTF-8 replaced");
         }
         if self.clear_route_cache == Some(false) {
-            let hint = "a gateway chooses the route after the authorizer has answered, as with true";
+            let hint = "gateways always choose the route after the authorizer responds, as if the value were true";
             reader.without_effect(&format!("{path}.clearRouteCache"), hint);
         }
     }
@@ -80,12 +80,12 @@ pub(super) fn read(
     for (index, entry) in entries.iter().enumerate() {
         let path = format!("{path}[{index}]");
         let Some(name) = entry.get("name").and_then(Value::as_str).filter(|name| !name.is_empty()) else {
-            reader.invalid(&format!("{path}.name"), "is required", "policies name the provider by it");
+            reader.invalid(&format!("{path}.name"), "is required", "add a name; policies refer to the provider by it");
             continue;
         };
         if authorizers.contains_key(name) {
             let message = format!("the name {name:?} is used twice");
-            reader.invalid(&format!("{path}.name"), &message, "give each provider a name of its own");
+            reader.invalid(&format!("{path}.name"), &message, "give each provider a unique name");
         } else if let Some(authorizer) = provider(name, entry, &path, reader) {
             authorizers.insert(name.to_owned(), Arc::new(authorizer));
         }
@@ -124,15 +124,15 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
         .as_deref()
         .map(parse_duration)
         .transpose()
-        .map_err(|why| ("timeout", why, "write a number with a unit"))?;
+        .map_err(|why| ("timeout", why, "use a number with a unit"))?;
     let status_on_error = match raw.status_on_error.as_deref() {
         None | Some("") => 403,
         Some(text) => text.parse().ok().filter(|status| (200..600).contains(status)).ok_or_else(|| {
-            ("statusOnError", format!("{text:?} is not an HTTP status"), "write a number from 200 to 599")
+            ("statusOnError", format!("{text:?} is not an HTTP status"), "use a number from 200 to 599")
         })?,
     };
     let port = u16::try_from(raw.port.0).ok().filter(|port| *port != 0);
-    let port = port.ok_or_else(|| ("port", "is no port".to_owned(), "write a number from 1 to 65535"))?;
+    let port = port.ok_or_else(|| ("port", "is not a valid port".to_owned(), "use a number from 1 to 65535"))?;
     let body = raw.include_request_body_in_check.as_ref().map(|body| ExternalAuthorizerBody {
         max_bytes: body.max_request_bytes.0,
         allow_partial: body.allow_partial_message,
@@ -140,8 +140,8 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
     if raw.include_request_body_in_check.as_ref().is_some_and(|body| body.pack_as_bytes == Some(true)) && !grpc {
         return Err((
             "includeRequestBodyInCheck.packAsBytes",
-            "is of envoyExtAuthzGrpc only".to_owned(),
-            "leave it out",
+            "is supported only for envoyExtAuthzGrpc".to_owned(),
+            "remove the field",
         ));
     }
     Ok(ExternalAuthorizer {
@@ -156,7 +156,7 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
 }
 
 /// The hint for `service`.
-const SERVICE: &str = "write <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";
+const SERVICE: &str = "use <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";
 
 /// `[namespace/]host`; the namespace is only a hint for Istio's registry, because the host is a full name.
 fn host(service: &str) -> Result<Host, InvalidField> {
@@ -165,7 +165,7 @@ fn host(service: &str) -> Result<Host, InvalidField> {
     let namespace = Namespace::new(namespace).map_err(|error| ("service", error.to_string(), SERVICE))?;
     match Host::parse(name, &namespace) {
         Host::Address(_) | Host::Invalid(_) | Host::Pod { .. } => {
-            Err(("service", format!("{service:?} is no service"), SERVICE))
+            Err(("service", format!("invalid service {service:?}"), SERVICE))
         }
         host => Ok(host),
     }
@@ -181,7 +181,7 @@ fn grpc_protocol(raw: &RawAuthorizer) -> Result<ExternalAuthorizerProtocol, Inva
         ("headersToDownstreamOnAllow", !raw.headers_to_downstream_on_allow.is_empty()),
     ];
     match http_only.iter().find(|(_, set)| *set) {
-        Some((field, _)) => Err((field, "is of envoyExtAuthzHttp only".to_owned(), "leave it out")),
+        Some((field, _)) => Err((field, "is supported only for envoyExtAuthzHttp".to_owned(), "remove the field")),
         None => Ok(ExternalAuthorizerProtocol::Grpc),
     }
 }
@@ -189,7 +189,7 @@ fn grpc_protocol(raw: &RawAuthorizer) -> Result<ExternalAuthorizerProtocol, Inva
 fn http_protocol(raw: RawAuthorizer) -> Result<ExternalAuthorizerProtocol, InvalidField> {
     let path_prefix = raw.path_prefix.unwrap_or_default();
     if !path_prefix.is_empty() && !path_prefix.starts_with('/') {
-        return Err(("pathPrefix", format!("{path_prefix:?} is no path"), "begin it with /"));
+        return Err(("pathPrefix", format!("invalid path {path_prefix:?}"), "start the path with /"));
     }
     let headers = raw.include_additional_headers_in_check.into_iter();
     Ok(ExternalAuthorizerProtocol::Http {

@@ -10,11 +10,11 @@ use crate::object::has_labels;
 /// `exportTo` of the objects that have none. An empty list means every namespace.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct ExportDefaults {
-    /// For Services, imported services and ServiceEntries.
+    /// Default `exportTo` of Services, imported services and ServiceEntries.
     pub services: Vec<String>,
-    /// For VirtualServices.
+    /// Default `exportTo` of VirtualServices.
     pub virtual_services: Vec<String>,
-    /// For DestinationRules.
+    /// Default `exportTo` of DestinationRules.
     pub destination_rules: Vec<String>,
 }
 
@@ -63,7 +63,7 @@ pub(super) fn export_to(value: &Value, path: &str, reader: &mut FieldReader<'_>)
     let names: Vec<String> = reader.typed::<Option<_>>(path, value).flatten().unwrap_or_default();
     let is_valid = |name: &String| ["*", ".", "~"].contains(&name.as_str()) || Namespace::new(name.as_str()).is_ok();
     let Some(index) = names.iter().position(|name| !is_valid(name)) else { return names };
-    let hint = "write a namespace, \".\" for the object's own, \"*\" for all or \"~\" for none";
+    let hint = "use a namespace name, \".\" for the object's own namespace, \"*\" for all namespaces or \"~\" for none";
     reader.invalid(&format!("{path}[{index}]"), &format!("invalid namespace {:?}", names[index]), hint);
     Vec::new()
 }

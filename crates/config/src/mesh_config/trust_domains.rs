@@ -40,9 +40,9 @@ struct Invalid {
 pub(super) fn read_istio(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     for (path, item) in items::<CertificateData>(value, path, reader) {
         if item.trust_domains.is_empty() {
-            reader.without_effect(&path, "name the foreign trust domains of these roots in trustDomains");
+            reader.without_effect(&path, "list the foreign trust domains of these root certificates in trustDomains");
         } else if !item.cert_signers.is_empty() {
-            reader.without_effect(&format!("{path}.certSigners"), "the agent signs all certificates of its cluster");
+            reader.without_effect(&format!("{path}.certSigners"), "the agent signs all certificates in its cluster");
         }
         let profile = EndpointProfile::HttpsWeb { ca_bundle: None };
         let endpoint = item.spiffe_bundle_url.map(|url| BundleEndpoint { url, profile });
@@ -59,7 +59,7 @@ pub(super) fn read_istio(federation: &mut Federation, value: &Value, path: &str,
 pub(super) fn read_spire(federation: &mut Federation, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     for (path, item) in items::<FederatedTrustDomain>(value, path, reader) {
         if item.bundle_endpoint_url.is_some() != item.bundle_endpoint_profile.is_some() {
-            let hint = "write both, or only trustDomainBundle";
+            let hint = "set both fields, or only trustDomainBundle";
             reader.invalid(&path, "has only one of bundleEndpointURL and bundleEndpointProfile", hint);
             continue;
         }
@@ -89,7 +89,10 @@ fn add(federation: &mut Federation, trust_domain: TrustDomain, source: BundleSou
         return Ok(());
     };
     // Istio has an item for each root.
-    let twice = Invalid { message: "names a trust domain again", hint: "only roots in PEM add up; keep one source" };
+    let twice = Invalid {
+        message: "repeats a trust domain",
+        hint: "only PEM root certificates can be combined; keep one source for the trust domain",
+    };
     let (first, second) = only_pem(known).zip(only_pem(&source)).ok_or(twice)?;
     known.bundle = Some(format!("{first}\n{second}"));
     Ok(())
@@ -102,19 +105,27 @@ fn only_pem(source: &BundleSource) -> Option<&str> {
 fn check(trust_domain: &TrustDomain, source: &BundleSource) -> Result<(), Invalid> {
     let invalid = |message, hint| Err(Invalid { message, hint });
     let Some(BundleEndpoint { url, profile }) = &source.endpoint else {
-        return if source.bundle.is_some() { Ok(()) } else { invalid("has no roots", "write a bundle or its URL") };
+        return if source.bundle.is_some() {
+            Ok(())
+        } else {
+            invalid("has no root certificates", "specify a bundle or its URL")
+        };
     };
     let authority = url.strip_prefix("https://").and_then(|rest| rest.split('/').next());
     if authority.is_none_or(|authority| authority.is_empty() || authority.contains('@')) {
-        return invalid("has a URL that is no bundle endpoint", "write https://<host>[:<port>]/<path>, without a user");
+        return invalid(
+            "has an invalid bundle endpoint URL",
+            "use https://<host>[:<port>]/<path>, without a user name",
+        );
     }
     match (profile, profile.trust_domain()) {
-        (EndpointProfile::HttpsSpiffe { .. }, None) => {
-            invalid("has an endpointSPIFFEID that is no SPIFFE id", "SPIRE has spiffe://<trust domain>/spire/server")
-        }
+        (EndpointProfile::HttpsSpiffe { .. }, None) => invalid(
+            "has an endpointSPIFFEID that is not a valid SPIFFE ID",
+            "for SPIRE, use spiffe://<trust domain>/spire/server",
+        ),
         (_, Some(of_server)) if of_server == *trust_domain && source.bundle.is_none() => invalid(
             "has no trustDomainBundle to authenticate the endpoint with",
-            "paste what `spire-server bundle show -format spiffe` prints",
+            "paste the output of `spire-server bundle show -format spiffe`",
         ),
         _ => Ok(()),
     }

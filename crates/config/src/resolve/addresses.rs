@@ -133,7 +133,8 @@ pub fn workload_key(namespace: &Namespace, endpoint: &mesh::model::Endpoint) -> 
     own_workload_key(namespace, endpoint).unwrap_or_else(|| endpoint.name.clone())
 }
 
-/// The same, but only for a workload of the Service's namespace. A Service configures and exports no other workload.
+/// The key of an endpoint's workload, if the workload is in the Service's namespace. A Service configures and exports
+/// no other workload.
 pub fn own_workload_key(namespace: &Namespace, endpoint: &mesh::model::Endpoint) -> Option<String> {
     endpoint.belongs_to(namespace).then(|| format!("{namespace}/{}", endpoint.name))
 }

@@ -214,11 +214,11 @@ impl TargetResolver<'_, '_> {
                 self.gateways.get(&name).map(|gateway| gateway.pods.iter().map(|pod| (*pod).to_owned()).collect())
             }
             _ => {
-                let message = format!("{} cannot be the target of a policy here", target.kind);
-                let hint = "name a Service or a Gateway, or select workloads by their labels";
+                let message = format!("{} is not supported as a policy target", target.kind);
+                let hint = "target a Service or a Gateway, or select workloads by their labels";
                 return Err((codes::OBJECT_WITHOUT_EFFECT, message, hint));
             }
         };
-        found.ok_or_else(|| (codes::REFERENCED_RESOURCE_NOT_FOUND, format!("there is no {} {name}", target.kind), ""))
+        found.ok_or_else(|| (codes::REFERENCED_RESOURCE_NOT_FOUND, format!("{} {name} not found", target.kind), ""))
     }
 }

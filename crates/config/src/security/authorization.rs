@@ -53,7 +53,7 @@ fn rules(
                 "spec.provider.name" => codes::REFERENCED_RESOURCE_NOT_FOUND,
                 _ => codes::NOT_COMPILED,
             };
-            let hint = "until this is mended the policy denies everything";
+            let hint = "until this is fixed, the policy denies all requests";
             findings.push(object::finding(&origin, path, code, message).hint(hint));
             deny_all(origin, dry_run)
         }
@@ -79,7 +79,7 @@ fn action(policy: &AuthorizationPolicy, mesh_config: &MeshConfig) -> Result<Auth
             let name = policy.spec.provider.as_ref().map(|provider| provider.name.as_str()).unwrap_or_default();
             let authorizer = mesh_config.authorizers.get(name);
             let missing = || {
-                let message = format!("there is no external authorizer {name:?} among MeshConfig's extensionProviders");
+                let message = format!("external authorizer {name:?} not found in MeshConfig's extensionProviders");
                 ("spec.provider.name".to_owned(), message)
             };
             AuthorizationAction::Custom(authorizer.ok_or_else(missing)?.clone())

@@ -9,7 +9,7 @@ use super::sources::{RuleReader, any_not, block, port};
 /// Compiles one condition.
 pub(super) fn read(when: &When, path: &str, reader: &RuleReader<'_>) -> Result<Condition, InvalidValue> {
     let Some(key) = key(&when.key) else {
-        return Err((format!("{path}.key"), format!("{:?} is not a key of a condition", when.key)));
+        return Err((format!("{path}.key"), format!("unknown condition key {:?}", when.key)));
     };
     let values = match &key {
         ConditionKey::SourceIp | ConditionKey::RemoteIp | ConditionKey::DestinationIp => {

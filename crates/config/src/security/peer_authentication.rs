@@ -47,8 +47,9 @@ impl<'a> PeerAuthentications<'a> {
             let namespace = object::namespace(&policy.metadata);
             if selection.level() == Level::Workload {
                 if matches!(selection, Selection::Pods(_)) {
-                    let message = "a selector in the root namespace selects nothing";
-                    let hint = "leave the selector out for the whole mesh, or write it in the workload's namespace";
+                    let message = "a selector in the root namespace matches no workloads";
+                    let hint = "remove the selector to apply the policy to the whole mesh, or move the policy to the \
+                         workload's namespace";
                     let finding = object::finding(&origin, "spec.selector", codes::OBJECT_WITHOUT_EFFECT, message);
                     findings.push(finding.hint(hint));
                 }
@@ -56,7 +57,7 @@ impl<'a> PeerAuthentications<'a> {
             }
             if let Some(first) = general.get(namespace) {
                 let first = first.metadata.name.as_deref().unwrap_or_default();
-                let message = format!("{first} is older and is for all workloads of {namespace}, too");
+                let message = format!("{first} is older and also applies to all workloads in {namespace}");
                 let finding = object::finding(&origin, "", codes::OBJECT_WITHOUT_EFFECT, message);
                 findings.push(finding.hint("remove one of the two"));
             } else {

@@ -46,7 +46,7 @@ pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Requ
 
 fn rate_limit(origin: &Arc<ObjectRef>, path: &str, limit: &Limit) -> Result<RateLimit, String> {
     let name = limit.name.clone().unwrap_or_else(|| origin.name.clone());
-    let count = |number: i64| u32::try_from(number).map_err(|_| format!("{number} is no number of requests"));
+    let count = |number: i64| u32::try_from(number).map_err(|_| format!("invalid number of requests: {number}"));
     let matches = limit.matches.iter().map(http_match).collect::<Result<_, _>>()?;
     let by = limit.by.iter().map(|descriptor| descriptor.read().map(self::by)).collect::<Result<_, _>>()?;
     Ok(RateLimit {

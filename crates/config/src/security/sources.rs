@@ -145,7 +145,7 @@ pub(super) fn any_not<T>(
 /// A CIDR range or a single address.
 pub(super) fn block(value: &str) -> Result<IpNet, String> {
     let single = value.parse::<IpAddr>().map(IpNet::from);
-    single.or_else(|_| value.parse::<IpNet>()).map_err(|_| format!("{value:?} is neither an address nor a CIDR range"))
+    single.or_else(|_| value.parse::<IpNet>()).map_err(|_| format!("{value:?} is not an IP address or a CIDR range"))
 }
 
 pub(super) fn port(value: &str) -> Result<u16, String> {

@@ -24,8 +24,8 @@ fn of_policy(policy: &AuthorizationPolicy, findings: &mut Vec<Finding>) {
     for (index, rule) in policy.spec.rules.iter().enumerate() {
         let path = format!("spec.rules[{index}]");
         if policy.spec.action == Action::Deny && is_for_http_only(rule) {
-            let message = "denies everything on TCP ports, because its fields are of HTTP only";
-            let hint = "name the ports that it is for: to[].operation.ports";
+            let message = "denies all traffic on TCP ports, because the rule has only HTTP fields";
+            let hint = "limit the rule to its HTTP ports with to[].operation.ports";
             findings.push(object::finding(&origin, path.clone(), codes::SCHEMA_WARNING, message).hint(hint));
         }
         for (field, value) in values(rule, &path).into_iter().filter(|(_, value)| has_literal_star(value)) {
@@ -35,8 +35,9 @@ fn of_policy(policy: &AuthorizationPolicy, findings: &mut Vec<Finding>) {
 }
 
 fn note_star(origin: &ObjectRef, path: String, value: &str, findings: &mut Vec<Finding>) {
-    let message = format!("the star inside {value:?} is an ordinary character");
-    let hint = "a star stands at one end of a value; in paths {*} is one segment and {**} the rest";
+    let message = format!("the * inside {value:?} is matched literally");
+    let hint = "* is a wildcard only at the start or end of a value; in paths, {*} matches one segment and {**} \
+         matches the rest";
     findings.push(object::finding(origin, path, codes::SCHEMA_WARNING, message).hint(hint));
 }
 

@@ -32,7 +32,7 @@ pub(super) fn balancer(spec: &crd::LoadBalancer, path: &str, notes: &mut Notes<'
         let key = key(hash, &path, notes);
         if key.is_none() && hash.use_source_ip.is_none() {
             let hint = "add httpHeaderName, httpCookie, useSourceIp: true or httpQueryParameterName";
-            notes.add(codes::WITHOUT_EFFECT, path, "names nothing to hash", hint);
+            notes.add(codes::WITHOUT_EFFECT, path, "specifies no hash key", hint);
         }
         return key.map_or(Balancer::default(), |key| Balancer::ConsistentHash { key, table });
     }
@@ -65,8 +65,8 @@ fn key(hash: &crd::ConsistentHash, path: &str, notes: &mut Notes<'_>) -> Option<
         return Some(HashKey::QueryParameter(name.clone()));
     }
     if hash.use_source_ip == Some(false) {
-        let hint = "write true, or remove consistentHash";
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.useSourceIp"), "is false, so there is nothing to hash", hint);
+        let hint = "set it to true, or remove consistentHash";
+        notes.add(codes::WITHOUT_EFFECT, format!("{path}.useSourceIp"), "is false, so there is no hash key", hint);
     }
     hash.use_source_ip.filter(|used| *used).map(|_| HashKey::SourceIp)
 }
@@ -99,15 +99,14 @@ pub(super) fn locality(
     let own = found.and_then(|found| found.locality_lb_setting.as_ref());
     if own.is_some_and(|own| !own.distribute.is_empty() && !own.failover_priority.is_empty()) {
         let path = format!("{path}.localityLbSetting.failoverPriority");
-        notes.add(codes::WITHOUT_EFFECT, path, "has no effect beside distribute", "keep one of the two");
+        notes.add(codes::WITHOUT_EFFECT, path, "has no effect when distribute is set", "keep one of the two");
     }
     if let Some(own) = own
         && !ejects
         && own.distribute.is_empty()
         && own.enabled != Some(false)
     {
-        let hint =
-            "add outlierDetection: without it an endpoint never counts as failed, so localities are not looked at";
+        let hint = "add outlierDetection: without it, endpoints are never marked unhealthy, so localities are ignored";
         notes.add(codes::WITHOUT_EFFECT, format!("{path}.localityLbSetting"), "has no effect", hint);
     }
     of_setting(own.or(of_mesh), ejects)
@@ -152,8 +151,9 @@ pub(super) fn warmup(spec: &crd::LoadBalancer, path: &str, notes: &mut Notes<'_>
     }
     let new = spec.warmup.as_ref();
     if spec.consistent_hash.is_some() && (new.is_some() || spec.warmup_duration_secs.is_some()) {
-        let hint = "a key stays with its endpoint; use simple: LEAST_REQUEST or ROUND_ROBIN for a slow start";
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.warmup"), "has no effect beside consistentHash", hint);
+        let hint =
+            "a hash key always maps to the same endpoint; use simple: LEAST_REQUEST or ROUND_ROBIN for slow start";
+        notes.add(codes::WITHOUT_EFFECT, format!("{path}.warmup"), "has no effect when consistentHash is set", hint);
     }
     let text = new.map_or(&spec.warmup_duration_secs, |warmup| &warmup.duration);
     Some(Warmup {

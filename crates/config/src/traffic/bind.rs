@@ -92,8 +92,9 @@ impl<'a> MeshRoutes<'a> {
                 let Some(older) = bound[..index].iter().find(conflicts) else { continue };
                 let object = Arc::new(newer.routes.origin.clone());
                 let mut notes = Notes { object, findings: &mut compiled.findings };
-                let message = format!("{host:?} has routes of {} already, which takes precedence", older.routes.origin);
-                let hint = "merge the two, use delegates, or export them to different namespaces";
+                let message =
+                    format!("{host:?} already has routes from {}, which takes precedence", older.routes.origin);
+                let hint = "merge the two VirtualServices, use delegates, or export them to different namespaces";
                 notes.add(codes::CONFLICTING_MESH_HOSTS, "spec.hosts", message, hint);
             }
         }

@@ -68,8 +68,8 @@ fn read(
         for (path, scope) in scopes(&origin, &policy.spec, mesh_config) {
             note_missing(resolved, &origin, &path, &scope, findings);
             if let Some(older) = policies.get(&scope).and_then(|rules| rules.origin.as_ref()) {
-                let message = format!("{older} is older and for the same");
-                let hint = "of several policies for the same services only the oldest counts; merge them";
+                let message = format!("{older} is older and applies to the same services");
+                let hint = "merge the policies: only the oldest policy for a service applies";
                 findings.push(object::finding(&origin, path, codes::OBJECT_WITHOUT_EFFECT, message).hint(hint));
                 continue;
             }
@@ -95,9 +95,10 @@ fn note_missing(resolved: &Resolved<'_>, origin: &ObjectRef, path: &str, scope: 
     let Scope::Service(namespace, service) = scope else { return };
     let is_it = |name: &&ServiceName| name.namespace().as_str() == namespace && name.name() == service;
     if !resolved.local.services.keys().chain(resolved.imported.keys()).any(|name| is_it(&name)) {
-        let message =
-            format!("{namespace}/{service} is no service of this cluster, and nobody exports it to this cluster");
-        let hint = "until there is one the policy has no effect for it";
+        let message = format!(
+            "{namespace}/{service} is not a service in this cluster, and no cluster exports it to this cluster"
+        );
+        let hint = "create or export the service; until then, the policy has no effect on it";
         findings.push(object::finding(origin, path, codes::REFERENCED_RESOURCE_NOT_FOUND, message).hint(hint));
     }
 }

@@ -18,7 +18,7 @@ pub(super) struct RuleContext<'a, 'b> {
 pub(super) fn destination(spec: &crd::Destination, path: &str, scope: &mut RuleContext<'_, '_>) -> Option<Destination> {
     let host = scope.hosts.host(&spec.host, scope.namespace);
     if matches!(&host, Host::External(name) if name.is_empty() || name == "*") {
-        scope.notes.not_compiled(format!("{path}.destination.host"), format!("{:?} is no destination", spec.host));
+        scope.notes.not_compiled(format!("{path}.destination.host"), format!("invalid destination {:?}", spec.host));
         return None;
     }
     let subset = Some(spec.subset.clone()).filter(|subset| !subset.is_empty());

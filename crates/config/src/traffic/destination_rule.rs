@@ -23,7 +23,7 @@ use precedence::BoundRule;
 /// The rules of one host and namespace before compilation: levels are merged uncompiled, so that a subset inherits the
 /// effective policy.
 struct RuleGroup<'a> {
-    /// The oldest.
+    /// The oldest DestinationRule in the group.
     object: Object,
     host: HostPattern,
     visible_to: Visibility,
@@ -93,18 +93,18 @@ impl<'a> RuleGroup<'a> {
 
     /// A newer rule adds subsets that the older ones do not have, and its policy if they have none.
     fn merge(&mut self, newer: Self, notes: &mut Notes<'_>) {
-        let hint = format!("put everything about the host into {}", self.object.reference);
+        let hint = format!("move all settings for the host into {}", self.object.reference);
         if let Some((owner, _)) = &self.policy
             && newer.policy.is_some()
         {
-            let message = format!("{} has a policy for the same host already and is older", owner.reference);
+            let message = format!("{} is older and already has a traffic policy for the same host", owner.reference);
             notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.trafficPolicy", message, hint.clone());
         }
         self.policy = self.policy.take().or(newer.policy);
         for (owner, path, subset) in newer.subsets {
             match self.subsets.iter().find(|(_, _, known)| known.name == subset.name) {
                 Some((older, ..)) => {
-                    let message = format!("{} has a subset {:?} already and is older", older.reference, subset.name);
+                    let message = format!("{} is older and already defines subset {:?}", older.reference, subset.name);
                     notes.add(codes::OBJECT_WITHOUT_EFFECT, format!("{path}.name"), message, hint.clone());
                 }
                 None => self.subsets.push((owner, path, subset)),

@@ -23,7 +23,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         let path = format!("{path}.match[{index}]");
         if !found.stat_prefix.is_empty() {
             let hint = "metrics are labelled by service and route; remove the field";
-            scope.notes.add(codes::WITHOUT_EFFECT, format!("{path}.statPrefix"), "has no effect here", hint);
+            scope.notes.add(codes::WITHOUT_EFFECT, format!("{path}.statPrefix"), "has no effect in Isthmus", hint);
         }
         matches.extend(http_match(found, &path, scope.notes));
     }
@@ -83,8 +83,8 @@ fn headers(found: &Option<crd::Headers>, path: &str, notes: &mut Notes<'_>) -> H
                 let unknown = mesh::request::unsupported_operators(value);
                 if !unknown.is_empty() {
                     let path = format!("{path}.headers.{side}.{word}[{name:?}]");
-                    let message = format!("{} is sent as it is written", unknown.join(", "));
-                    let hint = "see docs/config/virtual-service.md for the operators that are known; else write the value itself";
+                    let message = format!("{} is sent literally", unknown.join(", "));
+                    let hint = "see docs/config/virtual-service.md for the supported operators, or use a literal value";
                     notes.add(codes::WITHOUT_EFFECT, path, message, hint);
                 }
             }

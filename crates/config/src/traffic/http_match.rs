@@ -68,7 +68,7 @@ impl MatchCompiler<'_, '_> {
         let mut compiled = Vec::new();
         for (key, value) in map.iter().filter(|(key, _)| key.starts_with('@')) {
             let path = ClaimMatch::path_of(key).ok_or_else(|| {
-                format!("{key:?} is neither @request.auth.claims.<name> nor @request.auth.claims[<name>]")
+                format!("invalid key {key:?}: expected @request.auth.claims.<name> or @request.auth.claims[<name>]")
             });
             let read = path.and_then(|path| Ok(ClaimMatch { path, value: header_match(value)? }));
             compiled.extend(self.keep_valid(&format!("{field}[{key:?}]"), read));
@@ -96,7 +96,7 @@ impl MatchCompiler<'_, '_> {
         if port == 0 {
             return None;
         }
-        self.keep_valid("port", u16::try_from(port).map_err(|_| format!("{port} is no port")))
+        self.keep_valid("port", u16::try_from(port).map_err(|_| format!("invalid port {port}")))
     }
 
     fn namespace(&mut self, namespace: &str) -> Option<Namespace> {

@@ -123,7 +123,7 @@ impl L4MatchCompiler<'_, '_> {
         if port == 0 {
             return None;
         }
-        self.keep_valid("port", u16::try_from(port).map_err(|_| format!("{port} is no port")))
+        self.keep_valid("port", u16::try_from(port).map_err(|_| format!("invalid port {port}")))
     }
 
     fn namespace(&mut self, namespace: &str) -> Option<Namespace> {
@@ -137,7 +137,7 @@ impl L4MatchCompiler<'_, '_> {
 /// A range, or a single address.
 pub(super) fn subnet_of(text: &str) -> Result<IpNet, String> {
     let single = text.parse::<std::net::IpAddr>().map(IpNet::from);
-    single.or_else(|_| text.parse::<IpNet>()).map_err(|_| format!("{text:?} is no address and no CIDR range"))
+    single.or_else(|_| text.parse::<IpNet>()).map_err(|_| format!("{text:?} is not an IP address or a CIDR range"))
 }
 
 fn destinations(

@@ -37,12 +37,12 @@ fn conditions(retry_on: &str, path: &str, notes: &mut Notes<'_>) -> (BTreeSet<Re
         }
         // Istio cannot configure the headers, so the condition never holds there either.
         if word == "retriable-headers" {
-            let hint = "name statuses instead, such as 503";
+            let hint = "list status codes instead, such as 503";
             notes.add(codes::WITHOUT_EFFECT, format!("{path}.retryOn"), "retriable-headers has no effect", hint);
             continue;
         }
         if word == "http3-post-connect-failure" {
-            let hint = "remove it: servers are not spoken to in HTTP/3";
+            let hint = "remove it: proxies do not use HTTP/3 to reach servers";
             notes.add(codes::WITHOUT_EFFECT, format!("{path}.retryOn"), format!("{word} has no effect"), hint);
         }
         match RetryCondition::parse(word) {
@@ -53,8 +53,13 @@ fn conditions(retry_on: &str, path: &str, notes: &mut Notes<'_>) -> (BTreeSet<Re
         }
     }
     if on.contains(&RetryCondition::RetriableStatusCodes) && statuses.is_empty() {
-        let hint = "write the statuses beside it, such as retriable-status-codes,503";
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.retryOn"), "retriable-status-codes names no status", hint);
+        let hint = "list the status codes after it, such as retriable-status-codes,503";
+        notes.add(
+            codes::WITHOUT_EFFECT,
+            format!("{path}.retryOn"),
+            "retriable-status-codes is set without any status code",
+            hint,
+        );
     }
     (on, statuses)
 }

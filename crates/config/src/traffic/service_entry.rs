@@ -85,12 +85,12 @@ fn ports(entry: &ServiceEntry, notes: &mut Notes<'_>) -> Vec<ServicePort> {
     let mut ports = Vec::new();
     for (index, port) in entry.spec.ports.iter().enumerate() {
         if port.protocol.eq_ignore_ascii_case("udp") {
-            let hint = "UDP is not captured: it goes to its destination past the mesh";
+            let hint = "UDP traffic is not captured: it bypasses the mesh and goes directly to its destination";
             notes.add(codes::WITHOUT_EFFECT, format!("spec.ports[{index}].protocol"), "UDP is not supported", hint);
             continue;
         }
         let Ok(number) = u16::try_from(port.number) else {
-            notes.not_compiled(format!("spec.ports[{index}].number"), "is no port");
+            notes.not_compiled(format!("spec.ports[{index}].number"), "is not a valid port");
             continue;
         };
         let declared = Some(port.protocol.as_str()).filter(|protocol| !protocol.is_empty());
@@ -163,8 +163,9 @@ fn merge(first: &mut Service, other: Service, notes: &mut Notes<'_>) {
     let config = Arc::make_mut(&mut first.config);
     let (Some(own), Some(new)) = (config.entry.as_mut(), other.config.entry.as_ref()) else { return };
     if own.resolution != new.resolution || own.external != new.external || own.visible_to != new.visible_to {
-        let message = format!("{} has the host {:?} already and says otherwise", own.origin, other.name.name());
-        let hint = "its resolution, location and exportTo count, because it is older; ports and endpoints are added up";
+        let message = format!("{} already defines host {:?} with different settings", own.origin, other.name.name());
+        let hint =
+            "the resolution, location and exportTo of the older ServiceEntry apply; ports and endpoints are merged";
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
     let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect();

@@ -73,8 +73,8 @@ fn select(sidecars: &[CompiledSidecar<'_>], key: &str, workload: &Workload, comp
     for (_, newer) in matching().filter(|(_, it)| it.selection.level() == Level::Workload).skip(1) {
         let object = Arc::clone(&newer.object.reference);
         let mut notes = Notes { object, findings: &mut compiled.findings };
-        let message = format!("{} selects workload {} already and is older", first.object.reference, workload.name);
-        let hint = "let each workload be selected by one Sidecar";
+        let message = format!("{} is older and already selects workload {}", first.object.reference, workload.name);
+        let hint = "make sure that only one Sidecar selects each workload";
         notes.add(codes::CONFLICTING_SIDECARS, "spec.workloadSelector", message, hint);
     }
     Some(index)
@@ -87,8 +87,8 @@ fn note_unselective(sidecars: &[CompiledSidecar<'_>], compiled: &mut Compiled) {
             continue;
         }
         let mut notes = Notes { object: Arc::clone(&sidecar.object.reference), findings: &mut compiled.findings };
-        let message = "another Sidecar of the namespace has no workloadSelector either and is older";
-        let hint = "keep one of them, or select workloads";
+        let message = "an older Sidecar in the namespace also has no workloadSelector";
+        let hint = "keep only one of the Sidecars, or add a workloadSelector";
         notes.add(codes::SIDECARS_WITHOUT_SELECTOR, "spec.workloadSelector", message, hint);
     }
 }
@@ -145,22 +145,22 @@ fn endpoint(text: &str) -> Option<AppEndpoint> {
 
 fn note_listener(listener: &crd::IngressListener, path: &str, notes: &mut Notes<'_>) {
     let mut note = |field: &str, hint: &str| {
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.{field}"), "has no effect here", hint);
+        notes.add(codes::WITHOUT_EFFECT, format!("{path}.{field}"), "has no effect in Isthmus", hint);
     };
     if !listener.bind.is_empty() {
-        note("bind", "remove the field: the sidecar takes what is sent to the workload's own address");
+        note("bind", "remove the field: the sidecar receives the traffic that is sent to the workload's own address");
     }
     if listener.capture_mode == crd::CaptureMode::None {
-        note("captureMode", "remove the field: what is sent to the workload's ports is always captured");
+        note("captureMode", "remove the field: traffic to the workload's ports is always captured");
     }
     if listener.default_endpoint.starts_with("unix:") {
         note(
             "defaultEndpoint",
-            "let the application listen on 127.0.0.1 and name the port: sockets of files are not dialled",
+            "make the application listen on 127.0.0.1 and specify that port: Unix sockets are not supported",
         );
     }
     if listener.tls.is_some() {
-        note("tls", "use a Gateway for clients outside of the mesh, or PeerAuthentication for those inside");
+        note("tls", "use a Gateway for clients outside the mesh, or PeerAuthentication for clients inside it");
     }
 }
 
@@ -171,8 +171,8 @@ fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], co
         let object = Arc::clone(&sidecar.object.reference);
         let mut notes = Notes { object, findings: &mut compiled.findings };
         let message =
-            format!("no Service maps to port {number} of the selected workloads, so that nothing arrives there");
-        let hint = "let the targetPort of a Service be this port";
+            format!("no Service maps to port {number} of the selected workloads, so the port receives no traffic");
+        let hint = "set the targetPort of a Service to this port";
         notes.add(codes::WITHOUT_EFFECT, "spec.ingress", message, hint);
     }
 }
@@ -182,16 +182,16 @@ fn egress_hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes:
     for (index, listener) in listeners.iter().enumerate() {
         let path = format!("spec.egress[{index}]");
         if !listener.bind.is_empty() {
-            let hint = "remove the field: outgoing traffic is captured whatever its address";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.bind"), "has no effect here", hint);
+            let hint = "remove the field: outgoing traffic is captured regardless of its address";
+            notes.add(codes::WITHOUT_EFFECT, format!("{path}.bind"), "has no effect in Isthmus", hint);
         }
         if listener.capture_mode == crd::CaptureMode::None {
             let hint = "remove the field: outgoing traffic is always captured";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.captureMode"), "NONE has no effect here", hint);
+            notes.add(codes::WITHOUT_EFFECT, format!("{path}.captureMode"), "NONE has no effect in Isthmus", hint);
         }
         if listener.port.as_ref().is_some_and(|port| !port.protocol.is_empty()) {
-            let hint = "each host's own port says its protocol";
-            notes.add(codes::WITHOUT_EFFECT, format!("{path}.port.protocol"), "has no effect here", hint);
+            let hint = "remove the field: the protocol comes from each host's own port";
+            notes.add(codes::WITHOUT_EFFECT, format!("{path}.port.protocol"), "has no effect in Isthmus", hint);
         }
         let number = listener.port.as_ref().and_then(|port| u16::try_from(port.number).ok());
         let (mut listed, mut except) = (Vec::new(), Vec::new());
@@ -211,7 +211,8 @@ fn egress_hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes:
 
 /// `<namespace>/<host>`, at every port.
 fn egress_host(text: &str, own: &Namespace) -> Result<EgressHost, String> {
-    let (namespace, host) = text.split_once('/').ok_or_else(|| format!("{text:?} is not <namespace>/<host>"))?;
+    let (namespace, host) =
+        text.split_once('/').ok_or_else(|| format!("invalid value {text:?}: expected <namespace>/<host>"))?;
     let namespace = match namespace {
         "" | "*" => None,
         "." => Some(own.clone()),

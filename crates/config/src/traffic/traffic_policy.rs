@@ -140,7 +140,7 @@ impl EffectivePolicy<'_> {
     fn note_ineffective(&self, upstream: UpstreamKind, notes: &mut Notes<'_>) {
         let paths = [self.tunnel.as_ref().map(|it| &it.1), self.proxy_protocol.as_ref().map(|it| &it.1)];
         for path in paths.into_iter().flatten().filter(|_| upstream == UpstreamKind::Meshed) {
-            let hint = "it counts for endpoints without a sidecar";
+            let hint = "the field applies only to endpoints without a sidecar";
             notes.add(codes::WITHOUT_EFFECT, path, "has no effect between sidecars", hint);
         }
     }

@@ -27,7 +27,7 @@ pub(crate) struct BoundRoutes {
     pub(crate) namespace: Namespace,
     /// Its hosts, as full names.
     pub(crate) hosts: Vec<HostPattern>,
-    /// Its rules.
+    /// The compiled routes.
     pub(crate) routes: Arc<HostRoutes>,
 }
 
@@ -163,8 +163,8 @@ impl VirtualServiceCompiler<'_, '_> {
         let Some((owner, delegate)) = self.delegates.get(&key) else {
             // Analysis reports a missing delegate.
             if self.with_hosts.contains(&key) {
-                let message = format!("VirtualService {}/{} has hosts, so it is no delegate", key.0, key.1);
-                let hint = "remove its spec.hosts and spec.gateways, or name another";
+                let message = format!("VirtualService {}/{} has hosts, so it cannot be a delegate", key.0, key.1);
+                let hint = "remove its spec.hosts and spec.gateways, or delegate to a different VirtualService";
                 self.notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, path, message, hint);
             }
             return Vec::new();
@@ -183,9 +183,12 @@ impl VirtualServiceCompiler<'_, '_> {
         for (inner, route) in delegate.spec.http.iter().enumerate() {
             let route = with_full_names(route, self.hosts, &owner.namespace);
             let Some(merged) = delegate::merge(root, route) else {
-                let message =
-                    format!("the conditions of spec.http[{inner}] of {} exclude those of this rule", owner.reference);
-                let hint = "each match of a delegate must narrow a match of the rule that delegates";
+                let message = format!(
+                    "the match conditions in spec.http[{inner}] of {} conflict with the match conditions of \
+                         this rule",
+                    owner.reference
+                );
+                let hint = "each match in a delegate must be a subset of a match in the delegating rule";
                 self.notes.add(codes::UNREACHABLE_RULE, path.clone(), message, hint);
                 continue;
             };
@@ -211,8 +214,9 @@ fn note_claims(routes: &HostRoutes, notes: &mut Notes<'_>) {
             let object = Arc::clone(&rule.origin.object);
             let mut notes = Notes { object, findings: &mut *notes.findings };
             let message =
-                "sidecars do not see claims, so that there no request meets the conditions on @request.auth.claims";
-            let hint = "bind the rule to gateways only, or match a header that outputClaimToHeaders of a RequestAuthentication makes";
+                "sidecars cannot route by claims, so conditions on @request.auth.claims never match at a sidecar";
+            let hint = "bind the rule to gateways only, or match a header that is set by outputClaimToHeaders in a \
+                 RequestAuthentication";
             notes.add(codes::WITHOUT_EFFECT, format!("{}.match", rule.origin.path), message, hint);
         }
     }

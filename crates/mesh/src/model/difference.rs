@@ -24,7 +24,7 @@ pub fn changed_keys<'a, K: Ord, V: PartialEq>(before: &'a BTreeMap<K, V>, after:
     changed
 }
 
-/// The same for persistent maps. What they share is skipped.
+/// The keys that differ between two persistent maps. Structure that the maps share is skipped.
 pub fn changed_shared_keys<'a, K: Ord, V: PartialEq>(before: &'a OrdMap<K, V>, after: &'a OrdMap<K, V>) -> Vec<&'a K> {
     let key = |item| match item {
         DiffItem::Add(key, _) | DiffItem::Remove(key, _) | DiffItem::Update { new: (key, _), .. } => key,

@@ -39,7 +39,7 @@ const LEFT_OUT_MAX: usize = 100;
 #[derive(Debug, thiserror::Error)]
 #[error("{path}: {why}")]
 pub struct DocumentError {
-    /// Where.
+    /// Path of the field that could not be read.
     path: String,
     /// What is wrong there.
     why: serde_json::Error,

@@ -9,7 +9,7 @@ use crate::model::{ClusterName, HostPort, Labels, PortTransport, ServicePort};
 /// One cluster's export of the service.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct ClusterExport {
-    /// The cluster.
+    /// The exporting cluster.
     pub cluster: ClusterName,
     /// Unix seconds of the ServiceExport's creation.
     pub created_at: u64,
@@ -126,7 +126,9 @@ impl MergedExport {
         let affinity = if self.session_affinity.is_some() { "ClientIP" } else { "None" };
         let line = |(conflict, disagree): (&Conflict, &usize)| {
             let what = match conflict {
-                Conflict::Port => "Conflicting ports. Using their union, and where two differ the one".to_owned(),
+                Conflict::Port => {
+                    "Conflicting ports. Using the union of all ports and, where two ports conflict, the port".to_owned()
+                }
                 Conflict::Type => format!("Conflicting type. Using \"{kind}\""),
                 Conflict::SessionAffinity => format!("Conflicting session affinity. Using \"{affinity}\""),
                 Conflict::SessionAffinityConfig => {
@@ -139,8 +141,8 @@ impl MergedExport {
                     let distribution = self.traffic_distribution.as_deref().unwrap_or_default();
                     format!("Conflicting traffic distribution. Using \"{distribution}\"")
                 }
-                Conflict::Labels => "Conflicting exported labels. Using those".to_owned(),
-                Conflict::Annotations => "Conflicting exported annotations. Using those".to_owned(),
+                Conflict::Labels => "Conflicting exported labels. Using the labels".to_owned(),
+                Conflict::Annotations => "Conflicting exported annotations. Using the annotations".to_owned(),
             };
             format!(
                 "{what} from oldest service export in \"{}\". {disagree}/{} clusters disagree.",
@@ -201,7 +203,8 @@ pub fn merge_exports(exports: &[ClusterExport]) -> Option<MergedExport> {
     })
 }
 
-/// Of two ports with one name, or with one number and transport protocol, the older export's stays.
+/// Merges the ports of all exports. If two ports have the same name, or the same number and transport protocol, the
+/// port of the older export wins.
 fn unite_ports<'a>(by_age: &[&'a ClusterExport]) -> (Vec<ServicePort>, Vec<HostPort>) {
     let (mut names, mut numbers) = (BTreeSet::new(), BTreeSet::new());
     let mut claim = |name: &'a str, number: (u16, PortTransport)| {
@@ -277,14 +280,14 @@ mod tests {
                 ClusterExport { labels: label("x"), ..base("a", 1) },
                 ClusterExport { labels: label("y"), ..base("b", 2) },
                 "LabelsConflict",
-                "Conflicting exported labels. Using those from oldest service export in \"a\". 1/2 clusters disagree.",
+                "Conflicting exported labels. Using the labels from oldest service export in \"a\". 1/2 clusters disagree.",
             ),
             (
                 "annotations",
                 ClusterExport { annotations: label("x"), ..base("a", 1) },
                 base("b", 2),
                 "AnnotationsConflict",
-                "Conflicting exported annotations. Using those from oldest service export in \"a\". 1/2 clusters disagree.",
+                "Conflicting exported annotations. Using the annotations from oldest service export in \"a\". 1/2 clusters disagree.",
             ),
             (
                 "internal traffic policy",

@@ -56,7 +56,7 @@ pub struct ClusterLocalHost {
 pub struct HostPort {
     /// Its name; empty if it has none.
     pub name: String,
-    /// Its number.
+    /// Port number.
     pub number: u16,
     /// Its transport protocol.
     pub transport: PortTransport,
@@ -133,7 +133,7 @@ pub struct AddressEntry {
 /// The pod that has an address.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Pod {
-    /// Its name.
+    /// Pod name.
     pub name: String,
     /// The identity of its sidecar; `None` when it is unmeshed.
     pub identity: Option<SpiffeId>,

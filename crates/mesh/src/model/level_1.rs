@@ -43,7 +43,7 @@ pub fn document_for_level_1<T: Document>(bytes: &[u8]) -> Option<(Vec<u8>, Vec<S
     LEVEL_1.rewrite::<T>(bytes)
 }
 
-/// Of each type the names of its fields or variants, each with its own type; empty for plain data.
+/// For each type, the names of its fields or variants and their types; empty for plain data.
 struct Schema<'a>(BTreeMap<&'a str, BTreeMap<&'a str, &'a str>>);
 
 impl<'a> Schema<'a> {

@@ -191,7 +191,7 @@ impl FromStr for ServiceName {
         if !name.contains(['.', '*', ':']) {
             return Self::new(namespace, name);
         }
-        let host = name.parse().map_err(|_| error("service", value, "a name or a host must follow the slash"))?;
+        let host = name.parse().map_err(|_| error("service", value, "expected a name or a host after the slash"))?;
         Ok(Self::of_service_entry(namespace, &host))
     }
 }

@@ -57,9 +57,9 @@ pub use retry::*;
 pub struct ObjectRef {
     /// `VirtualService`.
     pub kind: String,
-    /// Its namespace.
+    /// Namespace of the object.
     pub namespace: String,
-    /// Its name.
+    /// Name of the object.
     pub name: String,
 }
 
@@ -72,7 +72,7 @@ impl fmt::Display for ObjectRef {
 /// The rule of an object behind a decision or a setting, as logs and `hubctl explain` cite it.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Origin {
-    /// The object.
+    /// The object that the configuration comes from.
     pub object: Arc<ObjectRef>,
     /// The path inside it, such as `spec.http[0]`.
     pub path: String,
@@ -125,7 +125,7 @@ pub struct ServiceConfig {
     /// client's namespace sees applies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub routes: Vec<Arc<HostRoutes>>,
-    /// The same for the clusterset host, when an object names that host; else [`Self::routes`] apply to it as well.
+    /// Routes for the clusterset host, if an object refers to that host. Otherwise [`Self::routes`] also apply to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clusterset_routes: Option<Vec<Arc<HostRoutes>>>,
     /// Destination rules, in order of precedence for a client that sees them all; see [`DestinationRules::applies_to`].
@@ -156,7 +156,7 @@ pub struct ServiceConfig {
 /// The configuration of a ServiceEntry's host.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ServiceEntryConfig {
-    /// The object.
+    /// The ServiceEntry that defines the host.
     pub origin: ObjectRef,
     /// The namespaces that see it.
     #[serde(default)]
@@ -198,7 +198,7 @@ pub struct HostnameEndpoint {
     pub host: String,
     /// Service port → port of the endpoint.
     pub ports: std::collections::BTreeMap<u16, u16>,
-    /// For subsets.
+    /// Labels that subsets select by.
     #[serde(default, skip_serializing_if = "Labels::is_empty")]
     pub labels: Labels,
     /// `region/zone/subzone`, or empty.

@@ -10,16 +10,16 @@ use crate::model::{ClusterName, ObjectRef, Origin};
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "kebab-case", tag = "reason")]
 pub enum Reason {
-    /// The host names no service, so the request goes to its address.
+    /// The host matches no service in the mesh, so the request goes to its original address.
     NotInMesh,
-    /// The service is not known here: neither local nor imported.
+    /// The service is neither local nor imported.
     UnknownService,
     /// The service has no such port.
     UnknownPort {
         /// The requested port.
         port: u16,
     },
-    /// Ready endpoints of the local cluster come first.
+    /// Ready endpoints in the local cluster are preferred.
     LocalFirst {
         /// How many there are.
         endpoints: usize,
@@ -28,58 +28,58 @@ pub enum Reason {
     NoLocalEndpoint,
     /// The name is local to the cluster: neither a clusterset name nor a global service.
     ClusterScope,
-    /// Nothing here serves the local name, but other clusters export the service.
+    /// No local service has this name, but other clusters export the service.
     ExportedElsewhere {
         /// The name that reaches them.
         host: String,
     },
     /// Another cluster is a candidate.
     Remote {
-        /// The cluster.
+        /// The remote cluster.
         cluster: ClusterName,
         /// Its healthy endpoints at its last announcement.
         healthy: u32,
-        /// Its announcements are stale: its lease ran out.
+        /// Its announcements are stale: its lease expired.
         stale: bool,
     },
     /// Another cluster exports the service but cannot be used.
     RemoteUnusable {
-        /// The cluster.
+        /// The unusable cluster.
         cluster: ClusterName,
-        /// Why.
+        /// Why the cluster cannot be used.
         why: &'static str,
     },
-    /// A ClusterTrafficPolicy divides requests between clusters.
+    /// A ClusterTrafficPolicy distributes requests between clusters.
     ClusterPolicy {
-        /// Which one.
+        /// The ClusterTrafficPolicy that applies.
         object: ObjectRef,
-        /// Its mode.
+        /// The mode of the policy.
         mode: &'static str,
     },
-    /// Another cluster drains, and this request avoids it as long as others can serve.
+    /// Another cluster is draining, so this request uses it only if no other cluster can serve it.
     Draining {
-        /// The cluster.
+        /// The draining cluster.
         cluster: ClusterName,
         /// The part of its usual share that it still gets.
         percent: u32,
     },
     /// No gateway of the local cluster is known, so no other cluster can be reached.
     NoGateway,
-    /// A rule of an object decided.
+    /// A rule in a configuration object determined the outcome.
     Rule {
-        /// Which one.
+        /// The rule that matched.
         origin: Origin,
     },
     /// No rule of the object matches.
     NoRule {
-        /// The object.
+        /// The object whose rules did not match.
         object: ObjectRef,
     },
     /// This destination of a rule was chosen by weight.
     Weighted {
-        /// Which one, as a user writes it.
+        /// The destination, as written in the rule.
         destination: String,
-        /// Its weight.
+        /// Weight of the chosen destination.
         weight: u32,
         /// The sum of the weights.
         of: u32,
@@ -91,31 +91,31 @@ pub enum Reason {
         /// The subset, if one was chosen.
         subset: Option<String>,
     },
-    /// A rule names a subset that no DestinationRule defines.
+    /// A rule refers to a subset that no DestinationRule defines.
     UnknownSubset {
-        /// Its name.
+        /// Subset name.
         subset: String,
     },
     /// A fault was injected.
     Fault {
-        /// Which one.
+        /// The type of the injected fault.
         fault: &'static str,
     },
     /// No route of the listener matches the request.
     NoRoute,
-    /// Anything else, as text.
+    /// Any other reason, as free-form text.
     Note {
-        /// The text.
+        /// Free-form explanation.
         text: String,
     },
     /// No endpoint is left to try.
     NoEndpoint,
-    /// Denied, see the denial.
+    /// The request was denied; `denial` gives the cause.
     Denied {
-        /// Why.
+        /// Why the request was denied.
         denial: Denial,
     },
-    /// Allowed because no policy says otherwise.
+    /// The request was allowed by default, because no policy denies it.
     AllowedByDefault,
     /// The workload declares no such port; its application may still listen on it.
     UndeclaredPort {
@@ -134,23 +134,27 @@ pub enum Reason {
 impl fmt::Display for Reason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::NotInMesh => f.write_str("the host names no service of the mesh"),
-            Self::UnknownService => f.write_str("no cluster exports such a service"),
+            Self::NotInMesh => f.write_str("the host does not match any service in the mesh"),
+            Self::UnknownService => f.write_str("no cluster exports this service"),
             Self::UnknownPort { port } => write!(f, "the service has no port {port}"),
-            Self::LocalFirst { endpoints } => write!(f, "{endpoints} ready endpoints in this cluster come first"),
+            Self::LocalFirst { endpoints } => write!(f, "{endpoints} ready endpoints in this cluster are preferred"),
             Self::NoLocalEndpoint => f.write_str("this cluster has no ready endpoint"),
-            Self::ClusterScope => f.write_str("the name stays in this cluster"),
+            Self::ClusterScope => f.write_str("the name resolves only to endpoints in this cluster"),
             Self::ExportedElsewhere { host } => {
-                write!(f, "other clusters export it: write {host}, or label a Service isthmus.dev/global: \"true\"")
+                write!(f, "other clusters export it: use {host}, or label a Service isthmus.dev/global: \"true\"")
             }
             Self::Remote { cluster, healthy, stale } => {
-                let age = if *stale { ", announced before its lease ran out" } else { "" };
+                let age = if *stale { ", as announced before its lease expired" } else { "" };
                 write!(f, "{cluster} has {healthy} healthy endpoints{age}")
             }
             Self::RemoteUnusable { cluster, why } => write!(f, "{cluster} cannot be used: {why}"),
-            Self::ClusterPolicy { object, mode } => write!(f, "{object} divides between clusters: {mode}"),
+            Self::ClusterPolicy { object, mode } => write!(f, "{object} distributes traffic between clusters: {mode}"),
             Self::Draining { cluster, percent } => {
-                write!(f, "{cluster} drains (it gets {percent} % of its share): it is the last resort of this request")
+                write!(
+                    f,
+                    "{cluster} is draining (it gets {percent} % of its share): this request uses it only as a \
+                     last resort"
+                )
             }
             Self::NoGateway => f.write_str("this cluster has no gateway"),
             Self::Rule { origin } => write!(f, "{origin}"),
@@ -166,21 +170,23 @@ impl fmt::Display for Reason {
             Self::Note { text } => f.write_str(text),
             Self::NoEndpoint => f.write_str("no endpoint is left to try"),
             Self::Denied { denial } => write!(f, "denied: {denial}"),
-            Self::AllowedByDefault => f.write_str("no policy says otherwise"),
-            Self::UndeclaredPort { port } => write!(f, "port {port} is not declared; the application may have it"),
+            Self::AllowedByDefault => f.write_str("no policy changes the default"),
+            Self::UndeclaredPort { port } => {
+                write!(f, "port {port} is not declared; the application may still listen on it")
+            }
             Self::PermissivePlain => f.write_str("plain text is accepted in permissive mode"),
             Self::ExportAllows { cluster } => write!(f, "the export allows {cluster}"),
         }
     }
 }
 
-/// Why a gateway or a sidecar refused a flow; reported in the client's log and by `hubctl explain`.
+/// Why a gateway or a sidecar rejected a flow; reported in the client's log and by `hubctl explain`.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Denial {
-    /// The header could not be read or breaks a rule.
+    /// The header is malformed or invalid.
     BadHeader,
-    /// No common protocol version.
+    /// The peers have no protocol version in common.
     VersionUnsupported,
     /// The header names a source that the TLS peer may not act for.
     SourceMismatch,
@@ -194,19 +200,19 @@ pub enum Denial {
     UnknownPort,
     /// No ready endpoint matches the group.
     NoEndpoint,
-    /// Endpoints exist but none could be connected to.
+    /// Endpoints exist, but the connection to each of them failed.
     EndpointUnreachable,
     /// A policy denies the peer.
     Policy,
     /// mTLS is required and the peer used plain text.
     MtlsRequired,
-    /// The port takes plain text only and the peer used mTLS.
+    /// The port accepts only plain text and the peer used mTLS.
     MtlsDisabled,
     /// The process is shutting down.
     Draining,
     /// A limit was reached.
     Overloaded,
-    /// No route is for the request.
+    /// No route matches the request.
     NoRoute,
     /// The request's token is not valid.
     TokenInvalid,
@@ -214,9 +220,9 @@ pub enum Denial {
     RateLimited,
     /// The body is too large.
     PayloadTooLarge,
-    /// The workload may reach only hosts that the mesh knows (REGISTRY_ONLY), and this is not one.
+    /// The workload may reach only hosts that are registered in the mesh (REGISTRY_ONLY), and this host is not.
     UnknownHost,
-    /// The proxy has no configuration for the destination, and its agent does not answer.
+    /// The proxy has no configuration for the destination, and its agent is not responding.
     ConfigUnavailable,
 }
 

@@ -88,7 +88,7 @@ pub struct ServicePort {
     pub name: String,
     /// The number that clients dial.
     pub number: u16,
-    /// Its protocol.
+    /// Protocol of the port.
     pub protocol: Protocol,
 }
 
@@ -179,7 +179,7 @@ impl ExportPolicy {
 /// One pod behind a service.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Endpoint {
-    /// The pod.
+    /// Pod name.
     pub name: String,
     /// Its address; the first, if it has several.
     pub address: IpAddr,
@@ -274,7 +274,7 @@ pub struct GroupKey {
 /// Endpoints of another cluster that are chosen as a unit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Group {
-    /// Its key.
+    /// The key that identifies the group.
     pub key: GroupKey,
     /// Whether they have sidecars; else the destination gateway serves them.
     pub meshed: bool,

@@ -111,7 +111,7 @@ impl View {
 /// The local mesh and cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct MeshInfo {
-    /// The mesh.
+    /// ID of the mesh.
     pub mesh_id: MeshId,
     /// The local cluster.
     pub cluster: ClusterName,
@@ -127,7 +127,7 @@ pub struct MeshInfo {
 /// Another member cluster.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct RemoteCluster {
-    /// Its name.
+    /// Cluster name.
     pub name: ClusterName,
     /// Its trust domain.
     pub trust_domain: TrustDomain,
@@ -158,7 +158,7 @@ pub struct RemoteGateway {
 /// An east-west gateway of the local cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct LocalGateway {
-    /// Its name.
+    /// Gateway name.
     pub name: String,
     /// Its HBONE listener.
     pub hbone_address: SocketAddr,
@@ -182,13 +182,13 @@ pub enum MtlsMode {
 /// The workload in a sidecar's pod.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Workload {
-    /// Its namespace.
+    /// Namespace of the pod.
     pub namespace: Namespace,
-    /// The pod.
+    /// Pod name.
     pub name: String,
-    /// Its account.
+    /// Service account of the pod.
     pub service_account: String,
-    /// Its labels.
+    /// Labels of the pod.
     pub labels: Labels,
     /// The ports that it offers.
     pub ports: Vec<WorkloadPort>,
@@ -196,7 +196,7 @@ pub struct Workload {
     pub mtls: MtlsMode,
     /// `region/zone/subzone`, or empty.
     pub locality: String,
-    /// Its configuration.
+    /// Compiled configuration of the workload.
     pub config: Arc<WorkloadConfig>,
 }
 
@@ -206,7 +206,7 @@ impl Workload {
         self.port_over(number, false)
     }
 
-    /// The same for UDP or TCP.
+    /// Looks up a UDP or TCP port by its number.
     pub fn port_over(&self, number: u16, udp: bool) -> Option<&WorkloadPort> {
         let mut own = self.ports_over(udp).filter(|port| port.number == number);
         own.next().or_else(|| self.ports_over(udp).find(|port| port.service_ports.contains(&number)))
@@ -230,7 +230,7 @@ pub struct WorkloadPort {
     pub number: u16,
     /// Its name; may be empty.
     pub name: String,
-    /// Its protocol.
+    /// Protocol of the port.
     pub protocol: Protocol,
     /// Service ports that map to it.
     pub service_ports: BTreeSet<u16>,

@@ -161,7 +161,7 @@ fn dry_run_allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, rea
     match (matched, on_trial().next()) {
         (Some(origin), _) => reasons.push(dry_run(origin, "would allow")),
         (None, Some(rules)) => {
-            let text = format!("dry run: {} would deny: no rule of it matches", rules.origin);
+            let text = format!("dry run: {} would deny: none of its rules match", rules.origin);
             reasons.push(Reason::Note { text });
         }
         (None, None) => {}

@@ -69,7 +69,7 @@ impl HeaderEdits {
         self.set.values().chain(self.add.values()).any(|value| value.contains('%'))
     }
 
-    /// The same with operators replaced by values. Empty results are left out, as in Envoy.
+    /// The edits with operators replaced by their values. Empty results are omitted, as in Envoy.
     pub fn rendered(&self, facts: &FormatFacts<'_>) -> Cow<'_, Self> {
         if !self.has_operators() {
             return Cow::Borrowed(self);
@@ -231,7 +231,7 @@ pub fn rfc3339(since: Duration) -> String {
     rfc3339_ascii(since).into_iter().map(char::from).collect()
 }
 
-/// The same without an allocation. Of a year it has the last four digits.
+/// Formats an RFC 3339 timestamp without allocating. Only the last four digits of the year are kept.
 pub fn rfc3339_ascii(since: Duration) -> [u8; 24] {
     let (days, seconds) = (since.as_secs() / 86_400, since.as_secs() % 86_400);
     let shifted = days + 719_468;

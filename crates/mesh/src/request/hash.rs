@@ -13,7 +13,7 @@ const SIZE_MAX: u64 = 1 << 20;
 pub struct HashMember {
     /// Identifies it, in every proxy alike.
     pub name: String,
-    /// Its share.
+    /// Relative weight of the member.
     pub weight: u32,
 }
 

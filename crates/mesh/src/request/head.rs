@@ -14,7 +14,7 @@ use crate::request::{ENVOY_HEADER_PREFIX, normalize_path};
 
 /// Maximum of header fields of a request as clients send it (Envoy's default).
 pub const HEADERS_MAX: usize = 100;
-/// The same between proxies of the mesh, which add a few of their own.
+/// Maximum number of headers between mesh proxies, which add a few headers of their own.
 pub const MESH_HEADERS_MAX: usize = 128;
 /// Maximum size in bytes of a head as applications send it: the limit of the HTTP/1.1 parser, and of the header fields.
 pub const HEAD_MAX: usize = 64 * 1024;

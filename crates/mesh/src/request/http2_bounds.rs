@@ -11,7 +11,7 @@ pub struct Http2Bounds {
     /// At the hub and agents: streams that the peer may open and reset before they are accepted (CVE-2023-44487); one more
     /// ends the connection.
     pub pending_accept_resets: usize,
-    /// The same for streams that we have to reset because of the peer's protocol errors.
+    /// Limit on streams that this proxy has to reset because of the peer's protocol errors.
     pub local_error_resets: usize,
     /// Bytes of responses that wait for one stream's window.
     pub send_buffer: usize,

@@ -5,9 +5,9 @@
 pub struct CandidateConnection {
     /// Requests in flight on it.
     pub active_requests: usize,
-    /// It has forwarded few bytes recently.
+    /// Whether the connection has forwarded few bytes recently.
     pub lightly_loaded: bool,
-    /// It is not due for renewal yet.
+    /// Whether the connection is not yet due for renewal.
     pub long_lived: bool,
 }
 
@@ -31,11 +31,11 @@ pub struct MultiplexingLimits {
 /// A request that needs a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct RequestTraits {
-    /// It is short: it may share a connection.
+    /// Whether the request is short, and so may share a connection.
     pub short: bool,
     /// A connection is being dialled for it.
     pub has_own_dial: bool,
-    /// It has waited too long for the dials of other requests, which may fail.
+    /// Whether the request has waited too long for the connection attempts of other requests, which may fail.
     pub waited_too_long: bool,
 }
 

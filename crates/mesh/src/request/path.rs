@@ -27,7 +27,7 @@ pub fn normalize_path(path: &str, normalization: PathNormalization) -> Option<Co
     Some(Cow::Owned(if normalization.merges_slashes() { merge_slashes(&path) } else { path }))
 }
 
-/// The same for a path with its query, which stays as it is.
+/// Normalizes the path of a request target and leaves its query unchanged.
 pub fn normalize_target(target: &str, normalization: PathNormalization) -> Option<Cow<'_, str>> {
     let (path, query) = target.split_once('?').map_or((target, None), |(path, query)| (path, Some(query)));
     let normalized = normalize_path(path, normalization)?;

@@ -16,7 +16,7 @@ pub use bucket::{RateLimitStatus, TokenBucket, TokenBuckets};
 /// A limit that applies to a request.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ApplicableRateLimit<'a> {
-    /// Which one.
+    /// The limit that applies.
     pub limit: &'a Arc<RateLimit>,
     /// Requests of the same key share a bucket.
     pub key: String,

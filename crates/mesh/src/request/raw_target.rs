@@ -7,7 +7,7 @@ use std::fmt::Write;
 
 /// What [`http::Uri`] refuses in a path, apart from spaces, control characters and invalid UTF-8.
 const RAW_IN_PATH: &str = "<>`";
-/// The same in a query.
+/// Like [`RAW_IN_PATH`], for the query.
 const RAW_IN_QUERY: &str = "\"<>";
 
 /// The target as a URI may have it; `None`: it needs no change.

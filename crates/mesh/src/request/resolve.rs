@@ -132,7 +132,7 @@ pub struct DnsDecision {
     /// Addresses of the names that the answer refers to.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub additional: Vec<DnsRecord>,
-    /// Why.
+    /// The reasons for the answer.
     pub reasons: Vec<DnsReason>,
 }
 
@@ -170,11 +170,11 @@ pub enum DnsOutcome {
 /// A record.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct DnsRecord {
-    /// Its owner.
+    /// The name that the record belongs to.
     pub name: String,
     /// TTL in seconds.
     pub ttl: u32,
-    /// Its data.
+    /// Record data.
     pub data: DnsData,
 }
 
@@ -188,9 +188,9 @@ pub enum DnsData {
     Port {
         /// Its SRV weight.
         weight: u16,
-        /// The number.
+        /// Port number.
         port: u16,
-        /// The host.
+        /// Target host name.
         target: String,
     },
     /// CNAME.
@@ -225,7 +225,7 @@ pub enum DnsReason {
     SchemaVersion,
     /// Nothing has this name, but names below it exist.
     EmptyNonTerminal,
-    /// It exists, but not in this family or of this type.
+    /// The name exists, but has no record of this address family or type.
     NoSuchRecord,
     /// Nothing in our zones has this name.
     NoSuchName,
@@ -244,25 +244,25 @@ pub enum DnsReason {
 impl fmt::Display for DnsReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::NotOurs => "the name is outside of our zones",
+            Self::NotOurs => "the name is outside the mesh's DNS zones",
             Self::EntryAddress => "a ServiceEntry gives the host an address",
             Self::ClustersetAddress => "the stable address of an exported service",
             Self::ClusterAddress => "the address of the cluster's own Service",
             Self::Pods => "the ready pods of a headless service",
             Self::Global => "the service is global: its local name also resolves to remote clusters",
             Self::ExternalName => "the Service is an alias of an external host",
-            Self::PodAddress => "the name of a pod is its address",
-            Self::SchemaVersion => "the version of the schema",
-            Self::EmptyNonTerminal => "only names below it exist",
+            Self::PodAddress => "a pod's name resolves to the pod's address",
+            Self::SchemaVersion => "the DNS schema version",
+            Self::EmptyNonTerminal => "the name has no records, but names below it exist",
             Self::NoSuchRecord => "the name has no record of this type",
-            Self::NoSuchName => "nothing has this name",
+            Self::NoSuchName => "the name does not exist",
             Self::NotExported => "the Service is not exported",
             Self::ExportedElsewhere => {
-                "other clusters export it: write <service>.<namespace>.svc.clusterset.local, or label a Service \
+                "other clusters export it: use <service>.<namespace>.svc.clusterset.local, or label a Service \
                  isthmus.dev/global: \"true\""
             }
             Self::NoReadyPod => "the service is headless and has no ready pod",
-            Self::NoSuchPort => "the service has no port of this name and protocol",
+            Self::NoSuchPort => "the service has no port with this name and protocol",
             Self::AliasLoop => "the aliases form a loop",
         })
     }

@@ -98,7 +98,7 @@ pub struct ResponseStatus {
     pub status: u16,
     /// `grpc-status` of a response without a body.
     pub grpc: Option<u8>,
-    /// It has `x-envoy-ratelimited`.
+    /// Whether the response has the `x-envoy-ratelimited` header.
     pub rate_limited: bool,
 }
 
@@ -162,17 +162,17 @@ pub enum RetryDecision {
 pub fn retry(policy: &RetryPolicy, attempt: &Attempt) -> RetryDecision {
     let no = |why| RetryDecision::No { why };
     if attempt.response_started {
-        return no("the response has begun");
+        return no("the response has already started");
     }
     if attempt.failure == Failure::Timeout {
-        return no("the request timed out, or the refusal is final");
+        return no("the request timed out, or the rejection is final");
     }
     if !attempt.replayable {
         return no("the request body cannot be sent again");
     }
     let named = policy.retries_on(&attempt.failure);
     if policy.configured && !named {
-        return no("the policy does not name this failure");
+        return no("the retry policy does not cover this failure");
     }
     let unprocessed = matches!(attempt.failure, Failure::Connect | Failure::Refused);
     if !policy.configured && !unprocessed && !attempt.idempotent {
@@ -182,7 +182,7 @@ pub fn retry(policy: &RetryPolicy, attempt: &Attempt) -> RetryDecision {
         return no("the server itself responded");
     }
     if attempt.attempts_made > policy.attempts {
-        return no("the attempts are used up");
+        return no("all attempts have been used");
     }
     // A failure that shows that the target is gone is retried elsewhere at once.
     let pause = match attempt.failure {

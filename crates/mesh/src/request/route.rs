@@ -134,7 +134,7 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
         }
         LookupResult::Missing(service) => {
             decision.note_missing_service(context.view, Some(&service));
-            decision.reasons.push(Reason::Note { text: format!("it is another name of {service}") });
+            decision.reasons.push(Reason::Note { text: format!("it is an alias of {service}") });
             decision.refuse(Reason::UnknownService);
         }
         LookupResult::Unknown => decision.refuse(Reason::UnknownService),

@@ -10,7 +10,7 @@ use crate::model::ClusterTraffic;
 /// Healthy and known endpoints.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 pub struct LocalHealth {
-    /// Those that take requests.
+    /// Number of endpoints that accept requests.
     pub healthy: usize,
     /// All endpoints.
     pub known: usize,

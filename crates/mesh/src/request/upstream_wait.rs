@@ -23,16 +23,16 @@ pub struct NoHealthyUpstream {
 /// What to do with a flow that no target accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum UpstreamWait {
-    /// It does not wait: it can go elsewhere, or failed for another reason.
+    /// The request does not wait: it can go elsewhere, or it failed for another reason.
     DoNotWait,
     /// All targets are tried again after a backoff.
     Retry {
-        /// The backoff.
+        /// Delay before the next attempt.
         pause: Duration,
         /// The remaining time: the next round ends with it, because each gateway waits for a path itself.
         remaining: Duration,
     },
-    /// It has waited for the whole timeout, and has failed. It is not retried: that would wait again.
+    /// The request has waited for the whole timeout and fails. It is not retried, because a retry would wait again.
     TimedOut,
 }
 

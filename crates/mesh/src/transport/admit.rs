@@ -68,7 +68,7 @@ pub struct SourceDecision {
     pub revision: u64,
     /// `Ok`, or why not.
     pub outcome: Result<(), Denial>,
-    /// Why.
+    /// The reasons for the decision.
     pub reasons: Vec<Reason>,
 }
 
@@ -106,7 +106,7 @@ pub struct DestinationDecision {
     pub revision: u64,
     /// Candidates, at least one unless the request is a probe; or why not.
     pub outcome: Result<Vec<EndpointCandidate>, Denial>,
-    /// Why.
+    /// The reasons for the decision.
     pub reasons: Vec<Reason>,
 }
 
@@ -162,11 +162,11 @@ fn destination_candidates(
             return Err(Denial::Policy);
         }
         if !service.endpoints.iter().any(|endpoint| endpoint.unmeshed_identity.is_some()) {
-            let text = "the export does not let gateways speak for pods without a sidecar".to_owned();
+            let text = "the export does not allow gateways to serve pods without a sidecar".to_owned();
             reasons.push(Reason::Note { text });
             return Err(Denial::Policy);
         }
-        reasons.push(Reason::Note { text: "the last hop is plain: the pod has no sidecar".to_owned() });
+        reasons.push(Reason::Note { text: "the last hop is plain text: the pod has no sidecar".to_owned() });
     }
     let candidates: Vec<EndpointCandidate> =
         service.endpoints.iter().filter_map(|endpoint| candidate(view, endpoint, request)).collect();

@@ -27,7 +27,7 @@ pub(super) fn check(spec: &DestinationRuleSpec, errors: &mut FieldErrors) {
 pub(super) fn secret_names(rule: &Manifest, errors: &mut FieldErrors) {
     for Credential { path, name, .. } in credentials(rule) {
         if let Err(wrong) = rules::subdomain(name) {
-            errors.add(path, wrong.message, "name one Secret; it can hold the certificate, the key and ca.crt");
+            errors.add(path, wrong.message, "specify one Secret; it can hold the certificate, the key and ca.crt");
         }
     }
 }
@@ -39,7 +39,7 @@ pub(super) fn pool(path: &str, pool: &Option<ConnectionPool>, errors: &mut Field
             errors.add(
                 format!("{path}.http.http2KeepAlive.{field}"),
                 "is required",
-                "write both, such as {interval: 30s, timeout: 5s}",
+                "set both fields, such as {interval: 30s, timeout: 5s}",
             );
         }
     }
@@ -54,7 +54,7 @@ fn balancer(path: &str, balancer: &Option<LoadBalancer>, errors: &mut FieldError
             errors.add(
                 format!("{path}.consistentHash.httpCookie.attributes[{index}].name"),
                 "is empty or used twice",
-                "name each attribute once, such as SameSite",
+                "give each attribute a unique name, such as SameSite",
             );
         }
     }
@@ -68,13 +68,13 @@ fn balancer(path: &str, balancer: &Option<LoadBalancer>, errors: &mut FieldError
     let Some(zones) = &balancer.zone_aware_lb_setting else { return };
     let path = format!("{path}.zoneAwareLbSetting");
     if balancer.locality_lb_setting.is_some() {
-        errors.add(&path, "must be absent beside localityLbSetting", "remove it: it has no effect here");
+        errors.add(&path, "cannot be set together with localityLbSetting", "remove it: it has no effect in Isthmus");
     }
     if let Some(index) = zones.failover_priority.iter().position(|label| TOPOLOGY.contains(&label.as_str())) {
         errors.add(
             format!("{path}.failoverPriority[{index}]"),
-            "must not name a topology",
-            "use localityLbSetting for that",
+            "must not be a topology label",
+            "use localityLbSetting to fail over by topology",
         );
     }
     check_failover(&path, &zones.failover, errors);
@@ -88,7 +88,7 @@ fn disjoint<'a>(path: &str, localities: impl Iterator<Item = &'a String>, errors
         let overlaps =
             |other: &[&str]| parts.starts_with(other) || (!locality.ends_with('*') && other.starts_with(&parts));
         if let Some((_, other)) = earlier.iter().find(|(other, _)| overlaps(other)) {
-            errors.add(path, format!("{locality:?} overlaps {other:?}"), "name each locality once");
+            errors.add(path, format!("{locality:?} overlaps {other:?}"), "list each locality only once");
         }
         earlier.push((parts, locality));
     }

@@ -20,7 +20,7 @@ pub(super) fn gateway(spec: &GatewaySpec, errors: &mut FieldErrors) {
             errors.add(
                 format!("spec.servers[{index}].tls.caCertificates"),
                 "must not be empty",
-                "name a file of the clients' authorities",
+                "specify a file with the CA certificates for clients",
             );
         }
     }
@@ -44,7 +44,7 @@ pub(super) fn service_entry(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
         if spec.resolution != Resolution::Static
             && (endpoint.address.is_empty() || endpoint.address.starts_with("unix://"))
         {
-            errors.add(path, "cannot be resolved by DNS", "write a host name, or resolution: STATIC");
+            errors.add(path, "cannot be resolved by DNS", "use a host name, or resolution: STATIC");
         }
     }
 }
@@ -53,7 +53,7 @@ pub(super) fn service_entry(spec: &ServiceEntrySpec, errors: &mut FieldErrors) {
 pub(super) fn socket(address: &str) -> ValidationResult {
     let Some(path) = address.strip_prefix("unix://") else { return Ok(()) };
     let holds = path.starts_with('@') || (path.starts_with('/') && !path.ends_with('/'));
-    ensure(holds, format!("{path:?} is not the absolute path of a file"), "write unix:///<directory>/<file>")
+    ensure(holds, format!("{path:?} is not an absolute file path"), "use unix:///<directory>/<file>")
 }
 
 fn hosts(path: &str, hosts: &[String], errors: &mut FieldErrors) {
@@ -69,13 +69,13 @@ fn full_name(host: &str) -> ValidationResult {
     ensure(
         host.contains('.'),
         format!("{host:?} is a short name"),
-        "write the host in full, such as reviews.shop.svc.cluster.local",
+        "use the fully qualified host name, such as reviews.shop.svc.cluster.local",
     )?;
     let name = host.strip_prefix("*.").unwrap_or(host);
     ensure(
         !name.contains('*'),
-        format!("{host:?}: here a wildcard is the whole first label"),
-        "write one such as *.example.com",
+        format!("{host:?}: a wildcard must be the entire first label"),
+        "use a host such as *.example.com",
     )?;
     traffic::fqdn(name)
 }
@@ -88,33 +88,37 @@ fn ingress(path: &str, listener: &IngressListener, errors: &mut FieldErrors) {
     if !endpoint.starts_with("unix://") && !["", "127.0.0.1", "0.0.0.0", "[::1]", "[::]"].contains(&host) {
         errors.add(
             format!("{path}.defaultEndpoint"),
-            format!("{host} is no address of the workload"),
-            "write 127.0.0.1, 0.0.0.0, [::1] or [::] before the port",
+            format!("{host} is not an address of the workload"),
+            "use 127.0.0.1, 0.0.0.0, [::1] or [::] before the port",
         );
     }
     let (Some(tls), Some(port)) = (&listener.tls, &listener.port) else { return };
     if !matches!(port.protocol.to_ascii_uppercase().as_str(), "HTTPS" | "TLS") {
-        errors.add(format!("{path}.tls"), "the protocol of this port has no TLS", "write protocol: HTTPS or TLS");
+        errors.add(format!("{path}.tls"), "the protocol of this port does not use TLS", "set protocol: HTTPS or TLS");
     }
     for (field, count) in
         [("credentialNames", tls.credential_names.len()), ("tlsCertificates", tls.tls_certificates.len())]
     {
         if count > 0 {
-            errors.add(format!("{path}.tls.{field}"), "is not supported in a Sidecar", "remove it; it is for Gateways");
+            errors.add(
+                format!("{path}.tls.{field}"),
+                "is not supported in a Sidecar",
+                "remove it; it applies only to Gateways",
+            );
         }
     }
     if matches!(tls.mode, ListenerTlsMode::Mutual | ListenerTlsMode::OptionalMutual) && tls.ca_certificates.is_empty() {
         errors.add(
             format!("{path}.tls.caCertificates"),
-            "is required to verify clients' certificates",
-            "name a file of the clients' authorities",
+            "is required to verify client certificates",
+            "specify a file with the CA certificates for clients",
         );
     }
     if tls.mode == ListenerTlsMode::Simple && !tls.ca_crl.is_empty() {
         errors.add(
             format!("{path}.tls.caCrl"),
-            "is about clients' certificates, which SIMPLE does not ask for",
-            "remove it, or write mode: MUTUAL",
+            "applies to client certificates, which mode SIMPLE does not request",
+            "remove it, or set mode: MUTUAL",
         );
     }
 }

@@ -19,7 +19,7 @@ pub(super) fn dry_run(manifest: &Manifest, errors: &mut FieldErrors) {
     if !possible && manifest.metadata().annotations.as_ref().is_some_and(|all| all.contains_key(DRY_RUN_ANNOTATION)) {
         errors.add(
             format!("metadata.annotations[{DRY_RUN_ANNOTATION:?}]"),
-            "is for AuthorizationPolicies with ALLOW or DENY only",
+            "applies only to AuthorizationPolicies with action ALLOW or DENY",
             "remove the annotation",
         );
     }
@@ -42,7 +42,7 @@ pub(super) fn authorization(spec: &AuthorizationPolicySpec, errors: &mut FieldEr
                 errors.add(
                     format!("{path}.{field}"),
                     "is not supported with the action CUSTOM",
-                    "write a second policy with action DENY for identities",
+                    "to match identities, create a second policy with action DENY",
                 );
             }
             each(&format!("{path}.{field}"), values, trust_domain, errors);
@@ -64,7 +64,7 @@ pub(super) fn tokens(spec: &RequestAuthenticationSpec, errors: &mut FieldErrors)
                 errors.add(
                     format!("{path}.outputClaimToHeaders[{index}].header"),
                     "must consist of letters, digits, '-' and '_'",
-                    "write a name such as x-user",
+                    "use a name such as x-user",
                 );
             }
         }
@@ -96,18 +96,22 @@ fn trust_domain(value: &str) -> ValidationResult {
     let literal = value.strip_prefix('*').or(value.strip_suffix('*')).unwrap_or(value);
     ensure(
         !literal.contains(['*', '/']),
-        format!("{value:?} is no trust domain"),
-        "write one such as east.demo, with at most one * at an end",
+        format!("invalid trust domain {value:?}"),
+        "use a trust domain such as east.demo, with at most one * at the start or end",
     )
 }
 
 fn request_path(value: &str) -> ValidationResult {
-    let hint = "write {*} for any one segment, and percent-encode special characters";
+    let hint = "use {*} to match any one segment, and percent-encode special characters";
     if !value.contains("{*}") && !value.contains("{**}") {
-        return ensure(!value.contains(['{', '}']), format!("{value:?} has braces that are no wildcard"), hint);
+        return ensure(
+            !value.contains(['{', '}']),
+            format!("{value:?} has braces that are not part of a wildcard"),
+            hint,
+        );
     }
     // `pchar` of RFC 3986, and the wildcards, whose places were checked before.
     let allowed = |byte: u8| byte.is_ascii_alphanumeric() || b"/{*}%:@-._~!$&'()+,;=".contains(&byte);
     let holds = value.bytes().all(allowed) && !value.trim_matches('/').contains("//");
-    ensure(holds, format!("{value:?} has a segment that a template cannot have"), hint)
+    ensure(holds, format!("{value:?} has a segment that is not allowed in a path template"), hint)
 }

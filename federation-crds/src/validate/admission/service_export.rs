@@ -6,7 +6,11 @@ use crate::mcs::{ServiceExport, check_exported_size};
 pub(super) fn check(export: &ServiceExport, errors: &mut FieldErrors) {
     let Some(spec) = &export.spec.spec else { return };
     if let Err(excess) = check_exported_size(&spec.exported_labels, &spec.exported_annotations) {
-        errors.add(excess.field, excess.message, "export fewer or shorter ones: every importing cluster stores them");
+        errors.add(
+            excess.field,
+            excess.message,
+            "export fewer or shorter labels and annotations: every importing cluster stores them",
+        );
     }
 }
 

@@ -11,7 +11,7 @@ pub(super) fn check(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
         let path = format!("spec.http[{index}]");
         let rewrites_prefix = rule.redirect.as_ref().is_some_and(|redirect| !redirect.prefix_rewrite.is_empty());
         if rewrites_prefix && rule.matches.iter().flat_map(|wanted| &wanted.uri).any(|uri| uri.prefix.is_none()) {
-            let hint = "match uri by prefix, or write the whole new path into redirect.uri";
+            let hint = "match uri by prefix, or put the entire new path in redirect.uri";
             errors.add(format!("{path}.redirect.prefixRewrite"), "a match of this rule has no prefix to replace", hint);
         }
         headers(&path, &rule.headers, errors);
@@ -32,7 +32,7 @@ fn shares(path: &str, fault: &HttpFault, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.fault.{field}.percentage.value"),
                 "is less than one request in a million",
-                format!("write 0, or {PERCENT_MIN} or more"),
+                format!("use 0, or {PERCENT_MIN} or more"),
             );
         }
     }
@@ -47,8 +47,8 @@ fn headers(path: &str, headers: &Option<Headers>, errors: &mut FieldErrors) {
             for (name, _) in values.iter().filter(|(_, value)| has_open_operator(value)) {
                 errors.add(
                     format!("{path}.headers.{side}.{word}[{name:?}]"),
-                    "a % begins an operator that does not end",
-                    "write %% for a percent sign",
+                    "a % starts an operator that is not terminated",
+                    "use %% for a literal percent sign",
                 );
             }
         }

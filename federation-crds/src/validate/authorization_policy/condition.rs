@@ -58,7 +58,7 @@ fn key(key: &str) -> ValidationResult {
     }
     let wrong = |message: &str, hint: &str| Err(ValidationError::new(format!("{key:?} {message}"), hint));
     if key.starts_with("experimental.envoy.filters.") {
-        return wrong("reads metadata of Envoy's filters, which do not exist here", "use a header or a claim");
+        return wrong("reads Envoy filter metadata, which Isthmus does not support", "use a header or a claim");
     }
     match key.split_once('[') {
         Some(("request.headers", rest)) if rest.len() > 1 && rest.ends_with(']') => {
@@ -73,20 +73,20 @@ fn key(key: &str) -> ValidationResult {
             if good {
                 Ok(())
             } else {
-                wrong("must be request.auth.claims[name], nested as [a][b]", "write a name in each pair of brackets")
+                wrong("must be request.auth.claims[name], nested as [a][b]", "put a name in each pair of brackets")
             }
         }
         _ => match key {
             "request.headers" | "request.auth.claims" => {
-                wrong("must have a name in brackets, such as [x-user]", &format!("write {key}[name]"))
+                wrong("must have a name in brackets, such as [x-user]", &format!("use {key}[name]"))
             }
             "destination.namespace" => {
-                wrong("is replaced by metadata.namespace", "write the policy into that namespace")
+                wrong("is replaced by metadata.namespace", "create the policy in that namespace")
             }
             _ if key.starts_with("destination.labels") => {
-                wrong("is replaced by spec.selector", "write them into spec.selector.matchLabels")
+                wrong("is replaced by spec.selector", "put the labels in spec.selector.matchLabels")
             }
-            _ => wrong("is not a key of a condition", &suggest::hint(key, KEYS)),
+            _ => wrong("is not a supported condition key", &suggest::hint(key, KEYS)),
         },
     }
 }

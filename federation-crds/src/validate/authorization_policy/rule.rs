@@ -40,14 +40,14 @@ pub(super) fn check(rule: &PolicyRule, path: &str, errors: &mut FieldErrors) {
     for (index, from) in rule.from.iter().enumerate() {
         let path = format!("{path}.from[{index}].source");
         match &from.source {
-            None => errors.add(path, "is required", "write from: [{source: {…}}], or leave from out for any client"),
+            None => errors.add(path, "is required", "add from: [{source: {…}}], or omit `from` to match any client"),
             Some(source) => check_source(source, &path, errors),
         }
     }
     for (index, to) in rule.to.iter().enumerate() {
         let path = format!("{path}.to[{index}].operation");
         match &to.operation {
-            None => errors.add(path, "is required", "write to: [{operation: {…}}], or leave to out for any request"),
+            None => errors.add(path, "is required", "add to: [{operation: {…}}], or omit `to` to match any request"),
             Some(operation) => check_operation(operation, &path, errors),
         }
     }
@@ -74,7 +74,7 @@ pub(super) fn check_custom(rule: &PolicyRule, path: &str, errors: &mut FieldErro
             errors.add(
                 format!("{path}.when[{index}].key"),
                 format!("{} is not supported with the action CUSTOM", when.key),
-                "write a second policy with action DENY or ALLOW for this condition",
+                "create a second policy with action DENY or ALLOW for this condition",
             );
         }
     }
@@ -85,13 +85,13 @@ fn check_source(source: &Source, path: &str, errors: &mut FieldErrors) {
         errors.add(
             path,
             "must not be empty",
-            "name who is meant, such as principals or namespaces, or leave from out for any client",
+            "add a field such as principals or namespaces, or omit `from` to match any client",
         );
     }
     let accounts = !source.service_accounts.is_empty() || !source.not_service_accounts.is_empty();
     let wider = [&source.principals, &source.not_principals, &source.namespaces, &source.not_namespaces];
     if accounts && wider.iter().any(|values| !values.is_empty()) {
-        let hint = "put them into two entries of from";
+        let hint = "put them in two separate entries of from";
         errors.add(format!("{path}.serviceAccounts"), "cannot be set together with principals or namespaces", hint);
     }
     for (field, values) in source.fields_of(TEXTS) {
@@ -114,7 +114,7 @@ fn check_operation(operation: &Operation, path: &str, errors: &mut FieldErrors) 
         errors.add(
             path,
             "must not be empty",
-            "name what is meant, such as paths or methods, or leave to out for any request",
+            "add a field such as paths or methods, or omit `to` to match any request",
         );
     }
     let texts = [
@@ -147,12 +147,15 @@ pub(super) fn account(value: &str) -> ValidationResult {
         return Ok(());
     }
     let message = format!("{value:?} must be <service account> or <namespace>/<service account>, without wildcards");
-    Err(ValidationError::new(message, "write each account in full, such as shop/reviews; wildcards are for principals"))
+    Err(ValidationError::new(
+        message,
+        "specify each account in full, such as shop/reviews; wildcards are allowed only in principals",
+    ))
 }
 
 /// An address or a CIDR range.
 pub(super) fn block(value: &str) -> ValidationResult {
-    let wrong = || Err(ValidationError::new(format!("{value:?} is neither an address nor a CIDR range"), SUBNET_HINT));
+    let wrong = || Err(ValidationError::new(format!("{value:?} is not an IP address or a CIDR range"), SUBNET_HINT));
     let (address, bits) = value.split_once('/').map_or((value, None), |(address, bits)| (address, Some(bits)));
     let Ok(address) = address.parse::<IpAddr>() else { return wrong() };
     let most = if address.is_ipv4() { 32 } else { 128 };
@@ -165,7 +168,7 @@ pub(super) fn block(value: &str) -> ValidationResult {
 
 /// The number of a port, as text.
 pub(super) fn port(value: &str) -> ValidationResult {
-    let hint = "write the number of the port in quotes, such as \"8080\"";
+    let hint = "use a port number in quotes, such as \"8080\"";
     value.parse::<u16>().map(|_| ()).map_err(|_| ValidationError::new(format!("{value:?} is not a port"), hint))
 }
 
@@ -179,15 +182,18 @@ fn path_pattern(value: &str) -> ValidationResult {
     for segment in value.trim_matches('/').split('/') {
         match segment {
             "{*}" | "{**}" if seen_rest => {
-                let message = format!("{value:?}: {{**}} must be the last of the wildcards");
-                return Err(ValidationError::new(message, "write {*} for each segment before it"));
+                let message = format!("{value:?}: {{**}} must be the last wildcard");
+                return Err(ValidationError::new(message, "use {*} for each segment before it"));
             }
             "{**}" => seen_rest = true,
             "{*}" => {}
             literal if literal.contains(['{', '}', '*']) => {
                 return Err(ValidationError::new(
-                    format!("{value:?}: {literal:?} is no segment; wildcards are whole segments {{*}} or {{**}}"),
-                    "write the segment in full, or {*} for any; a plain * stands at an end of a path without {*}",
+                    format!(
+                        "{value:?}: invalid segment {literal:?}; a wildcard must be an entire segment, {{*}} or {{**}}"
+                    ),
+                    "spell out the segment, or use {*} to match any segment; a plain * is allowed only at the \
+                     start or end of a path without {*}",
                 ));
             }
             _ => {}

@@ -15,8 +15,8 @@ pub(super) fn check(path: &str, balancer: &LoadBalancer, errors: &mut FieldError
     if balancer.simple.is_some() && balancer.consistent_hash.is_some() {
         errors.add(
             format!("{path}.consistentHash"),
-            "must be absent beside simple",
-            "keep one of simple and consistentHash",
+            "cannot be set together with simple",
+            "keep either simple or consistentHash",
         );
     }
     if let Some(hash) = &balancer.consistent_hash {
@@ -37,8 +37,8 @@ pub(super) fn check(path: &str, balancer: &LoadBalancer, errors: &mut FieldError
     if let Some(aggression) = warmup.aggression.filter(|aggression| !(*aggression > 0.0 && aggression.is_finite())) {
         errors.add(
             format!("{path}.warmup.aggression"),
-            format!("{aggression} must be more than 0"),
-            "write 1 for a load that grows evenly, more for one that grows early",
+            format!("{aggression} must be greater than 0"),
+            "use 1 to increase traffic linearly, or a higher value to increase it faster at the start",
         );
     }
 }
@@ -54,8 +54,8 @@ fn check_hash(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
         0 | 1 => {}
         _ => errors.add(
             path,
-            "only one of httpHeaderName, httpCookie, useSourceIp and httpQueryParameterName may be given",
-            "keep the one that tells clients apart best",
+            "only one of httpHeaderName, httpCookie, useSourceIp and httpQueryParameterName may be set",
+            "keep the field that best distinguishes clients",
         ),
     }
     if let Some(name) = &hash.http_header_name {
@@ -66,7 +66,7 @@ fn check_hash(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
             errors.add(
                 format!("{path}.httpCookie.name"),
                 "is required",
-                "add name: …; the proxy makes a cookie of that name for clients that have none",
+                "add name: …; the proxy creates a cookie with that name for clients that have none",
             );
         }
         // A TTL of zero means a session cookie.
@@ -83,18 +83,18 @@ fn check_table(path: &str, hash: &ConsistentHash, errors: &mut FieldErrors) {
         errors.add(
             format!("{path}.ringHash.minimumRingSize"),
             format!("{size} must be 0 to {RING_MAX}"),
-            "write 1024, or leave it out",
+            "use 1024, or omit the field",
         );
     }
     if hash.minimum_ring_size != 0 && (hash.ring_hash.is_some() || hash.maglev.is_some()) {
         errors.add(
             format!("{path}.minimumRingSize"),
-            "must be absent beside ringHash and maglev",
+            "cannot be set together with ringHash or maglev",
             "move it into ringHash, or remove it",
         );
     }
     if hash.ring_hash.is_some() && hash.maglev.is_some() {
-        errors.add(format!("{path}.maglev"), "must be absent beside ringHash", "keep one of ringHash and maglev");
+        errors.add(format!("{path}.maglev"), "cannot be set together with ringHash", "keep either ringHash or maglev");
     }
     let Some(maglev) = &hash.maglev else { return };
     let size = maglev.table_size;
@@ -112,8 +112,8 @@ fn check_locality(path: &str, setting: &LocalitySetting, errors: &mut FieldError
     if !setting.distribute.is_empty() && !setting.failover.is_empty() {
         errors.add(
             format!("{path}.failover"),
-            "must be absent beside distribute",
-            "keep one of distribute and failover",
+            "cannot be set together with distribute",
+            "keep either distribute or failover",
         );
     }
     if !setting.failover.is_empty()
@@ -121,8 +121,8 @@ fn check_locality(path: &str, setting: &LocalitySetting, errors: &mut FieldError
     {
         errors.add(
             format!("{path}.failoverPriority[{index}]"),
-            "names a topology, and so does failover",
-            "remove the topology from failoverPriority, or the rules of failover",
+            "contains a topology label, which conflicts with failover",
+            "remove the topology label from failoverPriority, or remove the failover rules",
         );
     }
     for (index, rule) in setting.distribute.iter().enumerate() {
@@ -134,7 +134,7 @@ fn check_locality(path: &str, setting: &LocalitySetting, errors: &mut FieldError
                 errors.add(
                     format!("{path}.to[{locality:?}]"),
                     format!("{share} must be 1 to 100"),
-                    "write a whole number of percent, and leave out localities that shall get nothing",
+                    "use an integer percentage, and omit localities that should get no traffic",
                 );
             }
         }
@@ -143,7 +143,7 @@ fn check_locality(path: &str, setting: &LocalitySetting, errors: &mut FieldError
             errors.add(
                 format!("{path}.to"),
                 format!("the sum is {sum} and must be 100"),
-                "change the shares, which are percent, so that they add up to 100",
+                "change the percentages so that they add up to 100",
             );
         }
     }
@@ -156,12 +156,12 @@ pub(in crate::validate) fn check_failover(path: &str, rules: &[Failover], errors
         if failover.from == failover.to {
             errors.add(
                 format!("{path}.to"),
-                "must be another region than from",
-                "name the region to turn to, or remove the rule",
+                "must be a different region than `from`",
+                "specify the region to fail over to, or remove the rule",
             );
         }
         if [&failover.from, &failover.to].into_iter().any(|region| region.contains(['/', '*'])) {
-            errors.add(path, "must name regions", "a region is the part before the first '/'");
+            errors.add(path, "must specify regions", "a region is the part before the first '/'");
         }
     }
 }
@@ -174,7 +174,7 @@ fn check_pattern(path: &str, locality: &str, errors: &mut FieldErrors) {
         && parts.iter().all(|part| !part.is_empty())
         && star.is_none_or(|at| at + 1 == parts.len() && parts[at] == "*");
     if !holds {
-        let hint = "region/zone/subzone, with * for the last part at most";
-        errors.add(path, format!("{locality:?} is no locality"), hint);
+        let hint = "use region/zone/subzone, with * only as the last part";
+        errors.add(path, format!("invalid locality {locality:?}"), hint);
     }
 }

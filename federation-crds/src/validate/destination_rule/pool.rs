@@ -55,7 +55,7 @@ fn check_http(path: &str, http: &HttpPool, errors: &mut FieldErrors) {
         errors.add(
             format!("{path}.useClientProtocol"),
             "must not be true when h2UpgradePolicy is UPGRADE",
-            "remove one of the two: UPGRADE decides the protocol, whatever the client speaks",
+            "remove one of the two: UPGRADE sets the protocol regardless of what the client uses",
         );
     }
     let Some(pings) = &http.http2_keep_alive else { return };

@@ -11,9 +11,10 @@ pub(super) fn namespaced(text: &str) -> ValidationResult {
             if !matches!(namespace, "*" | ".") {
                 rules::label(namespace).map_err(|_| {
                     let message = format!(
-                        "{text:?}: {namespace:?} must be a namespace, \".\" for the Gateway's own or \"*\" for all"
+                        "{text:?}: {namespace:?} must be a namespace name, \".\" for the Gateway's own namespace \
+                         or \"*\" for all namespaces"
                     );
-                    ValidationError::new(message, format!("write {host:?} for hosts of all namespaces"))
+                    ValidationError::new(message, format!("use {host:?} to match hosts in all namespaces"))
                 })?;
             }
             host
@@ -36,7 +37,7 @@ fn wildcard(host: &str) -> ValidationResult {
         return Ok(());
     }
     Err(ValidationError::new(
-        "must be a host name, \"*\", or one whose first label is \"*\"",
-        "write the host alone, such as api.example.com or \"*.example.com\", without scheme, port and path",
+        "must be a host name, \"*\", or a host name whose first label is \"*\"",
+        "use only the host name, such as api.example.com or \"*.example.com\", without scheme, port or path",
     ))
 }

@@ -10,13 +10,13 @@ pub(super) fn check(settings: &ServerTlsSettings, path: &str, errors: &mut Field
     if !curves.is_empty() && !curves.iter().any(|curve| ECDH_CURVES.contains(&curve.as_str())) {
         errors.add(
             format!("{path}.ecdhCurves"),
-            "none of these exists here",
-            format!("possible are {}", ECDH_CURVES.join(", ")),
+            "none of these values is supported",
+            format!("valid values: {}", ECDH_CURVES.join(", ")),
         );
     }
     if settings.insecure_skip_verify == Some(true) {
-        let hint = "use OPTIONAL_MUTUAL if clients need no certificate";
-        errors.add(format!("{path}.insecureSkipVerify"), "certificates of clients are always verified", hint);
+        let hint = "use OPTIONAL_MUTUAL if client certificates are optional";
+        errors.add(format!("{path}.insecureSkipVerify"), "client certificates are always verified", hint);
     }
     match settings.mode {
         TlsMode::IstioMutual => check_no_material(settings, path, errors),
@@ -30,7 +30,7 @@ pub(super) fn check(settings: &ServerTlsSettings, path: &str, errors: &mut Field
             errors.add(
                 format!("{path}.verifyCertificateHash[{index}]"),
                 message,
-                "write what openssl x509 -noout -fingerprint -sha256 -in <file> prints behind the =",
+                "use the value after the = in the output of openssl x509 -noout -fingerprint -sha256 -in <file>",
             );
         }
     }
@@ -40,7 +40,8 @@ pub(super) fn check(settings: &ServerTlsSettings, path: &str, errors: &mut Field
             errors.add(
                 format!("{path}.verifyCertificateSpki[{index}]"),
                 "must be a SHA-256 in base64: 44 characters",
-                "write the SHA-256 of the public key (SubjectPublicKeyInfo in DER) in base64, with its =",
+                "use the base64-encoded SHA-256 of the public key (SubjectPublicKeyInfo in DER), including the \
+                 trailing =",
             );
         }
     }
@@ -50,15 +51,15 @@ fn check_versions(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
     let (min, max) = (settings.min_protocol_version, settings.max_protocol_version);
     for (field, version) in [("minProtocolVersion", min), ("maxProtocolVersion", max)] {
         if matches!(version, TlsProtocol::V10 | TlsProtocol::V11) {
-            let hint = "TLS 1.0 and 1.1 must not be used (RFC 8996); write TLSV1_2";
-            errors.add(format!("{path}.{field}"), "this version does not exist here", hint);
+            let hint = "TLS 1.0 and 1.1 must not be used (RFC 8996); use TLSV1_2";
+            errors.add(format!("{path}.{field}"), "this TLS version is not supported", hint);
         }
     }
     if min != TlsProtocol::Auto && max != TlsProtocol::Auto && min > max {
         errors.add(
             format!("{path}.minProtocolVersion"),
             "must not be newer than maxProtocolVersion",
-            "raise maxProtocolVersion, or leave it out",
+            "raise maxProtocolVersion, or omit it",
         );
     }
 }
@@ -68,7 +69,11 @@ fn check_cipher_suites(settings: &ServerTlsSettings, path: &str, errors: &mut Fi
     let suites = &settings.cipher_suites;
     if !suites.is_empty() && !suites.iter().any(|suite| is_cipher_suite(suite)) {
         let known = CIPHER_SUITES.map(|(openssl, _)| openssl).join(", ");
-        errors.add(format!("{path}.cipherSuites"), "none of these exists here", format!("possible are {known}"));
+        errors.add(
+            format!("{path}.cipherSuites"),
+            "none of these values is supported",
+            format!("valid values: {known}"),
+        );
     }
 }
 
@@ -87,8 +92,8 @@ fn check_no_material(settings: &ServerTlsSettings, path: &str, errors: &mut Fiel
     for (field, _) in fields.iter().filter(|(_, set)| *set) {
         errors.add(
             format!("{path}.{field}"),
-            "must be absent when the mode is ISTIO_MUTUAL",
-            "remove it: the certificate is that of the workload; for one of your own write mode: MUTUAL",
+            "must not be set when the mode is ISTIO_MUTUAL",
+            "remove it: ISTIO_MUTUAL uses the workload's certificate; to use your own certificate, set mode: MUTUAL",
         );
     }
 }
@@ -104,8 +109,9 @@ fn check_material(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
     let secrets = named || !settings.credential_names.is_empty();
     check_credentials(settings, path, errors);
     if settings.ca_crl.is_some() && (secrets || settings.mode == TlsMode::Simple) {
-        let hint = "a revocation list is of clients' certificates; with credentialName it is ca.crl of the Secret";
-        errors.add(format!("{path}.caCrl"), "is not possible here", hint);
+        let hint = "a revocation list applies only to client certificates; with credentialName, put it in ca.crl of \
+             the Secret";
+        errors.add(format!("{path}.caCrl"), "cannot be set with mode SIMPLE or with credentials from a Secret", hint);
     }
     if secrets {
         return;
@@ -115,12 +121,12 @@ fn check_material(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
     if asks && !roots {
         errors.add(
             format!("{path}.caCertificates"),
-            "is required to verify clients' certificates",
-            "name a file of the clients' authorities, or a Secret in caCertCredentialName",
+            "is required to verify client certificates",
+            "specify a file with the CA certificates for clients, or a Secret in caCertCredentialName",
         );
     }
     if settings.tls_certificates.is_empty() {
-        let hint = "or name a Secret in credentialName";
+        let hint = "specify the file, or a Secret in credentialName";
         for (field, value) in
             [("serverCertificate", &settings.server_certificate), ("privateKey", &settings.private_key)]
         {
@@ -133,7 +139,7 @@ fn check_material(settings: &ServerTlsSettings, path: &str, errors: &mut FieldEr
         let path = format!("{path}.tlsCertificates[{index}]");
         for (field, value) in [("serverCertificate", &pair.server_certificate), ("privateKey", &pair.private_key)] {
             if value.as_deref().unwrap_or_default().is_empty() {
-                errors.add(format!("{path}.{field}"), "is required", "name the file, or remove the entry");
+                errors.add(format!("{path}.{field}"), "is required", "specify the file, or remove the entry");
             }
         }
     }
@@ -149,7 +155,7 @@ fn check_credentials(settings: &ServerTlsSettings, path: &str, errors: &mut Fiel
     for (field, name) in single.chain(several).filter(|(_, name)| !name.is_empty()) {
         let own = crate::secret_name(name);
         if let Err(wrong) = crate::validate::rules::subdomain(own) {
-            let hint = "it is the name of a Secret in the namespace of the gateway's workload";
+            let hint = "use the name of a Secret in the namespace of the gateway's workload";
             errors.add(format!("{path}.{field}"), wrong.message, hint);
         }
     }

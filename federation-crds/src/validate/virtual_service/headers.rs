@@ -25,7 +25,7 @@ fn check_side(path: &str, operations: &HeaderOperations, request: bool, errors: 
                 errors.add(
                     path,
                     "the value has control characters",
-                    "write the value on one line; in YAML with > and not |",
+                    "put the value on one line; in YAML, use > instead of |",
                 );
             }
         }
@@ -39,7 +39,7 @@ fn changeable(name: &str) -> ValidationResult {
     let hint = match name {
         ":path" => "use rewrite.uri",
         _ if is_authority(name) => "use rewrite.authority, or headers.request.set of the rule",
-        _ if name.starts_with(':') => "remove it; of the pseudo headers only :authority can be set",
+        _ if name.starts_with(':') => "remove it; :authority is the only pseudo-header that can be set",
         _ => return header_name(name),
     };
     Err(ValidationError::new(format!("{name:?} cannot be changed here"), hint))
@@ -58,6 +58,6 @@ pub(super) fn check_authority(
         request.map_or(0, |request| request.set.keys().chain(request.add.keys()).filter(|it| is_authority(it)).count());
     if rewritten + set > 1 {
         let hint = "keep rewrite.authority, and remove host and :authority from headers.request";
-        errors.add(format!("{path}.headers.request"), "the authority is set several times", hint);
+        errors.add(format!("{path}.headers.request"), "the authority is set more than once", hint);
     }
 }

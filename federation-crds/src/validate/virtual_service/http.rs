@@ -47,21 +47,21 @@ impl HttpRouteValidator {
         let path = &self.path;
         if let Some(delegate) = &route.delegate {
             if self.delegate {
-                let hint = "delegates cannot delegate; write the rules here";
-                errors.add(format!("{path}.delegate"), "must be absent from a delegate", hint);
+                let hint = "a delegate cannot delegate again; define the routes in this VirtualService";
+                errors.add(format!("{path}.delegate"), "must not be set in a delegate", hint);
             }
             if delegate.name.is_empty() {
                 errors.add(
                     format!("{path}.delegate.name"),
                     "is required",
-                    "write the name of the VirtualService with the rules",
+                    "specify the name of the delegate VirtualService",
                 );
             }
             let conflicts = [("route", !route.route.is_empty()), ("redirect", route.redirect.is_some())];
             for (field, _) in conflicts.into_iter().filter(|(_, given)| *given) {
                 errors.add(
                     format!("{path}.{field}"),
-                    "must be absent from a rule that delegates",
+                    "must not be set in a rule that delegates",
                     "move it into the delegate",
                 );
             }
@@ -87,8 +87,8 @@ impl HttpRouteValidator {
         for (field, _) in conflicts.into_iter().filter(|(_, given)| *given) {
             errors.add(
                 format!("{path}.{field}"),
-                format!("must be absent beside {action}"),
-                format!("keep one of {field} and {action}, or write two rules"),
+                format!("cannot be set together with {action}"),
+                format!("keep either {field} or {action}, or use two rules"),
             );
         }
     }
@@ -118,7 +118,7 @@ pub(in crate::validate) fn check_weights(
         total = total.saturating_add(weight.max(0));
     }
     if several && total == 0 {
-        let hint = "give each destination a weight; their sum need not be 100";
+        let hint = "give each destination a weight; the weights do not have to add up to 100";
         errors.add(format!("{path}.route"), "the sum of the weights is 0", hint);
     } else if total > i64::from(u32::MAX) {
         errors.add(
@@ -131,7 +131,7 @@ pub(in crate::validate) fn check_weights(
 
 fn check_rewrite(path: &str, rewrite: &HttpRewrite, errors: &mut FieldErrors) {
     if !rewrite.uri.is_empty() && rewrite.uri_regex_rewrite.is_some() {
-        errors.add(path, "only one of uri and uriRegexRewrite may be given", "keep one of them");
+        errors.add(path, "only one of uri and uriRegexRewrite may be set", "keep one of them");
     }
     if rewrite.uri.is_empty() && rewrite.authority.is_empty() && rewrite.uri_regex_rewrite.is_none() {
         errors.add(path, "uri, uriRegexRewrite or authority is required", "add one of them, or remove rewrite");
@@ -141,7 +141,7 @@ fn check_rewrite(path: &str, rewrite: &HttpRewrite, errors: &mut FieldErrors) {
         errors.add(
             format!("{path}.uriRegexRewrite.rewrite"),
             "is required",
-            "write the new path; \\1 is the first group of match",
+            "specify the new path; \\1 refers to the first capture group in match",
         );
     }
     traffic::regex(format!("{path}.uriRegexRewrite.match"), &regex.pattern, errors);

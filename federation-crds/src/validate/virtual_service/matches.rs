@@ -38,8 +38,8 @@ fn check_headers(path: &str, headers: &BTreeMap<String, StringMatch>, for_mesh: 
         let path = format!("{path}[{name:?}]");
         if name.starts_with(CLAIMS) {
             if for_mesh {
-                let hint = "name the gateways in spec.gateways, without mesh";
-                errors.add(path.clone(), "claims of tokens are matched at gateways only", hint);
+                let hint = "list only gateways in spec.gateways, without mesh";
+                errors.add(path.clone(), "JWT claims can be matched only at gateways", hint);
             }
         } else if !PSEUDO.contains(&name.as_str()) {
             errors.check(path.clone(), header_name(name));
@@ -56,10 +56,10 @@ pub(super) fn check_text(path: &str, value: Option<&StringMatch>, errors: &mut F
     let Some(value) = value else { return };
     let given = [&value.exact, &value.prefix, &value.regex].into_iter().flatten().count();
     if given > 1 {
-        errors.add(path, "only one of exact, prefix and regex may be given", "remove the others");
+        errors.add(path, "only one of exact, prefix and regex may be set", "remove the others");
     }
     if value.prefix.as_deref() == Some("") {
-        errors.add(format!("{path}.prefix"), "must not be empty", "write {} to match any value");
+        errors.add(format!("{path}.prefix"), "must not be empty", "use {} to match any value");
     }
     if let Some(regex) = &value.regex {
         traffic::regex(format!("{path}.regex"), regex, errors);

@@ -22,7 +22,7 @@ fn check_tls_match(path: &str, found: &TlsMatchAttributes, hosts: &[String], err
         errors.add(
             format!("{path}.sniHosts"),
             "at least one host is required",
-            "add sniHosts: […], names out of spec.hosts",
+            "add sniHosts: […] with names from spec.hosts",
         );
     }
     for (index, sni) in found.sni_hosts.iter().enumerate() {
@@ -33,8 +33,8 @@ fn check_tls_match(path: &str, found: &TlsMatchAttributes, hosts: &[String], err
         match traffic::server_name(sni) {
             Err(mistake) => errors.note(path, mistake),
             Ok(()) if !hosts.iter().any(|host| within(sni, host)) => {
-                let hint = format!("add it to spec.hosts, which are {}", hosts.join(", "));
-                errors.add(path, format!("{sni:?} is none of spec.hosts"), hint);
+                let hint = format!("add it to spec.hosts, which currently lists {}", hosts.join(", "));
+                errors.add(path, format!("{sni:?} does not match any of spec.hosts"), hint);
             }
             Ok(()) => {}
         }

@@ -9,7 +9,7 @@ use super::{Entry, Hosts, alias_target};
 /// A host that exists.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct KnownHost {
-    /// Its ports.
+    /// Port numbers of the host.
     pub(crate) ports: BTreeSet<u16>,
     /// The service; `None` for the host of a ServiceEntry.
     pub(crate) service: Option<ServiceName>,
@@ -20,7 +20,7 @@ pub(crate) struct KnownHost {
 pub(crate) struct AliasTarget {
     /// The last name of the alias chain.
     pub(crate) host: String,
-    /// It is a service or the host of a ServiceEntry, whose routes and policies then apply.
+    /// Whether the target is a service or a ServiceEntry host, whose routes and policies then apply.
     pub(crate) in_mesh: bool,
 }
 
@@ -40,14 +40,16 @@ pub(crate) enum HostLookupError {
 impl HostLookupError {
     pub(crate) fn hint(self) -> &'static str {
         match self {
-            Self::Unknown => "write the name of a Service, or add a ServiceEntry for the host",
+            Self::Unknown => "use the name of a Service, or add a ServiceEntry for the host",
             Self::OnlyRemote => {
-                "other clusters export it: write <service>.<namespace>.svc.clusterset.local, or label a Service isthmus.dev/global: \"true\""
+                "other clusters export it: use <service>.<namespace>.svc.clusterset.local, or label a Service \
+                 isthmus.dev/global: \"true\""
             }
-            Self::NotExported => "add a ServiceExport in a cluster that has it",
+            Self::NotExported => "add a ServiceExport in a cluster that has the Service",
             Self::NotVisible => {
-                "add the namespace to exportTo of the ServiceEntry, or of the Service (annotation networking.istio.io/exportTo); \
-                 MeshConfig's defaultServiceExportTo and discoverySelectors hide hosts too"
+                "add the namespace to exportTo of the ServiceEntry, or of the Service (annotation \
+                 networking.istio.io/exportTo); defaultServiceExportTo and discoverySelectors in MeshConfig can \
+                 also hide hosts"
             }
         }
     }

@@ -144,6 +144,7 @@ pub(super) struct BoundRule {
     pub(super) object: Object,
     pub(super) host: HostPattern,
     pub(super) rules: DestinationRules,
-    /// The same for Services with `trafficDistribution`: nearest first where the rules do not configure localities.
+    /// The rules for Services with `trafficDistribution`: they prefer the nearest endpoints unless localities are
+    /// configured.
     pub(super) nearest_first: Option<DestinationRules>,
 }

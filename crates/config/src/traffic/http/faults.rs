@@ -33,7 +33,7 @@ fn abort(spec: &crd::FaultAbort, path: &str, notes: &mut Notes<'_>) -> Option<Ab
         (None, None) => None,
     };
     let Some(with) = with else {
-        notes.add(codes::WITHOUT_EFFECT, path, "names no status", "add httpStatus or grpcStatus");
+        notes.add(codes::WITHOUT_EFFECT, path, "specifies no status", "add httpStatus or grpcStatus");
         return None;
     };
     Some(AbortFault { share: share(spec.percentage.as_ref().map(|it| it.value), path, notes)?, with })
@@ -41,8 +41,13 @@ fn abort(spec: &crd::FaultAbort, path: &str, notes: &mut Notes<'_>) -> Option<Ab
 
 fn share(percent: Option<f64>, path: &str, notes: &mut Notes<'_>) -> Option<FractionalPercent> {
     let Some(percent) = percent else {
-        let hint = "add percentage: {value: 100} to hit every request";
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.percentage"), "is absent, so no request is hit", hint);
+        let hint = "add percentage: {value: 100} to inject the fault into every request";
+        notes.add(
+            codes::WITHOUT_EFFECT,
+            format!("{path}.percentage"),
+            "is not set, so the fault is never injected",
+            hint,
+        );
         return None;
     };
     let share = FractionalPercent::of_percent(percent);

@@ -48,8 +48,9 @@ pub(super) fn note(pool: &crd::ConnectionPool, path: &str, upstream: UpstreamKin
     if upstream != UpstreamKind::Application {
         return;
     }
-    let message = "has no effect on the side of the application";
-    let hint = "here maxConnections, http1MaxPendingRequests and http2MaxRequests count; the rest belongs into a DestinationRule";
+    let message = "has no effect on connections to the local application";
+    let hint = "only maxConnections, http1MaxPendingRequests and http2MaxRequests apply here; set other fields in a \
+         DestinationRule";
     for (field, _) in IGNORED_INBOUND_FIELDS.iter().filter(|(_, given)| given(pool)) {
         notes.add(codes::WITHOUT_EFFECT, format!("{path}.{field}"), message, hint);
     }

@@ -77,7 +77,7 @@ impl EndpointCollector<'_> {
                 weight: weight(endpoint),
             }),
             Err(_) if endpoint.address.starts_with("unix://") || endpoint.address.is_empty() => {
-                let hint = "write an IP address, or a host name with resolution: DNS";
+                let hint = "use an IP address, or a host name with resolution: DNS";
                 notes.add(codes::WITHOUT_EFFECT, format!("{path}.address"), "is not an address to connect to", hint);
             }
             Err(_) => {
@@ -124,8 +124,13 @@ impl EndpointCollector<'_> {
 /// Reports `network`: proxies connect to endpoints of other networks directly.
 pub(super) fn note_network(endpoint: &WorkloadEntrySpec, path: &str, notes: &mut Notes<'_>) {
     if !endpoint.network.is_empty() {
-        let hint = "export a Service of the other cluster instead; its gateways are found by themselves";
-        notes.add(codes::WITHOUT_EFFECT, format!("{path}.network"), "networks are not distinguished", hint);
+        let hint = "export a Service from the other cluster instead; its gateways are discovered automatically";
+        notes.add(
+            codes::WITHOUT_EFFECT,
+            format!("{path}.network"),
+            "has no effect: Isthmus does not distinguish networks",
+            hint,
+        );
     }
 }
 

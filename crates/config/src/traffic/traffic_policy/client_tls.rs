@@ -72,7 +72,7 @@ impl SecretResolver<'_> {
     fn named(&mut self, name: &str, path: &str, notes: &mut Notes<'_>) -> TlsMaterial {
         let found = self.secrets.of_rule(self.namespace.as_str(), name);
         if found.secret.is_none() {
-            let message = format!("there is no Secret {:?}", federation_crds::secret_name(name));
+            let message = format!("Secret {:?} not found", federation_crds::secret_name(name));
             let root = &self.mesh_config.root_namespace;
             let hint = format!("create it in namespace {}, or in {root} for gateways", self.namespace);
             notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, format!("{path}.credentialName"), message, hint);

@@ -102,7 +102,7 @@ pub struct ClusterTier {
 /// A cluster of a tier.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterWeight {
-    /// Its name.
+    /// Cluster name.
     pub cluster: ClusterName,
     /// Its share of the tier; `None` for all of a tier = in proportion to their healthy endpoints.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -120,7 +120,7 @@ pub struct TunnelSettings {
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum Balancer {
-    /// Of two random choices the one with fewer requests (Istio's default).
+    /// Picks two endpoints at random and uses the one with fewer requests (Istio's default).
     #[default]
     LeastRequest,
     /// In turn.
@@ -146,9 +146,9 @@ pub enum HashKey {
     Header(String),
     /// A cookie; with a lifetime (0: session cookie) it is set when missing.
     Cookie {
-        /// Its name.
+        /// Cookie name.
         name: String,
-        /// Its path.
+        /// Cookie path.
         path: Option<String>,
         /// Its lifetime; `None`: it is never set.
         #[serde(default, with = "optional_millis")]

@@ -89,7 +89,7 @@ pub struct ServerHost {
 pub struct VirtualHost {
     /// The intersection of the server's and the VirtualService's host.
     pub host: HostPattern,
-    /// Its routes.
+    /// Routes of the virtual host.
     pub routes: Arc<HostRoutes>,
 }
 

@@ -15,7 +15,7 @@ pub const MESH_GATEWAY: &str = "mesh";
 /// The routes of one host from one VirtualService (its delegates included).
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct HostRoutes {
-    /// The VirtualService.
+    /// The VirtualService that defines the routes.
     pub origin: ObjectRef,
     /// The namespaces that see it.
     #[serde(default)]
@@ -82,7 +82,7 @@ pub struct HttpMatch {
     /// `http` or `https`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub scheme: Option<StringMatch>,
-    /// The method.
+    /// Match on the HTTP method.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub method: Option<StringMatch>,
     /// The authority as the client wrote it, port included.
@@ -157,10 +157,10 @@ pub struct Destination {
 /// Header operations; names are lower case and valid.
 #[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
 pub struct HeaderOperations {
-    /// Of the request.
+    /// Edits to the request headers.
     #[serde(default)]
     pub request: HeaderEdits,
-    /// Of the response.
+    /// Edits to the response headers.
     #[serde(default)]
     pub response: HeaderEdits,
 }
@@ -184,7 +184,7 @@ pub struct HeaderEdits {
     /// Removed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub remove: Vec<String>,
-    /// The same as parsed headers, from their first use on.
+    /// The edits as parsed headers, cached on first use.
     #[serde(skip)]
     pub derived: crate::model::Derived,
 }
@@ -215,7 +215,7 @@ pub struct Rewrite {
 pub struct RegexRewrite {
     /// The expression to search for (not anchored); a [`Pattern`] because it is validated like one.
     pub pattern: Pattern,
-    /// The replacement.
+    /// Text that replaces the match.
     pub substitution: String,
 }
 
@@ -307,7 +307,7 @@ pub struct FaultInjection {
 pub struct DelayFault {
     /// The share of affected requests.
     pub share: FractionalPercent,
-    /// How long.
+    /// How long to delay the request.
     #[serde(with = "super::limit::millis")]
     pub delay: Duration,
 }

@@ -48,9 +48,9 @@ pub struct InboundPolicy {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct PeerPolicyRule {
-    /// The PeerAuthentication.
+    /// The PeerAuthentication that sets the mode.
     pub origin: ObjectRef,
-    /// The mode.
+    /// The mTLS mode.
     pub mode: MtlsMode,
 }
 
@@ -65,7 +65,7 @@ pub struct TokenRule {
     /// Any of them must be in `aud`; empty = any audience.
     #[serde(default)]
     pub audiences: Vec<String>,
-    /// The keys.
+    /// Source of the keys that verify tokens.
     pub keys: JwksSource,
     /// Headers with the prefix before the token.
     #[serde(default)]
@@ -115,7 +115,7 @@ pub enum JwksSource {
     Inline(String),
     /// Fetched, cached, and fetched again when it expires or a token names an unknown key.
     Uri(String),
-    /// The same, from the `jwks_uri` of this issuer (OpenID Connect Discovery 1.0 §4).
+    /// Keys fetched from the `jwks_uri` of this issuer (OpenID Connect Discovery 1.0 §4).
     Issuer(String),
 }
 
@@ -123,7 +123,7 @@ pub enum JwksSource {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct AuthorizationRules {
-    /// The object.
+    /// The AuthorizationPolicy that defines the rules.
     pub origin: ObjectRef,
     /// The action on a match.
     pub action: AuthorizationAction,
@@ -175,7 +175,7 @@ pub struct ExternalAuthorizer {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ExternalAuthorizerBody {
-    /// Bytes.
+    /// Maximum number of body bytes to send to the authorizer.
     pub max_bytes: u32,
     /// Send a part of a larger body; else such a request is rejected with 413.
     pub allow_partial: bool,

@@ -20,7 +20,7 @@ pub struct RateLimit {
     pub descriptors: Vec<Descriptor>,
     /// Requests allowed in [`Self::per`].
     pub requests: u32,
-    /// The window.
+    /// The time window of the limit.
     #[serde(with = "millis")]
     pub per: Duration,
     /// The bucket's size; at least [`Self::requests`] unless configured otherwise.
@@ -42,9 +42,9 @@ pub struct BodyLimit {
 pub enum Descriptor {
     /// The path without its query.
     Path,
-    /// The method.
+    /// One bucket per HTTP method.
     Method,
-    /// The authority.
+    /// One bucket per authority.
     Host,
     /// A header by lower-case name; absent = the empty value.
     Header(String),
@@ -58,7 +58,7 @@ pub enum Descriptor {
     RemoteIp,
 }
 
-/// Whole milliseconds.
+/// Serializes a duration as whole milliseconds.
 pub(crate) mod millis {
     use std::time::Duration;
 

@@ -37,7 +37,7 @@ impl Pattern {
         self.anchored.is_match(text)
     }
 
-    /// The same expression, not anchored: what `uriRegexRewrite` searches for.
+    /// The expression without anchors, which `uriRegexRewrite` searches for.
     pub(crate) fn searching(&self) -> Option<&Regex> {
         let compile = || regex::RegexBuilder::new(&self.source).size_limit(PATTERN_SIZE_MAX).build().ok();
         self.searching.get_or_init(compile).as_ref()
@@ -51,7 +51,7 @@ impl Pattern {
 
 /// Why a text is no regular expression.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{source_text:?} is no regular expression: {why}")]
+#[error("invalid regular expression {source_text:?}: {why}")]
 pub struct PatternError {
     source_text: String,
     why: String,
@@ -146,7 +146,7 @@ pub struct HostPattern(String);
 
 /// Why a text is no host.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is no host name: {1}")]
+#[error("invalid host name {0:?}: {1}")]
 pub struct HostPatternError(String, &'static str);
 
 impl HostPattern {
@@ -155,7 +155,7 @@ impl HostPattern {
         Self("*".to_owned())
     }
 
-    /// The text.
+    /// The pattern as a string.
     pub fn as_str(&self) -> &str {
         &self.0
     }
@@ -199,7 +199,9 @@ impl FromStr for HostPattern {
         let allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'_';
         let label = |label: &str| !label.is_empty() && label.len() <= 63 && label.bytes().all(allowed);
         if !rest.split('.').all(label) {
-            return wrong("labels of letters, digits and '-' joined by dots; a wildcard stands first");
+            return wrong(
+                "expected labels of letters, digits and '-' separated by dots, with a wildcard only at the start",
+            );
         }
         Ok(Self(host))
     }

@@ -12,7 +12,7 @@ pub enum PathNormalization {
     /// for browsers. Double slashes and escaped slashes stay.
     #[default]
     Base,
-    /// The same, then `//` is `/`.
+    /// Base normalization, after which `//` is merged into `/`.
     MergeSlashes,
     /// `%2F` and `%5C` are slashes, then the same.
     DecodeAndMergeSlashes,

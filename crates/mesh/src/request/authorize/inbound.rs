@@ -16,7 +16,7 @@ pub enum InboundPeer<'a> {
 /// Which ports of a workload can be opened at all.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum PortScope {
-    /// Those that a service or the workload declares: the sidecar owns them.
+    /// Ports that a service or the workload declares. The sidecar owns these ports.
     #[default]
     Declared,
     /// All: the application owns its ports, and connections to it are captured (Istio's InboundPassthroughCluster).
@@ -30,7 +30,7 @@ pub struct InboundDecision {
     pub revision: u64,
     /// The port to open, or why not.
     pub outcome: Result<WorkloadPort, Denial>,
-    /// Why.
+    /// The reasons for the decision.
     pub reasons: Vec<Reason>,
 }
 
@@ -41,7 +41,7 @@ pub fn authorize_inbound(view: &View, peer: InboundPeer<'_>, port: u16, scope: P
     decide_inbound(view, peer, &RequestedPort { port, udp: false, scope })
 }
 
-/// The same for datagrams to a UDP port.
+/// Authorizes inbound datagrams to a UDP port.
 pub fn authorize_inbound_udp(view: &View, peer: InboundPeer<'_>, port: u16, scope: PortScope) -> InboundDecision {
     decide_inbound(view, peer, &RequestedPort { port, udp: true, scope })
 }

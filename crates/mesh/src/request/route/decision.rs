@@ -68,7 +68,7 @@ pub struct RouteDecision {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "wants")]
     pub missing_service: Option<ServiceName>,
-    /// Why.
+    /// The reasons for the decision.
     pub reasons: Vec<Reason>,
 }
 
@@ -121,7 +121,7 @@ pub struct SetCookie {
 
 /// The policy without a DestinationRule.
 static DEFAULT_POLICY: LazyLock<Arc<TrafficPolicy>> = LazyLock::new(Arc::default);
-/// That of a request whose rule has none.
+/// The retry policy for a request whose rule sets none.
 static DEFAULT_RETRY: LazyLock<Arc<RetryPolicy>> = LazyLock::new(Arc::default);
 
 impl RouteDecision {

@@ -136,7 +136,7 @@ fn route_to_service(
     decision.port = port;
     decision.subset = subset.map(str::to_owned);
     if let Some(alias) = resolved.alias {
-        let text = format!("the Service {alias} is another name of {}", service.name.name());
+        let text = format!("the Service {alias} is an alias of {}", service.name.name());
         decision.reasons.push(Reason::Note { text });
     }
     let Some(protocol) = protocol(service, port, context.request.connection.udp) else {
@@ -178,12 +178,16 @@ fn apply_session_affinity(service: &Service, decision: &mut RouteDecision) -> bo
     let table = HashTable::Ring { minimum_size: AFFINITY_RING };
     policy.balancer = Balancer::ConsistentHash { key: HashKey::SourceIp, table };
     decision.policy = Arc::new(policy);
-    let text = format!("the Service has sessionAffinity ClientIP ({seconds} s): by a hash of the client's address");
+    let text = format!(
+        "the Service has sessionAffinity ClientIP ({seconds} s): the endpoint is chosen by a hash of \
+         the client's address"
+    );
     decision.reasons.push(Reason::Note { text });
     true
 }
 
-/// Of the rules for a client, those of its own namespace win, and among them those for its workload.
+/// Selects the rules for a client. Rules in the client's namespace win, and among them the rules that select its
+/// workload.
 fn select_destination_rules<'a>(context: &Context<'_>, service: &'a Service) -> Option<&'a DestinationRules> {
     let rules = service.config.destinations.iter().map(Arc::as_ref).filter(|rules| context.applies(rules));
     rules.min_by_key(|rules| {

@@ -22,7 +22,7 @@ pub(super) enum LookupResult<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct ResolvedService<'a> {
     pub(super) service: &'a Service,
-    /// It was requested by its clusterset name or address.
+    /// Whether the service was requested by its clusterset name or address.
     pub(super) clusterset: bool,
     /// A wildcard ServiceEntry; a service that is not in the view would win over it.
     pub(super) wildcard: bool,

@@ -34,7 +34,7 @@ pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDeci
     match context.outbound().map(|outbound| &outbound.unknown) {
         None | Some(UnknownHosts::Allow) => decision.outcome = passthrough(context, decision),
         Some(UnknownHosts::Refuse) => {
-            let text = format!("{} allows only hosts that the mesh knows", policy_source(context));
+            let text = format!("{} allows only hosts that are registered in the mesh", policy_source(context));
             decision.reasons.push(Reason::Note { text });
             decision.refuse(Reason::Denied { denial: Denial::UnknownHost });
         }
@@ -47,7 +47,7 @@ pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDeci
 fn passthrough(context: &Context<'_>, decision: &mut RouteDecision) -> RouteOutcome {
     let Host::Address(address) = context.request.host else { return RouteOutcome::Passthrough };
     let Some((pod, identity, is_plain)) = meshed_pod(context, *address) else { return RouteOutcome::Passthrough };
-    decision.reasons.push(Reason::Note { text: format!("the address is that of the pod {pod}") });
+    decision.reasons.push(Reason::Note { text: format!("the address belongs to the pod {pod}") });
     if is_plain {
         return RouteOutcome::Passthrough;
     }

@@ -287,8 +287,8 @@ fn remote_pod<'a>(
 
 /// Why groups with healthy endpoints cannot be used.
 const UNMESHED_UDP: &str = "its pods have no sidecar, and UDP is forwarded to sidecars only";
-/// The same for connections.
-const UNMESHED: &str = "its pods have no sidecar, and its export does not let gateways speak for them";
+/// Why groups with healthy endpoints cannot be used for TCP connections.
+const UNMESHED: &str = "its pods have no sidecar, and its export does not allow gateways to serve them";
 
 fn usable<'a>(
     view: &'a View,
@@ -297,14 +297,14 @@ fn usable<'a>(
     decision: &RouteDecision,
 ) -> Result<&'a RemoteCluster, &'static str> {
     if !rules.imports_from(name) {
-        return Err("the policy imports from other clusters only");
+        return Err("the policy does not import from this cluster");
     }
     let cluster = view.clusters.get(name).ok_or("its trust bundle is not known")?;
     if cluster.gateways.is_empty() {
         return Err("it announces no gateway");
     }
     // Traffic to a port goes only to clusters that expose it (KEP-1645, port conflicts).
-    import.port_over(decision.port, decision.protocol.is_udp()).ok_or("it does not offer the port")?;
+    import.port_over(decision.port, decision.protocol.is_udp()).ok_or("it does not export the port")?;
     Ok(cluster)
 }
 

@@ -35,8 +35,8 @@ impl RouteDecision {
 
     fn reject_unanswered(&mut self, subject: &str) {
         let text = format!(
-            "the proxy has no configuration for {subject}, and the agent does not answer; \
-             hint: check the agents with `hubctl check`"
+            "the proxy has no configuration for {subject}, and the agent is not responding; hint: check the \
+             agents with `hubctl check`"
         );
         self.reasons.retain(|reason| matches!(reason, Reason::Rule { .. }));
         self.reasons.push(Reason::Note { text });

@@ -44,8 +44,8 @@ fn check_delay(path: &str, delay: &FaultDelay, errors: &mut FieldErrors) {
     if let Some(percent) = delay.percent.filter(|percent| !(0..=100).contains(percent)) {
         errors.add(
             format!("{path}.percent"),
-            format!("{percent} must be a percentage, 0 to 100"),
-            "write a whole number; for parts of a percent use percentage.value",
+            format!("{percent} must be a percentage from 0 to 100"),
+            "use an integer; for fractions of a percent, use percentage.value",
         );
     }
     traffic::duration(format!("{path}.fixedDelay"), &delay.fixed_delay, errors);
@@ -63,13 +63,13 @@ fn check_abort(path: &str, abort: &FaultAbort, errors: &mut FieldErrors) {
     if let Some(status) = abort.http_status.filter(|status| !(200..=599).contains(status)) {
         errors.add(
             format!("{path}.httpStatus"),
-            format!("{status} must be a status, 200 to 599"),
-            "write the status to answer with, such as 503",
+            format!("{status} must be an HTTP status from 200 to 599"),
+            "use the status to respond with, such as 503",
         );
     }
     if let Some(status) = abort.grpc_status.as_deref().filter(|status| !GRPC_STATUSES.contains(status)) {
-        let message = format!("{status:?} is no gRPC status");
-        errors.add(format!("{path}.grpcStatus"), message, format!("one of {}", GRPC_STATUSES.join(", ")));
+        let message = format!("unknown gRPC status {status:?}");
+        errors.add(format!("{path}.grpcStatus"), message, format!("use one of {}", GRPC_STATUSES.join(", ")));
     }
     if abort.http2_error.is_some() {
         let hint = "use httpStatus or grpcStatus instead";
@@ -78,7 +78,7 @@ fn check_abort(path: &str, abort: &FaultAbort, errors: &mut FieldErrors) {
     if abort.http_status.is_some() && abort.grpc_status.is_some() {
         errors.add(
             path,
-            "only one of httpStatus and grpcStatus may be given",
+            "only one of httpStatus and grpcStatus may be set",
             "keep httpStatus for HTTP, or grpcStatus for gRPC",
         );
     }
@@ -88,7 +88,7 @@ pub(super) fn check_mirrors(path: &str, route: &HttpRoute, errors: &mut FieldErr
     if let Some(mirror) = &route.mirror {
         traffic::destination(&format!("{path}.mirror"), mirror, errors);
         if !route.mirrors.is_empty() {
-            errors.add(format!("{path}.mirrors"), "must be absent beside mirror", "move mirror into mirrors");
+            errors.add(format!("{path}.mirrors"), "cannot be set together with mirror", "move mirror into mirrors");
         }
     }
     let old = [("mirrorPercent", route.mirror_percent), ("mirror_percent", route.mirror_percent_snake)];
@@ -96,8 +96,8 @@ pub(super) fn check_mirrors(path: &str, route: &HttpRoute, errors: &mut FieldErr
         if let Some(percent) = percent.filter(|percent| !(0..=100).contains(percent)) {
             errors.add(
                 format!("{path}.{field}"),
-                format!("{percent} must be a percentage, 0 to 100"),
-                "write a whole number; for parts of a percent use mirrorPercentage.value",
+                format!("{percent} must be a percentage from 0 to 100"),
+                "use an integer; for fractions of a percent, use mirrorPercentage.value",
             );
         }
     }
@@ -122,8 +122,8 @@ pub(super) fn check_retries(path: &str, retries: &Option<HttpRetry>, errors: &mu
     let more =
         retries.per_try_timeout.is_some() || !retries.retry_on.is_empty() || retries.retry_remote_localities.is_some();
     if retries.attempts == 0 && more {
-        let hint = "give attempts a number, or remove the other fields";
-        errors.add(format!("{path}.attempts"), "0 switches retries off, so nothing else may be given", hint);
+        let hint = "set attempts to 1 or more, or remove the other fields";
+        errors.add(format!("{path}.attempts"), "0 disables retries, so no other retry field may be set", hint);
     }
     traffic::duration(format!("{path}.perTryTimeout"), &retries.per_try_timeout, errors);
     traffic::duration(format!("{path}.backoff"), &retries.backoff, errors);
@@ -133,8 +133,8 @@ pub(super) fn check_retries(path: &str, retries: &Option<HttpRetry>, errors: &mu
     for word in retries.retry_on.split(',') {
         let status = word.parse::<u16>().is_ok_and(is_status);
         if !status && !RETRY_ON.contains(&word) {
-            let message = format!("{word:?} is no condition");
-            let hint = format!("statuses, and {}; separated by commas without spaces", RETRY_ON.join(", "));
+            let message = format!("unknown retry condition {word:?}");
+            let hint = format!("use HTTP status codes or {}, separated by commas without spaces", RETRY_ON.join(", "));
             errors.add(format!("{path}.retryOn"), message, hint);
         }
     }

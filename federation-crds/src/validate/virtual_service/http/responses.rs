@@ -26,20 +26,24 @@ pub(super) fn check_redirect(path: &str, redirect: &Option<HttpRedirect>, errors
         );
     }
     if !redirect.uri.is_empty() && !redirect.prefix_rewrite.is_empty() {
-        errors.add(format!("{path}.prefixRewrite"), "must be absent beside uri", "keep one of uri and prefixRewrite");
+        errors.add(
+            format!("{path}.prefixRewrite"),
+            "cannot be set together with uri",
+            "keep either uri or prefixRewrite",
+        );
     }
     if redirect.port.is_some() && redirect.derive_port.is_some() {
-        errors.add(format!("{path}.derivePort"), "must be absent beside port", "keep one of port and derivePort");
+        errors.add(format!("{path}.derivePort"), "cannot be set together with port", "keep either port or derivePort");
     }
     if !matches!(redirect.redirect_code, 0 | 301 | 302 | 303 | 307 | 308) {
-        let message = format!("{} is no status of a redirect", redirect.redirect_code);
+        let message = format!("{} is not a redirect status", redirect.redirect_code);
         errors.add(format!("{path}.redirectCode"), message, "use 301, 302, 303, 307 or 308");
     }
     if !matches!(redirect.scheme.as_str(), "" | "http" | "https") {
         errors.add(
             format!("{path}.scheme"),
             format!("{:?} must be http or https", redirect.scheme),
-            "write https, or leave it out to keep the request's",
+            "use https, or omit the field to keep the request's scheme",
         );
     }
     if let Some(port) = redirect.port.filter(|port| *port != 0) {
@@ -52,8 +56,8 @@ pub(super) fn check_direct(path: &str, response: &Option<HttpDirectResponse>, er
     if !(200..=599).contains(&response.status) {
         errors.add(
             format!("{path}.status"),
-            format!("{} must be a status, 200 to 599", response.status),
-            "write the status to answer with, such as 503",
+            format!("{} must be an HTTP status from 200 to 599", response.status),
+            "use the status to respond with, such as 503",
         );
     }
     let Some(body) = &response.body else { return };
@@ -61,16 +65,16 @@ pub(super) fn check_direct(path: &str, response: &Option<HttpDirectResponse>, er
     if both.clone().count() > 1 {
         errors.add(
             format!("{path}.body"),
-            "only one of string and bytes may be given",
+            "only one of string and bytes may be set",
             "keep string for text, or bytes for base64",
         );
     }
     if both.map(String::len).sum::<usize>() > BODY_MAX {
-        errors.add(format!("{path}.body"), "is longer than 1 MiB", "let a service answer that much");
+        errors.add(format!("{path}.body"), "is longer than 1 MiB", "serve a response of this size from a service");
     }
     let base64 = |byte: u8| byte.is_ascii_alphanumeric() || b"+/=".contains(&byte);
     if body.bytes.as_ref().is_some_and(|bytes| bytes.len() % 4 != 0 || !bytes.bytes().all(base64)) {
-        errors.add(format!("{path}.body.bytes"), "is no base64", "use string: for text");
+        errors.add(format!("{path}.body.bytes"), "is not valid base64", "use string: for text");
     }
 }
 
@@ -80,7 +84,7 @@ pub(super) fn check_cors(path: &str, policy: &Option<CorsPolicy>, errors: &mut F
         let path = format!("{path}.allowOrigins[{index}]");
         let texts = [&origin.exact, &origin.prefix, &origin.regex];
         if texts.into_iter().flatten().all(String::is_empty) {
-            errors.add(&path, "exact, prefix or regex is required", "add one of them; {regex: .*} is for all origins");
+            errors.add(&path, "exact, prefix or regex is required", "add one of them; {regex: .*} matches all origins");
         } else {
             check_text(&path, Some(origin), errors);
         }
@@ -89,7 +93,7 @@ pub(super) fn check_cors(path: &str, policy: &Option<CorsPolicy>, errors: &mut F
         if !METHODS.contains(&method.as_str()) {
             errors.add(
                 format!("{path}.allowMethods[{index}]"),
-                format!("{method:?} is no HTTP method"),
+                format!("unknown HTTP method {method:?}"),
                 suggest::hint(method, METHODS),
             );
         }
@@ -101,6 +105,6 @@ pub(super) fn check_cors(path: &str, policy: &Option<CorsPolicy>, errors: &mut F
     }
     let age = traffic::duration(format!("{path}.maxAge"), &policy.max_age, errors);
     if age.is_some_and(|age| age.subsec_nanos() > 0) {
-        errors.add(format!("{path}.maxAge"), "must be whole seconds", "round it to seconds, such as 24h");
+        errors.add(format!("{path}.maxAge"), "must be a whole number of seconds", "round it to seconds, such as 24h");
     }
 }

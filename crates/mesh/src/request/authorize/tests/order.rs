@@ -52,29 +52,32 @@ fn a_dry_run_changes_nothing() {
 #[test]
 fn reasons_name_the_rule_and_what_a_dry_run_would_have_done() {
     let cases: [(&str, &str, &[&str]); 9] = [
-        ("", "", &["no policy says otherwise"]),
+        ("", "", &["no policy changes the default"]),
         ("DENY any", "", &["AuthorizationPolicy default/p0 spec.rules[0]", "denied: policy"]),
         ("ALLOW to methods=PUT; any", "", &["AuthorizationPolicy default/p0 spec.rules[1]"]),
         ("ALLOW to methods=PUT", "", &["no rule of AuthorizationPolicy default/p0 matches", "denied: policy"]),
         (
             "DENY(dry) any",
             "",
-            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would deny", "no policy says otherwise"],
+            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would deny", "no policy changes the default"],
         ),
         (
             "ALLOW(dry) any",
             "",
-            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would allow", "no policy says otherwise"],
+            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would allow", "no policy changes the default"],
         ),
         (
             "ALLOW(dry) to methods=PUT",
             "",
-            &["dry run: AuthorizationPolicy default/p0 would deny: no rule of it matches", "no policy says otherwise"],
+            &[
+                "dry run: AuthorizationPolicy default/p0 would deny: none of its rules match",
+                "no policy changes the default",
+            ],
         ),
         (
             "CUSTOM:opa(dry) any",
             "",
-            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would ask", "no policy says otherwise"],
+            &["dry run: AuthorizationPolicy default/p0 spec.rules[0] would ask", "no policy changes the default"],
         ),
         (
             "AUDIT any\nALLOW any",

@@ -66,7 +66,7 @@ fn exports_of_clusters_that_are_not_imported_from_are_not_used() {
     let rules = ClusterTraffic { import_from, ..ClusterTraffic::default() };
     let decision = decide(&mesh().clusters("reviews", rules).view(), 7);
     assert_eq!(describe(&decision), "east | north");
-    let why = "the policy imports from other clusters only";
+    let why = "the policy does not import from this cluster";
     assert!(decision.reasons.contains(&Reason::RemoteUnusable { cluster: cluster("west"), why }));
 }
 
