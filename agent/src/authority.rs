@@ -20,7 +20,7 @@ pub(crate) type LiveAuthority = watch::Receiver<Arc<Authority>>;
 pub(crate) struct Authority {
     /// Issues certificates and signs facts.
     pub(crate) ca: Arc<ClusterCa>,
-    /// Of the bundle. Each phase has a new one.
+    /// Serial of the trust bundle. Each rotation phase has a new serial.
     pub(crate) serial: u64,
     pub(crate) rotation: Option<Rotation>,
 }
@@ -83,7 +83,7 @@ impl Authority {
     }
 }
 
-/// Does the work, and begins it anew whenever the authority changes.
+/// Runs the work, and restarts it whenever the authority changes.
 pub(crate) async fn with_current<F: Future<Output = ()>>(mut live: LiveAuthority, work: impl Fn(&Authority) -> F) {
     loop {
         let current = Arc::clone(&live.borrow_and_update());

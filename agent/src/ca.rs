@@ -29,27 +29,28 @@ enum IssueSvidError {
     #[error(transparent)]
     Token(#[from] TokenRefusal),
     /// Nobody could say whose token it is.
-    #[error("the token of the pod cannot be verified now")]
+    #[error("cannot verify the pod's token right now")]
     Review(#[source] ReviewError),
     /// The runtime ends.
     #[error("the agent is shutting down")]
     ShuttingDown,
     /// The CSR is not one, or does not prove its key.
-    #[error("no certificate can be issued")]
+    #[error("cannot issue a certificate")]
     Issue(#[source] identity::IssueError),
     /// The registration is there but cannot be used.
-    #[error("the registration cannot be used")]
+    #[error("cannot load the workload's registration")]
     Registration(#[source] BootstrapError),
     /// The workload may not act under the requested unmeshed identity.
     #[error(
-        "{0:?} is not issued to this workload; hint: gateways get identities that a ServiceExport names, and nobody else"
+        "cannot issue {0:?} to this workload; hint: only gateways can request another identity, and only one that a \
+         ServiceExport specifies"
     )]
     UnmeshedIdentity(String),
     /// An operator has cut it off.
-    #[error("{0} is revoked; hint: `hubctl trust unrevoke` undoes that")]
+    #[error("{0} is revoked; hint: to lift the revocation, run `hubctl trust unrevoke`")]
     Revoked(SpiffeId),
     /// The CSR is too large.
-    #[error("the CSR has more than {MAX_CSR} bytes")]
+    #[error("the CSR is larger than {MAX_CSR} bytes")]
     TooLarge,
 }
 
@@ -68,7 +69,7 @@ pub struct CaService {
     authority: LiveAuthority,
     identification: Identification,
     ttl: Duration,
-    /// For the identities that exports name for unmeshed pods.
+    /// The local cluster, used to look up the identities that exports specify for unmeshed pods.
     local: watch::Receiver<Arc<LocalCluster>>,
     trust: watch::Receiver<Arc<PeerTrust>>,
 }
@@ -213,7 +214,7 @@ impl CertificateAuthority for CaService {
                 Ok(Response::new(response))
             }
             Err(error) => {
-                tracing::warn!(workload, error = &error as &dyn std::error::Error, "no svid is issued");
+                tracing::warn!(workload, error = &error as &dyn std::error::Error, "failed to issue an SVID");
                 Err(status(&error))
             }
         }

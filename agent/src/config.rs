@@ -21,7 +21,7 @@ pub struct Config {
     pub data_dir: PathBuf,
     /// Where the cluster's objects come from.
     pub source: Source,
-    /// What to join the mesh with while the cluster is no member.
+    /// File with the join token, used until the cluster has joined the mesh.
     pub join: Option<PathBuf>,
     /// Where the agent listens.
     pub listen: ListenAddresses,
@@ -33,11 +33,11 @@ pub struct Config {
     pub acceptance: Acceptance,
     /// Labels that tell groups of exported endpoints apart.
     pub group_labels: BTreeSet<String>,
-    /// Of the sidecars that the webhook adds.
+    /// Resources of the sidecars that the webhook injects.
     pub sidecar_resources: injection::Resources,
-    /// Who sets up their capture.
+    /// How traffic capture is set up for injected pods.
     pub capture: injection::Capture,
-    /// `None`: the default revision, whose agents alone write.
+    /// The agent's revision; `None` is the default revision. Only agents of the default revision write.
     pub revision: Option<injection::Revision>,
 }
 
@@ -50,7 +50,7 @@ pub enum Source {
     Kubernetes,
 }
 
-/// Labels that form groups.
+/// Maximum number of keys in `group_labels`.
 const MAX_GROUP_LABELS: usize = 8;
 /// Lifetime of issued SVIDs by default, in seconds.
 const SVID_TTL: u64 = 3600;
@@ -61,13 +61,13 @@ const SVID_TTL_RANGE: (u64, u64) = (2, 30 * 24 * 3600);
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ListenAddresses {
-    /// `ip:port` from which proxies get their configuration: delta xDS with mutual TLS.
+    /// `ip:port` that serves configuration to proxies (delta xDS with mutual TLS).
     pub discovery: SocketAddr,
-    /// `ip:port` from which proxies get their certificates: gRPC with TLS.
+    /// `ip:port` that issues certificates to proxies (gRPC with TLS).
     pub ca: SocketAddr,
-    /// `ip:port` of health, metrics and debug pages: HTTP.
+    /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
     pub admin: SocketAddr,
-    /// `ip:port` of the webhook that adds sidecars to pods: HTTPS. Only with `source.kubernetes`.
+    /// `ip:port` of the sidecar injection webhook (HTTPS). Requires `source.kubernetes`.
     pub webhook: Option<SocketAddr>,
 }
 
@@ -75,22 +75,23 @@ pub struct ListenAddresses {
 #[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GatewayConfig {
-    /// Its name, as in its own file.
+    /// Name of the gateway, as set in the gateway's configuration file.
     pub name: String,
-    /// `ip:port` at which workloads of this cluster reach its `listen.hbone`.
+    /// `ip:port` at which workloads of this cluster reach the gateway's `listen.hbone`.
     pub hbone: SocketAddr,
-    /// `host:port` at which gateways of other clusters reach its `listen.quic`, over UDP and TCP.
+    /// `host:port` at which gateways of other clusters reach the gateway's `listen.quic`, over UDP and TCP.
     pub quic: String,
 }
 
-/// Who accepts a new cluster.
+/// How a new cluster is accepted.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum Acceptance {
-    /// Every member of the hub is accepted. Later bundles must still be signed by the earlier one.
+    /// Every member of the hub is accepted. Later bundles must still be signed by a root of the previous bundle.
     #[default]
     Auto,
-    /// A cluster is accepted once the file `<data_dir>/accepted/<cluster>` has the fingerprint of its root, `sha256:<hex>`.
+    /// A cluster is accepted once the file `<data_dir>/accepted/<cluster>` contains the fingerprint of its root,
+    /// `sha256:<hex>`.
     Manual,
 }
 
@@ -99,50 +100,52 @@ pub enum Acceptance {
 struct RawConfig {
     /// Name with which the cluster joined the mesh.
     cluster: String,
-    /// Id of the mesh, as given to `hubctl hub init`. Optional with `source.kubernetes`: the agent learns it when it joins.
+    /// Mesh ID, as passed to `hubctl hub init`. Optional with `source.kubernetes`, where the agent learns the ID when
+    /// it joins.
     mesh_id: Option<String>,
-    /// Directory of the cluster's CA, the registrations of its proxies, the membership (`hub.json`) and the last accepted state.
+    /// Directory that stores the cluster's CA, the proxy registrations, the membership (`hub.json`) and the last
+    /// accepted state.
     data_dir: PathBuf,
-    /// Where the objects of the cluster come from.
+    /// Where the agent reads the cluster's objects from.
     source: RawSource,
-    /// File with the values of the line that `hubctl token create` printed, as JSON. The agent joins the mesh with it while its
-    /// cluster is no member.
+    /// JSON file with the values from the command that `hubctl token create` printed. The agent uses the file to join
+    /// the mesh if the cluster is not a member yet.
     join: Option<PathBuf>,
     /// Addresses of the listeners.
     listen: ListenAddresses,
-    /// The east-west gateways of the cluster. Without one, the cluster neither reaches others nor is reached. With
-    /// `source.kubernetes` they are found by their pods.
+    /// The east-west gateways of the cluster. Without a gateway, the cluster cannot reach other clusters or be reached
+    /// by them. With `source.kubernetes`, omit this key: the agent discovers gateways from their pods.
     #[serde(default)]
     #[schemars(extend("default" = []))]
     gateways: Vec<GatewayConfig>,
-    /// Lifetime of the certificates of proxies, in seconds.
+    /// Lifetime of proxy certificates, in seconds.
     #[serde(default)]
     #[schemars(range(min = SVID_TTL_RANGE.0, max = SVID_TTL_RANGE.1), extend("default" = SVID_TTL))]
     svid_ttl_seconds: Option<u64>,
     /// How other clusters are accepted.
     #[serde(default)]
     acceptance: Acceptance,
-    /// Keys of pod labels that other clusters see and can select by, at most 8. Pods of an export with different values are
-    /// different groups.
+    /// Pod label keys that other clusters can see and select by, at most 8. Pods of an exported service that have
+    /// different values for these labels form separate endpoint groups.
     #[serde(default = "default_group_labels")]
     group_labels: Vec<String>,
-    /// Resources of the sidecars that the webhook adds, where the pod has no annotation for them. Without it those of
-    /// docs/install/injection.md.
+    /// Resource requests and limits of injected sidecars, unless the pod overrides them with annotations. The defaults
+    /// are listed in `docs/install/injection.md`.
     sidecar_resources: Option<RawResources>,
-    /// Whether the CNI plugin sets up the capture of pods that get a sidecar, instead of an init container with `NET_ADMIN`.
+    /// Whether the CNI plugin sets up traffic capture for injected pods, instead of an init container with `NET_ADMIN`.
     #[serde(default)]
     cni: bool,
-    /// Makes this an agent of a further revision: it adds and serves the sidecars of namespaces with that `istio.io/rev`, and
-    /// never writes. Only with `source.kubernetes`.
+    /// Name of a non-default revision. The agent injects and serves the sidecars of namespaces with that `istio.io/rev`
+    /// label, and is otherwise read-only. Requires `source.kubernetes`.
     revision: Option<String>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawResources {
-    /// Quantities by resource, such as `{cpu: 100m}`.
+    /// Resource requests, such as `{cpu: 100m}`.
     requests: BTreeMap<String, String>,
-    /// Quantities by resource, such as `{memory: 1Gi}`.
+    /// Resource limits, such as `{memory: 1Gi}`.
     limits: BTreeMap<String, String>,
 }
 
@@ -160,14 +163,18 @@ fn default_group_labels() -> Vec<String> {
     ["app", "version"].map(str::to_owned).into()
 }
 
-/// Label keys as Kubernetes has them, few: every combination of values is a group of its own.
+/// Validates the label keys. Their number is limited because every combination of values forms a separate group.
 fn group_labels(keys: Vec<String>) -> Result<BTreeSet<String>, InvalidField> {
-    let hint = "write at most 8 label keys, such as [app, version, tier]";
+    let hint = "specify at most 8 label keys, such as [app, version, tier]";
     let refuse = |why| InvalidField::new("group_labels", why, hint);
     let allowed = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
     match keys.iter().find(|key| key.is_empty() || key.len() > 317 || !key.chars().all(allowed)) {
-        Some(bad) => Err(refuse(format!("{bad:?} is not a label key"))),
-        None if keys.len() > MAX_GROUP_LABELS => Err(refuse(format!("{} are too many", keys.len()))),
+        Some(bad) => {
+            Err(refuse(format!("invalid label key {bad:?}: expected 1 to 317 letters, digits, '-', '_', '.' or '/'")))
+        }
+        None if keys.len() > MAX_GROUP_LABELS => {
+            Err(refuse(format!("too many label keys: found {}, expected at most 8", keys.len())))
+        }
         None => Ok(keys.into_iter().collect()),
     }
 }
@@ -175,9 +182,9 @@ fn group_labels(keys: Vec<String>) -> Result<BTreeSet<String>, InvalidField> {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawSource {
-    /// Directory of the manifests. Changes are noticed within a second.
+    /// Directory of manifests. The agent detects changes within a second.
     directory: Option<PathBuf>,
-    /// `{}`: the Kubernetes API of the cluster in which the agent runs.
+    /// Set to `{}` to read from the Kubernetes API of the cluster in which the agent runs.
     kubernetes: Option<RawKubernetes>,
 }
 
@@ -189,29 +196,35 @@ fn source(raw: RawSource) -> Result<Source, InvalidField> {
     match (raw.directory, raw.kubernetes) {
         (Some(directory), None) => Ok(Source::Directory(directory)),
         (None, Some(RawKubernetes {})) => Ok(Source::Kubernetes),
-        (None, None) => {
-            Err(InvalidField::new("source", "it names nothing", "write {directory: …} or {kubernetes: {}}"))
-        }
-        (Some(_), Some(_)) => Err(InvalidField::new("source", "it names two", "keep `directory` or `kubernetes`")),
+        (None, None) => Err(InvalidField::new("source", "no source is set", "set {directory: …} or {kubernetes: {}}")),
+        (Some(_), Some(_)) => Err(InvalidField::new(
+            "source",
+            "both `directory` and `kubernetes` are set",
+            "set only one of `directory` and `kubernetes`",
+        )),
     }
 }
 
-/// What only one of the sources can do without.
+/// Checks the fields that are required by, or supported with, only one kind of source.
 fn check_source(source: &Source, raw: &RawConfig) -> Result<(), InvalidField> {
     match source {
-        Source::Directory(_) if raw.mesh_id.is_none() => {
-            Err(InvalidField::new("mesh_id", "it is missing", "it is the one that `hubctl hub init` was given"))
-        }
+        Source::Directory(_) if raw.mesh_id.is_none() => Err(InvalidField::new(
+            "mesh_id",
+            "required with `source.directory`",
+            "use the mesh ID that you passed to `hubctl hub init`",
+        )),
         Source::Directory(_) if raw.listen.webhook.is_some() => {
-            Err(InvalidField::new("listen.webhook", "there are no pods to add sidecars to", "remove it"))
+            Err(InvalidField::new("listen.webhook", "only supported with `source.kubernetes`", "remove the field"))
         }
         Source::Directory(_) if raw.revision.is_some() || raw.cni => {
             let field = if raw.cni { "cni" } else { "revision" };
-            Err(InvalidField::new(field, "there are no pods to add sidecars to", "remove it"))
+            Err(InvalidField::new(field, "only supported with `source.kubernetes`", "remove the field"))
         }
-        Source::Kubernetes if !raw.gateways.is_empty() => {
-            Err(InvalidField::new("gateways", "they are found by their pods", "remove it"))
-        }
+        Source::Kubernetes if !raw.gateways.is_empty() => Err(InvalidField::new(
+            "gateways",
+            "not supported with `source.kubernetes`, where the agent discovers gateways from their pods",
+            "remove the field",
+        )),
         _ => Ok(()),
     }
 }
@@ -232,18 +245,22 @@ impl Config {
         let mut names = BTreeSet::new();
         for gateway in &raw.gateways {
             if gateway.name.is_empty() || !names.insert(&gateway.name) {
-                let why = format!("the name {:?} is empty or used twice", gateway.name);
-                return Err(InvalidField::new("gateways.name", why, "name each gateway once"));
+                let why = format!("gateway name {:?} is empty or duplicated", gateway.name);
+                return Err(InvalidField::new("gateways.name", why, "give each gateway a unique name"));
             }
             if !is_host_port(&gateway.quic) {
-                let why = format!("{:?} is not an address", gateway.quic);
-                return Err(InvalidField::new("gateways.quic", why, "write host:port"));
+                let why = format!("invalid address {:?}", gateway.quic);
+                return Err(InvalidField::new("gateways.quic", why, "use the form host:port"));
             }
         }
         let ttl = raw.svid_ttl_seconds.unwrap_or(SVID_TTL);
         if !(SVID_TTL_RANGE.0..=SVID_TTL_RANGE.1).contains(&ttl) {
             let why = format!("{ttl} is out of range");
-            return Err(InvalidField::new("svid_ttl_seconds", why, "2 seconds to 30 days"));
+            return Err(InvalidField::new(
+                "svid_ttl_seconds",
+                why,
+                "use a value between 2 (seconds) and 2592000 (30 days)",
+            ));
         }
         let raw_source = std::mem::replace(&mut raw.source, RawSource { directory: None, kubernetes: None });
         let source = source(raw_source)?;
@@ -251,8 +268,11 @@ impl Config {
         let mesh_id = raw.mesh_id.as_deref().map(str::parse).transpose();
         let revision = raw.revision.map(injection::Revision::try_from).transpose();
         Ok(Self {
-            cluster: raw.cluster.parse().map_err(name("cluster", "it is the name that the cluster joined with"))?,
-            mesh_id: mesh_id.map_err(name("mesh_id", "it is the one that `isthmus-hub init` was given"))?,
+            cluster: raw
+                .cluster
+                .parse()
+                .map_err(name("cluster", "use the name with which the cluster joined the mesh"))?,
+            mesh_id: mesh_id.map_err(name("mesh_id", "use the mesh ID that you passed to `hubctl hub init`"))?,
             data_dir: raw.data_dir,
             source,
             join: raw.join,

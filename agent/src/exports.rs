@@ -171,7 +171,10 @@ fn merge(groups: Vec<Group>) -> Vec<Group> {
         groups = sum_equal_groups(groups);
     }
     if groups.len() > MAX_GROUPS {
-        tracing::error!(groups = groups.len(), "a service has more than {MAX_GROUPS} accounts; some are not exported");
+        tracing::error!(
+            groups = groups.len(),
+            "a service has more than {MAX_GROUPS} service accounts; some are not exported"
+        );
         groups.sort_by_key(|group| std::cmp::Reverse(group.healthy));
         groups.truncate(MAX_GROUPS);
         groups = sum_equal_groups(groups);

@@ -26,7 +26,7 @@ pub(crate) use importer::Importer;
 pub(crate) use mirror::HubMirror;
 use mirror::index;
 
-/// A refusal and the hub's revision of what was refused.
+/// A refusal and the hub's revision of what was rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RefusedFact {
     pub(crate) refusal: FactRefusal,
@@ -40,7 +40,7 @@ pub(crate) struct RemoteFacts {
     pub(crate) hub_facts: HubFacts,
     pub(crate) history: History,
     pub(crate) unused_addresses: UnusedAddresses,
-    /// Facts in the hub that were refused.
+    /// Facts in the hub that were rejected.
     pub(crate) refused: Vec<RefusedFact>,
     /// Revision of the hub that this reflects.
     pub(crate) hub_revision: u64,

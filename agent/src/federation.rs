@@ -44,7 +44,7 @@ impl Federation {
         Ok(Self { credentials: credentials.clone(), endpoint, trust_domains })
     }
 
-    /// `/debug/federation`.
+    /// Returns the content of `/debug/federation`.
     pub(crate) fn describe(&self) -> Value {
         let (endpoint, trust_domains) = (self.endpoint.borrow(), self.trust_domains.borrow());
         json!({"bundle": own_bundle(&self.credentials), "endpoint": *endpoint, "trust_domains": *trust_domains})

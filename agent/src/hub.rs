@@ -61,7 +61,7 @@ impl HubConnector {
             match self.load_member() {
                 Ok(joined) => return joined,
                 Err(error) if error != last_error => {
-                    tracing::info!(reason = error, "the hub is not used yet");
+                    tracing::info!(reason = error, "not connecting to the hub yet");
                     last_error = error;
                 }
                 Err(_) => {}
@@ -137,7 +137,7 @@ async fn keep_lease(client: HubClient, answers: &watch::Sender<bool>, metrics: M
                 tokio::time::sleep(ttl / 3).await;
             }
             Err(error) => {
-                tracing::warn!(error = &error as &dyn std::error::Error, "the lease was not renewed");
+                tracing::warn!(error = &error as &dyn std::error::Error, "failed to renew the lease");
                 reset_backoff_if_unreachable(&error, &mut backoff);
                 wait_for_retry(&mut backoff).await;
             }

@@ -22,9 +22,9 @@ pub(crate) use accept::{check_export, signed_parts};
 /// An accepted fact.
 #[derive(Debug, Clone, PartialEq)]
 pub struct AcceptedFact<T> {
-    /// As it was signed.
+    /// The signed message, as received.
     pub signed: Signed,
-    /// Its content.
+    /// The decoded content of the message.
     pub value: T,
     /// Whether the hub contains it now; a withdrawn fact is kept for its serial.
     pub present: bool,
@@ -46,7 +46,7 @@ pub struct AcceptedMember {
 /// All accepted facts.
 #[derive(Debug, Clone, Default)]
 pub struct AcceptedFacts {
-    /// By cluster.
+    /// Accepted members, by cluster name.
     pub members: BTreeMap<ClusterName, Arc<AcceptedMember>>,
     /// Fingerprints of the roots that each cluster took out of its bundle. An operator's acceptance of these is outdated.
     pub retired: BTreeMap<ClusterName, BTreeSet<String>>,
@@ -65,7 +65,7 @@ impl PartialEq for AcceptedFacts {
 /// The settings that acceptance depends on.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct AcceptancePolicy {
-    /// This cluster; its own facts are no imports.
+    /// This cluster; its own facts are not imports.
     pub own: ClusterName,
     /// Trust domains that no other cluster may claim: this cluster's and the hub's.
     pub reserved: BTreeSet<TrustDomain>,
@@ -97,54 +97,57 @@ impl FactKind {
     }
 }
 
-/// A refused fact; the one that was accepted before stays.
+/// A rejected fact; the one that was accepted before stays.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("the {} {name:?} of cluster {cluster:?} is refused: {reason}", kind.as_str())]
+#[error("the {} {name:?} of cluster {cluster:?} was rejected: {reason}", kind.as_str())]
 pub struct FactRefusal {
-    /// What it is about.
+    /// The kind of the fact.
     pub kind: FactKind,
     /// The cluster that it claims to come from.
     pub cluster: String,
     /// The service; empty for bundles and gateways.
     pub name: String,
-    /// Why.
+    /// The reason for the rejection.
     pub reason: Reason,
 }
 
-/// Why a fact is refused.
+/// Why a fact is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Reason {
     /// It does not decode, or its content breaks a rule.
     #[error("it is malformed: {0}")]
     Malformed(String),
     /// It is stored under another key than its own.
-    #[error("it was filed under another name than it carries")]
+    #[error("the name in its content does not match its key at the hub")]
     KeyMismatch,
     /// It claims the trust domain of this cluster, the hub or another member.
-    #[error("the trust domain {0} is not its own")]
+    #[error("the trust domain {0} does not belong to the cluster")]
     TrustDomain(String),
     /// The bundle names another trust domain than before.
-    #[error("it moves the cluster to another trust domain")]
+    #[error("it changes the cluster's trust domain")]
     TrustDomainChanged,
     /// No bundle of the cluster is accepted (yet).
-    #[error("no bundle of the cluster is accepted")]
+    #[error("no trust bundle has been accepted for the cluster")]
     UnknownCluster,
     /// Nobody accepted this root, and acceptance is manual or the cluster is known with another CA.
-    #[error("its root {0} was not accepted; hint: compare it with the cluster's own, then `hubctl trust accept`")]
+    #[error(
+        "its root {0} was not accepted; hint: compare the fingerprint with that cluster's root, then run `hubctl \
+         trust accept`"
+    )]
     NotAccepted(String),
     /// The signature is not by a root of the accepted bundle.
-    #[error("its signature does not hold: {0}")]
+    #[error("its signature is not valid: {0}")]
     Signature(identity::SignatureError),
     /// It is older than the one accepted before.
     #[error("its serial {serial} is older than {seen}")]
     Replayed {
-        /// Its serial.
+        /// The serial of the fact.
         serial: u64,
         /// The highest serial seen.
         seen: u64,
     },
     /// Another fact with the same serial was accepted before.
-    #[error("it says something else than before under the same serial {0}")]
+    #[error("its content differs from an earlier signed fact with the same serial {0}")]
     Equivocated(u64),
 }
 
@@ -166,7 +169,7 @@ impl Reason {
 }
 
 impl AcceptedMember {
-    /// The exports that are in force and offered to a cluster. The exporter decides to whom an export is offered, not
+    /// The exports that are in effect and offered to a cluster. The exporter decides to whom an export is offered, not
     /// the hub.
     pub fn offered_to(&self, own: &ClusterName) -> impl Iterator<Item = (&ServiceName, &Export)> {
         let offered = move |export: &Export| {

@@ -24,7 +24,7 @@ impl Leadership {
         Self { leads, stored, read: FileVersions::new() }
     }
 
-    /// For the only agent of a cluster.
+    /// Leadership for a cluster's only agent, which always leads.
     pub(crate) fn sole() -> Self {
         Self::new(watch::channel(true).1, watch::channel(FileVersions::new()).1)
     }

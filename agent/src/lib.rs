@@ -1,13 +1,13 @@
 //! The agent: the control plane of one cluster. It reads the cluster's manifests, is its certificate authority,
 //! publishes its exports to the hub, verifies what other clusters sign, and serves the result to the cluster's proxies.
 //!
-//! What it is not: part of any data path. Proxies go on without it; it goes on without the hub.
+//! What it is not: part of any data path. Proxies go on without it; it continues without the hub.
 //!
 //! Invariants:
 //! * The configuration of a proxy is [`compile`]d from complete inputs by a pure function.
 //! * The hub is trusted with nothing that a cluster signs: every imported fact is verified against the bundle that this
-//!   agent accepted, and a serial that went back is refused, also after a restart ([`imports`]).
-//! * A file that does not parse changes nothing; its previous content stays in force.
+//!   agent accepted, and a serial that went back is rejected, also after a restart ([`imports`]).
+//! * A file that does not parse changes nothing; its previous content stays in effect.
 //! * Serials are persisted before they are used.
 //! * The CA's key never leaves its directory, and every SVID is issued to whoever presented the workload's secret.
 //!

@@ -110,7 +110,7 @@ impl PortAllocator {
     /// something changed.
     pub(crate) fn allocate(&mut self, wanted: &BTreeSet<ServicePortKey>, now: u64) -> BTreeMap<ServicePortKey, u16> {
         if let Err(error) = self.reserve(wanted, now) {
-            tracing::warn!(error = &error as &dyn std::error::Error, "ports for unmeshed clients were not saved");
+            tracing::warn!(error = &error as &dyn std::error::Error, "failed to save the ports for unmeshed clients");
         }
         let mut used = self.ports.in_use();
         used.retain(|key, _| wanted.contains(key));
@@ -129,7 +129,8 @@ impl PortAllocator {
         let mut next = self.ports.clone();
         for without in next.assign(wanted, now).chunk_by(|one, other| one.0.namespace() == other.0.namespace()) {
             let [(service, port), others @ ..] = without else { continue };
-            let message = "no port for unmeshed clients is left to this namespace; hint: allow them for fewer services";
+            let message = "this namespace has no ports left for unmeshed clients; hint: allow unmeshed clients for fewer \
+                 services";
             tracing::error!(%service, port, more = others.len(), "{message}");
         }
         if next != self.ports {

@@ -7,11 +7,11 @@ use anyhow::{Context, Result};
 use clap::Parser;
 use telemetry::Shutdown;
 
-/// The control plane of one cluster.
+/// Run the agent, the control plane of one cluster.
 #[derive(Debug, Parser)]
-#[command(version)]
+#[command(name = "isthmus-agent", version)]
 struct Arguments {
-    /// The configuration file (YAML).
+    /// Path to the configuration file (YAML).
     #[arg(long)]
     config: PathBuf,
 }
@@ -30,9 +30,9 @@ fn serve(arguments: &Arguments) -> Result<()> {
         .worker_threads(2)
         .enable_all()
         .build()
-        .context("the runtime cannot be started")?;
+        .context("cannot start the async runtime")?;
     let outcome = runtime.block_on(async {
-        let shutdown = Shutdown::on_signals().context("signals cannot be watched")?;
+        let shutdown = Shutdown::on_signals().context("cannot install signal handlers")?;
         Box::pin(agent::run(config, shutdown)).await.map_err(anyhow::Error::from)
     });
     // A blocking file write must not delay the exit.

@@ -10,7 +10,7 @@ use prometheus_client::metrics::gauge::Gauge;
 
 use crate::imports::FactRefusal;
 
-/// Labels of refused facts.
+/// Labels of rejected facts.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RefusalLabels {
     /// `bundle`: its root certificates; `gateways`; `export`: a service.
@@ -43,24 +43,26 @@ pub(crate) struct Metrics {
 impl Metrics {
     pub(crate) fn register(registry: &telemetry::Registry) -> Self {
         Self {
-            refused: registry.make("isthmus_agent_refused_facts", "Signed facts of other clusters that were refused"),
+            refused: registry
+                .make("isthmus_agent_refused_facts", "Signed facts from other clusters that were rejected"),
             revision: registry.make("isthmus_agent_revision", "Revision of the snapshot served to proxies"),
-            hub_revision: registry.make("isthmus_agent_hub_revision", "Revision of the hub last seen"),
+            hub_revision: registry.make("isthmus_agent_hub_revision", "Latest hub revision that the agent has seen"),
             hub_connected: registry.make("isthmus_agent_hub_connected", "1 while the agent is connected to the hub"),
             certificate_expiry: registry.make(
                 "isthmus_agent_certificate_expiry_timestamp_seconds",
-                "When the agent's own certificate ends, in Unix seconds; 0 until the cluster has joined",
+                "Expiry time of the agent's own certificate, in Unix seconds; 0 until the cluster has joined",
             ),
             hub_failures: registry.make("isthmus_agent_hub_failures", "Failed calls to the hub"),
-            lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the lease at the hub"),
+            lease_renewals: registry.make("isthmus_agent_lease_renewals", "Renewals of the cluster's lease at the hub"),
             published: registry.make("isthmus_agent_published_facts", "Signed facts written to the hub"),
             refused_exports: registry
-                .make("isthmus_agent_refused_exports", "Exports of this cluster whose newest content is refused"),
+                .make("isthmus_agent_refused_exports", "Exports of this cluster whose latest version was rejected"),
             lost_objects: registry
-                .make("isthmus_agent_lost_objects", "Objects that were in force and cannot be read any more"),
+                .make("isthmus_agent_lost_objects", "Objects that were in effect and have become unreadable"),
             source_age: registry.make(
                 "isthmus_agent_source_age_seconds",
-                "Seconds since the agent lost sight of a part of the Kubernetes API; 0 while it sees everything",
+                "Seconds for which the agent has been unable to watch part of the Kubernetes API; 0 while all \
+                 watches work",
             ),
             source_failures: registry.make("isthmus_agent_source_failures", "Failed watches of the Kubernetes API"),
         }

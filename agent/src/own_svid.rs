@@ -60,7 +60,7 @@ pub(crate) async fn renew(
         }
         let issued = issue(&authority.borrow().ca);
         if let (Err(error), false) = (&issued, has_failed) {
-            tracing::error!(error = error as &dyn std::error::Error, "a certificate of the agent is not renewed");
+            tracing::error!(error = error as &dyn std::error::Error, "failed to renew a certificate of the agent");
         }
         has_failed = issued.map(|next| svid.send_replace(Some(Arc::new(next)))).is_err();
     }

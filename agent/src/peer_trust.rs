@@ -10,14 +10,14 @@ use crate::imports::{AcceptedFacts, AcceptedMember};
 /// The cluster's own decisions; the hub has no part in them.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct PeerTrust {
-    /// Who is revoked here.
+    /// The peers that this cluster has revoked.
     pub revoked: RevocationList,
     /// The foreign trust domains, also those without roots: no new member may claim any of them.
     pub federated: BTreeMap<TrustDomain, FederatedBundle>,
 }
 
 impl PeerTrust {
-    /// Whom proxies refuse: who is revoked here, and what other members revoked of their own.
+    /// The peers that proxies reject: who is revoked here, and what other members revoked of their own.
     pub(crate) fn revocations(&self, accepted: &AcceptedFacts) -> Revocations {
         let mut all = Revocations { ids: self.revoked.ids().cloned().collect(), ..Revocations::default() };
         for (name, member) in &accepted.members {

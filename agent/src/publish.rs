@@ -163,7 +163,7 @@ impl Publisher {
             Some((_, mut compiler)) => (compiler.update(sources, allocate), compiler),
             None => (Recompiled::Everything, Compiler::new(sources, allocate)),
         };
-        tracing::debug!(?recompiled, "the configuration is compiled");
+        tracing::debug!(?recompiled, "compiled the configuration");
         if recompiled == Recompiled::Everything {
             self.report(compiler.findings().to_vec());
             self.report_lost(&content.inventory.lost);
@@ -196,7 +196,8 @@ impl Publisher {
         for LostObject { error, .. } in lost.iter().filter(|lost| !known.inventory.lost.contains(lost)) {
             tracing::error!(
                 error,
-                "an object that was in force cannot be read; proxies keep what they have until it is mended or deleted"
+                "an object that was in effect cannot be read; proxies keep their current configuration until it is \
+                 fixed or deleted"
             );
         }
         self.metrics.lost_objects(lost.len());

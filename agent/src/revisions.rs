@@ -35,7 +35,10 @@ impl RevisionAllocator {
                     match state::write(path, &(*last + RESERVED_REVISIONS)) {
                         Ok(()) => *reserved = *last + RESERVED_REVISIONS,
                         Err(error) => {
-                            tracing::warn!(error = &error as &dyn std::error::Error, "revisions were not saved")
+                            tracing::warn!(
+                                error = &error as &dyn std::error::Error,
+                                "failed to save the revision counter"
+                            )
                         }
                     }
                 }

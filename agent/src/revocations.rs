@@ -28,7 +28,7 @@ pub enum RevocationsError {
     #[error("the revocations cannot be read")]
     Directory(#[from] FileError),
     /// An entry cannot be read.
-    #[error("{} is no revocation that can be read\nhint: remove it, and run `hubctl trust revoke` again", .0.display())]
+    #[error("{} is not a valid revocation\nhint: remove it, and run `hubctl trust revoke` again", .0.display())]
     Damaged(PathBuf),
 }
 
@@ -57,14 +57,14 @@ async fn follow(data_dir: PathBuf, trust: watch::Sender<Arc<PeerTrust>>) {
         match read {
             Ok(list) => _ = trust.send_if_modified(|trust| update(trust, list)),
             Err(error) if is_news => {
-                tracing::error!(error = &error as &dyn std::error::Error, "the revocations stay as they were");
+                tracing::error!(error = &error as &dyn std::error::Error, "keeping the previous revocations");
             }
             Err(_) => {}
         }
     }
 }
 
-/// An entry that can no longer be read stays in force. True if something changed.
+/// An entry that can no longer be read stays in effect. True if something changed.
 fn update(trust: &mut Arc<PeerTrust>, mut list: RevocationList) -> bool {
     let kept = trust.revoked.entries.iter().filter(|(name, _)| list.damaged.contains(*name));
     list.entries.extend(kept.map(|(name, entry)| (name.clone(), entry.clone())));
@@ -77,7 +77,7 @@ fn update(trust: &mut Arc<PeerTrust>, mut list: RevocationList) -> bool {
     true
 }
 
-/// The same credentials, which refuse revoked workloads: they get no configuration and no Secrets any more.
+/// The same credentials, which reject revoked workloads: they get no configuration and no Secrets any more.
 pub(crate) fn enforcing(credentials: &Credentials, mut trust: watch::Receiver<Arc<PeerTrust>>) -> Credentials {
     let combine = |bundles: &TrustBundles, trust: &PeerTrust| {
         let (mut bundles, ids) = (bundles.clone(), trust.revoked.ids().cloned().collect());

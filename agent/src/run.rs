@@ -53,7 +53,7 @@ const RELEASE_TIMEOUT: Duration = Duration::from_secs(4);
 /// The open listeners.
 #[derive(Debug)]
 pub struct Listeners {
-    /// Delta discovery.
+    /// The listener for delta xDS.
     pub discovery: TcpListener,
     /// The certificate authority.
     pub ca: TcpListener,
@@ -348,7 +348,7 @@ async fn listen(config: &Config) -> Result<Listeners, RunError> {
     };
     let discovery = open("discovery", config.listen.discovery).await?;
     if let Err(error) = keep_alive::set_tcp_keep_alive(&discovery) {
-        tracing::warn!(%error, "the listener for discovery has no TCP keep-alive");
+        tracing::warn!(%error, "cannot enable TCP keep-alive on the discovery listener");
     }
     Ok(Listeners {
         discovery,

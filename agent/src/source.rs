@@ -29,7 +29,7 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// What a source holds, read and compiled together, so that both are published at once.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Content {
-    /// Every object in force, and the pods.
+    /// Every object in effect, and the pods.
     pub inventory: Arc<Inventory>,
     /// Services, endpoints, workloads and exports among them.
     pub local: Arc<LocalCluster>,
@@ -65,7 +65,7 @@ impl Content {
         Self { digests: files.digests(), ..Self::new(inventory, trust_domain) }
     }
 
-    /// Reads the files again; `None` if what is in force there is what this was read from.
+    /// Reads the files again; `None` if what is in effect there is what this was read from.
     pub(crate) fn updated(&self, files: &Files, trust_domain: &TrustDomain) -> Option<Self> {
         let digests =
             Some(files.digests()).filter(|digests| *digests != self.digests || files.lost() != self.inventory.lost)?;
@@ -74,7 +74,7 @@ impl Content {
     }
 }
 
-/// Where compiled content goes.
+/// The channels on which compiled content is published.
 pub(crate) struct ContentSenders {
     pub(crate) content: watch::Sender<Arc<Content>>,
     /// The same cluster as in `content`, for those that need nothing else.
@@ -111,7 +111,7 @@ impl ContentSenders {
         let local = Arc::clone(&next.local);
         self.content.send_replace(Arc::new(next));
         for problem in local.problems.iter().filter(|problem| !self.local.borrow().problems.contains(problem)) {
-            tracing::warn!(problem, "a manifest is left out");
+            tracing::warn!(problem, "skipped a manifest");
         }
         self.local.send_if_modified(|current| {
             let changed = !Arc::ptr_eq(current, &local);
@@ -152,11 +152,15 @@ pub fn scan(directory: &Path) -> Result<BTreeMap<String, Vec<u8>>, String> {
     Ok(files)
 }
 
-/// The files as they were last in force. Blocking.
+/// The files as they were last in effect. Blocking.
 pub(crate) fn restore(state_path: &Path) -> Result<Files, StateError> {
     match state::read(state_path) {
         Err(StateError::Damaged { path, why }) => {
-            tracing::error!(path = %path.display(), why, "the last good manifests are damaged; only the directory counts");
+            tracing::error!(
+                path = %path.display(),
+                why,
+                "the saved copy of the last good manifests is damaged; using only the manifest directory"
+            );
             Ok(Files::with_damaged_record())
         }
         texts => Ok(Files::restore(texts?.unwrap_or_default())),
@@ -202,7 +206,7 @@ pub(crate) fn poll(directory: &Path, state_path: &Path, current: &Files) -> Opti
         && (current.is_record_damaged || files.texts() != current.texts())
         && let Err(error) = state::write(state_path, &files.texts())
     {
-        tracing::warn!(error = &error as &dyn std::error::Error, "the last good manifests were not saved");
+        tracing::warn!(error = &error as &dyn std::error::Error, "failed to save the last good manifests");
     }
     Some(files)
 }

@@ -13,7 +13,7 @@ use serde::de::DeserializeOwned;
 /// Why a state file cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum StateError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error("{} cannot be read", path.display())]
     Read {
         /// The file.
@@ -23,7 +23,8 @@ pub enum StateError {
     },
     /// It is damaged. Serials seen before would be forgotten without it, so it is never ignored.
     #[error(
-        "{} is damaged\nhint: restore it from a backup; if you remove it, announcements older than those seen before are believed again",
+        "{} is damaged\nhint: restore it from a backup; if you remove it, the agent can accept announcements that \
+         are older than those it has already seen",
         path.display()
     )]
     Damaged {
@@ -33,14 +34,14 @@ pub enum StateError {
         why: String,
     },
     /// A newer release wrote it in a form that this one does not know. It stays as it is.
-    #[error("{} is of a newer release", path.display())]
+    #[error("{} was written by a newer release", path.display())]
     Newer {
         /// The file.
         path: PathBuf,
-        /// Its version.
+        /// The version mismatch.
         source: FormatError,
     },
-    /// It cannot be written.
+    /// The file cannot be written.
     #[error("{} cannot be written", path.display())]
     Write {
         /// The file.
@@ -49,11 +50,11 @@ pub enum StateError {
         source: identity::files::FileError,
     },
     /// Its replica cannot be written, so neither is the file.
-    #[error("{} is not stored in the cluster", path.display())]
+    #[error("cannot store {} in the cluster", path.display())]
     Replica {
         /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The reason why the file was not stored.
         source: ReplicaError,
     },
 }
@@ -63,17 +64,17 @@ pub enum StateError {
 pub enum ReplicaError {
     /// Another agent of the cluster wrote it meanwhile. The file has that content now and must be read before it is written
     /// again, or what the other agent did would be undone.
-    #[error("another agent of this cluster has written it; its content counts")]
+    #[error("another agent of this cluster has written the file; using that agent's version")]
     Superseded,
     /// More than the replica holds.
-    #[error("it has {size} bytes, more than {max}\nhint: export fewer services")]
+    #[error("the file has {size} bytes, more than the limit of {max}\nhint: export fewer services")]
     TooLarge {
         /// Bytes of the content.
         size: usize,
         /// Bytes that fit.
         max: usize,
     },
-    /// The replica cannot be reached, or refuses.
+    /// The replica cannot be reached, or rejects.
     #[error(transparent)]
     Failed(Box<dyn std::error::Error + Send + Sync>),
 }
@@ -91,7 +92,7 @@ pub(crate) trait Replica: Send + Sync {
 /// so needs to know.
 static REPLICAS: RwLock<Vec<(PathBuf, Arc<dyn Replica>)>> = RwLock::new(Vec::new());
 
-/// As long as this lives, the directory has a replica.
+/// Guard that keeps a directory's replica registered until it is dropped.
 #[must_use = "the directory has a replica only as long as the guard lives"]
 pub(crate) struct Replicated(PathBuf);
 

@@ -15,7 +15,7 @@ pub(crate) async fn run(node: Node) {
         if node.replica().read(State::needs_sweep)
             && let Err(status) = propose(&node, sweep).await
         {
-            tracing::warn!(reason = status.message(), "unused addresses were not swept");
+            tracing::warn!(reason = status.message(), "failed to release unused addresses");
         }
     }
 }

@@ -39,7 +39,8 @@ pub(crate) fn negotiate(min: u32, max: u32) -> Result<u32, Status> {
         return Ok(highest);
     }
     Err(Status::failed_precondition(format!(
-        "the caller speaks protocol versions {min} to {max}, this hub {} to {}; hint: upgrade the older one",
+        "the caller supports protocol versions {min} to {max}, but this hub supports {} to {}; hint: upgrade the \
+         older one",
         api::PROTOCOL_MIN,
         api::PROTOCOL_MAX
     )))
@@ -57,7 +58,7 @@ impl HubService {
     fn require_agent<T>(&self, request: &Request<T>) -> Result<ClusterName, Status> {
         match self.node.caller(request)?.role {
             Role::Agent(cluster) => Ok(cluster),
-            Role::Operator | Role::Hub => Err(Status::permission_denied("only agents of clusters may do this")),
+            Role::Operator | Role::Hub => Err(Status::permission_denied("only cluster agents may do this")),
         }
     }
 
@@ -65,7 +66,7 @@ impl HubService {
         match self.node.caller(request)?.role {
             Role::Operator => Ok(Viewer::Operator),
             Role::Agent(cluster) => Ok(Viewer::Cluster(cluster)),
-            Role::Hub => Err(Status::permission_denied("nodes of the hub do not read through the API")),
+            Role::Hub => Err(Status::permission_denied("hub nodes are not allowed to read through this API")),
         }
     }
 }
@@ -78,7 +79,7 @@ impl Hub for HubService {
     async fn transact(&self, request: Request<pb::TransactRequest>) -> Result<Response<pb::TransactResponse>, Status> {
         let caller = self.node.caller(&request)?;
         if caller.role == Role::Hub {
-            return Err(Status::permission_denied("nodes of the hub do not write through the API"));
+            return Err(Status::permission_denied("hub nodes are not allowed to write through this API"));
         }
         let request = request.into_inner();
         let compares = request.compare.into_iter().map(wire::compare).collect::<Result<_, _>>()?;

@@ -36,7 +36,7 @@ impl HubBackup for BackupService {
             false => self.node.barrier().await.map(|()| Source::Linearizable)?,
         };
         let backup = Backup { metadata: self.metadata(source), state: self.node.replica().read(State::clone) };
-        tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "a backup is taken");
+        tracing::info!(target: "audit", actor = %caller.id, revision = backup.state.revision(), "taking a backup");
         let file = tokio::task::spawn_blocking(move || backup.encode(identity::sha256)).await;
         let file = file.map_err(|_| Status::internal("the backup could not be encoded"))?;
         Ok(Response::new(Box::pin(tokio_stream::iter(chunks(file).map(Ok)))))

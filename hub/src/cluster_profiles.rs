@@ -14,15 +14,15 @@ use tokio::time::{Instant, sleep, timeout};
 
 use crate::node::Node;
 
-/// Names the namespace of the profiles. It is no key of the configuration, which an older release would refuse.
+/// Names the namespace of the profiles. Not a configuration key, because an older release would reject it.
 const NAMESPACE_VARIABLE: &str = "ISTHMUS_CLUSTER_PROFILES";
 const MANAGER_LABEL: &str = "x-k8s.io/cluster-manager";
 const MANAGER: &str = "isthmus";
-/// Between two looks at the members.
+/// Interval between checks of the member clusters.
 const INTERVAL: Duration = Duration::from_secs(2);
 /// Without a change the API server is asked again after this time: the kind may have come, or a profile was deleted.
 const RESYNC: Duration = Duration::from_secs(30);
-/// For one round of requests; the next one goes on where it ended.
+/// Timeout for one round of requests. The next round continues where this round stopped.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 type Profiles = BTreeMap<String, Value>;
@@ -34,7 +34,9 @@ pub(crate) async fn run(node: Node) {
     let Ok(namespace) = std::env::var(NAMESPACE_VARIABLE) else { return };
     let client = match apiserver::infer().await {
         Ok(client) => client,
-        Err(error) => return tracing::warn!(%error, "no ClusterProfiles are written: the API server is not known"),
+        Err(error) => {
+            return tracing::warn!(%error, "not writing ClusterProfiles: cannot locate the Kubernetes API server");
+        }
     };
     let kind = GroupVersionKind::gvk("multicluster.x-k8s.io", "v1alpha1", "ClusterProfile");
     let api = Api::namespaced_with(client, &namespace, &ApiResource::from_gvk(&kind));
@@ -102,8 +104,8 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
     };
     // Only an agent whose API server answers renews the lease, but a silent one may as well be cut off from the hub.
     let (status, reason, message) = match lease.is_some_and(|lease| lease.live) {
-        true => ("True", "LeaseRenewed", "its agent renews its lease at the hub"),
-        false => ("Unknown", "LeaseExpired", "the hub does not hear from its agent"),
+        true => ("True", "LeaseRenewed", "the cluster's agent is renewing its lease at the hub"),
+        false => ("Unknown", "LeaseExpired", "the hub receives no lease renewals from the cluster's agent"),
     };
     let changed = lease.map_or(record.joined_at_ms, |lease| lease.changed_at_ms);
     json!({
@@ -113,7 +115,7 @@ fn profile(name: &ClusterName, mesh: &MeshId, record: &ClusterRecord, lease: Opt
         "spec": {"displayName": name, "clusterManager": {"name": MANAGER}},
         "status": {
             "conditions": [
-                condition("Joined", "True", "Joined", "it is a member of the mesh", record.joined_at_ms),
+                condition("Joined", "True", "Joined", "the cluster is a member of the mesh", record.joined_at_ms),
                 condition("ControlPlaneHealthy", status, reason, message, changed),
             ],
             "properties": [

@@ -55,7 +55,7 @@ pub struct Member {
     pub api: String,
     /// `host:port` of its join listener, reached from where the other nodes are.
     pub join: String,
-    /// Where agents, operators and joining clusters reach it, if not there.
+    /// Where agents, operators and joining clusters reach the node, if not at `api` and `join`.
     pub advertised: Option<Advertised>,
 }
 
@@ -68,63 +68,67 @@ impl From<&Member> for HubNode {
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct Raw {
-    /// Id of this node.
+    /// ID of this node.
     #[schemars(range(min = 1))]
     node_id: u64,
-    /// Id of the mesh, as given to `hubctl hub init`.
+    /// Mesh ID, as passed to `hubctl hub init`.
     mesh_id: String,
-    /// Directory that `hubctl hub init` made for this node. The node stores its log, state and snapshots there.
+    /// Directory that `hubctl hub init` created for this node. The node stores its log, state and snapshots there.
     data_dir: PathBuf,
     /// Addresses of the listeners.
     listen: RawListen,
-    /// The nodes that a new hub begins with, the same list on each of them. A node that is added later asks them whether its id is new. After that, each node reads only its own `advertised`.
+    /// Initial nodes of a new hub. Use the same list on every node. A node that is added later asks these nodes to
+    /// confirm that its ID is new. After that, each node reads only its own `advertised` addresses from the list.
     members: Vec<RawMember>,
-    /// Milliseconds after which a lease expires that its agent does not renew. The cluster's exports are stale from then on.
+    /// Time after which a cluster's lease expires unless its agent renews it, in milliseconds. The exports of a cluster
+    /// with an expired lease are stale.
     #[schemars(range(min = LEASE_TTL_MIN_MS), extend("default" = LEASE_TTL_DEFAULT_MS))]
     lease_ttl_ms: Option<u64>,
-    /// Entries of the Raft log between two snapshots.
+    /// Number of Raft log entries between snapshots.
     #[schemars(range(min = 1), extend("default" = Config::SNAPSHOT_EVERY))]
     snapshot_every: Option<u64>,
-    /// Milliseconds between two heartbeats of the leader. The same on all nodes.
+    /// Interval between the leader's heartbeats, in milliseconds. Use the same value on all nodes.
     #[schemars(range(min = 10, max = 2500), extend("default" = 150))]
     heartbeat_interval_ms: Option<u64>,
-    /// Milliseconds without a leader before an election, at least four heartbeat intervals. By default eight of them, or eight round trips to the farthest voter if that is longer.
+    /// Time without a leader before a node starts an election, in milliseconds. Must be at least four heartbeat
+    /// intervals. Defaults to eight heartbeat intervals, or eight round trips to the farthest voter if that is longer.
     #[schemars(range(max = ELECTION_TIMEOUT_MAX_MS))]
     election_timeout_ms: Option<u64>,
-    /// Feature level at which a new hub begins, by default the highest. With 1, nodes of the first release can take part.
+    /// Feature level of a new hub. Defaults to the highest level. Set it to 1 to allow nodes that support only level 1.
     initial_feature_level: Option<u32>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawListen {
-    /// `ip:port` for operators, agents and the other nodes: gRPC with mutual TLS.
+    /// `ip:port` for operators, agents and the other nodes (gRPC with mutual TLS).
     api: String,
-    /// `ip:port` for clusters that join with a token: gRPC with TLS.
+    /// `ip:port` for clusters that join with a token (gRPC with TLS).
     join: String,
-    /// `ip:port` of health, metrics and debug pages: HTTP.
+    /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
     admin: String,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawMember {
-    /// Its `node_id`.
+    /// The node's `node_id`.
     id: u64,
-    /// `host:port` at which others reach its `listen.api`.
+    /// `host:port` at which others reach the node's `listen.api`.
     api: String,
-    /// `host:port` at which others reach its `listen.join`.
+    /// `host:port` at which others reach the node's `listen.join`.
     join: String,
-    /// Addresses for agents, `hubctl` and join tokens, if they cannot reach the two above. Nodes behind one load balancer may have the same.
+    /// Addresses for agents, `hubctl` and join tokens, for use when clients cannot reach `api` and `join`. Nodes behind
+    /// one load balancer can share these addresses.
     advertised: Option<RawAdvertised>,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 struct RawAdvertised {
-    /// `host:port` that leads to its `listen.api`.
+    /// `host:port` that forwards to the node's `listen.api`.
     api: String,
-    /// `host:port` that leads to its `listen.join`.
+    /// `host:port` that forwards to the node's `listen.join`.
     join: String,
 }
 
@@ -158,7 +162,7 @@ impl Config {
         let initial_feature_level = raw.initial_feature_level.map_or(FeatureLevel::LATEST, FeatureLevel::new);
         if !(FeatureLevel::INITIAL..=FeatureLevel::LATEST).contains(&initial_feature_level) {
             let what = format!("{initial_feature_level} is not between 1 and {}", FeatureLevel::LATEST);
-            return Err(InvalidField::new("initial_feature_level", what, "leave it out"));
+            return Err(InvalidField::new("initial_feature_level", what, "remove the field to use the default"));
         }
         let lease_ttl_ms = raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS);
         if lease_ttl_ms < LEASE_TTL_MIN_MS {
@@ -166,10 +170,14 @@ impl Config {
         }
         let snapshot_every = raw.snapshot_every.unwrap_or(Self::SNAPSHOT_EVERY);
         if snapshot_every == 0 {
-            return Err(InvalidField::new("snapshot_every", "0 is not a valid interval", "leave it out"));
+            return Err(InvalidField::new(
+                "snapshot_every",
+                "0 is not a valid interval",
+                "remove the field to use the default",
+            ));
         }
         let mesh_id = MeshId::new(raw.mesh_id).map_err(|error| {
-            InvalidField::new("mesh_id", error.to_string(), "it is the one that `isthmus-hub init` was given")
+            InvalidField::new("mesh_id", error.to_string(), "use the mesh ID that you passed to `hubctl hub init`")
         })?;
         Ok(Self {
             node_id: raw.node_id,
@@ -193,12 +201,20 @@ fn timing(raw: &Raw) -> Result<TimingConfig, InvalidField> {
     let heartbeat_ms = heartbeat_interval.as_millis();
     if !(10..=2500).contains(&heartbeat_ms) {
         let what = format!("{heartbeat_ms} is not between 10 and 2500");
-        return Err(InvalidField::new("heartbeat_interval_ms", what, "leave it out; distant nodes need no other"));
+        return Err(InvalidField::new(
+            "heartbeat_interval_ms",
+            what,
+            "remove the field to use the default, which also suits distant nodes",
+        ));
     }
     let allowed = 4 * heartbeat_ms..=ELECTION_TIMEOUT_MAX_MS.into();
     if let Some(timeout) = raw.election_timeout_ms.filter(|timeout| !allowed.contains(&u128::from(*timeout))) {
         let what = format!("{timeout} is not between {} (four heartbeats) and {}", allowed.start(), allowed.end());
-        return Err(InvalidField::new("election_timeout_ms", what, "leave it out, and it follows the round trips"));
+        return Err(InvalidField::new(
+            "election_timeout_ms",
+            what,
+            "remove the field, so that the timeout adapts to the round-trip times",
+        ));
     }
     Ok(TimingConfig { heartbeat_interval, election_timeout: raw.election_timeout_ms.map(Duration::from_millis) })
 }
@@ -213,7 +229,11 @@ fn members(node_id: u64, raw: Vec<RawMember>) -> Result<BTreeMap<u64, Member>, I
             check_host_port("members[].advertised", join)?;
             if api == join {
                 let what = format!("node {id} advertises {api} for both listeners");
-                return Err(InvalidField::new("members[].advertised", what, "each listener has its own"));
+                return Err(InvalidField::new(
+                    "members[].advertised",
+                    what,
+                    "use a different address for each listener",
+                ));
             }
         }
         for address in [&api, &join] {
@@ -222,17 +242,21 @@ fn members(node_id: u64, raw: Vec<RawMember>) -> Result<BTreeMap<u64, Member>, I
                 return Err(InvalidField::new(
                     "members",
                     format!("{address} is listed twice"),
-                    "each listener has its own",
+                    "use a different address for each listener",
                 ));
             }
         }
         if members.insert(id, Member { api, join, advertised }).is_some() {
-            return Err(InvalidField::new("members", format!("id {id} is listed twice"), "each node has its own id"));
+            return Err(InvalidField::new("members", format!("id {id} is listed twice"), "give each node a unique ID"));
         }
     }
     // A node that is added to a running hub is not among the initial members.
     if members.is_empty() || node_id == 0 {
-        return Err(InvalidField::new("members", "the list is empty, or node_id is 0", "ids begin at 1"));
+        return Err(InvalidField::new(
+            "members",
+            "the list is empty, or node_id is 0",
+            "list at least one member, and use IDs of 1 or greater",
+        ));
     }
     Ok(members)
 }
@@ -241,7 +265,7 @@ fn check_host_port(field: &'static str, address: &str) -> Result<(), InvalidFiel
     if is_host_port(address) {
         return Ok(());
     }
-    Err(InvalidField::new(field, format!("{address:?} is not host:port"), "write host:port"))
+    Err(InvalidField::new(field, format!("{address:?} is not host:port"), "use the form host:port"))
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 //!
 //! Space for Raft's own small writes (votes, blank entries) is kept in a file, the *reserve*, that is removed while the
 //! disk is full. A leader with a full disk withholds its heartbeats for a while, so that a node with space takes over;
-//! if none does, it refuses writes itself.
+//! if none does, it rejects writes itself.
 
 use std::fs::{self, File};
 use std::io;
@@ -61,13 +61,14 @@ impl Disk {
         let (node, path) = (self.node, self.directory.display());
         let (free, enough) = (free / MIB, RECOVERED_THRESHOLD / MIB);
         format!(
-            "the disk of hub node {node} is full: {free} MiB are free; hint: free {enough} MiB where {path} lies; it goes on by itself"
+            "the disk of hub node {node} is full: {free} MiB are free; hint: free {enough} MiB on the file system of \
+             {path}; the node resumes automatically"
         )
     }
 
     fn changed(&self, full: bool, free: u64) {
         if full {
-            tracing::error!(reason = self.reason(free), "writes stop");
+            tracing::error!(reason = self.reason(free), "writes are suspended");
             let _ = fs::remove_file(self.reserve_path());
         } else {
             tracing::info!(free_mib = free / MIB, "the disk has space again");

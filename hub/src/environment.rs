@@ -6,7 +6,7 @@ use crate::disk::Disk;
 
 /// Wall clock, randomness and free space.
 pub(crate) trait Environment: Send + Sync + 'static {
-    /// Unix milliseconds.
+    /// The current time, in Unix milliseconds.
     fn now_ms(&self) -> u64;
 
     fn random(&self) -> u128;
@@ -32,7 +32,7 @@ impl Environment for Machine {
     }
 }
 
-/// Unix milliseconds.
+/// The current time, in Unix milliseconds.
 pub(crate) fn now_ms() -> u64 {
     let since = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     u64::try_from(since.as_millis()).unwrap_or(u64::MAX)

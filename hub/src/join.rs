@@ -1,7 +1,7 @@
 //! The one call without a client certificate: a cluster becomes a member.
 //!
 //! The checks here need cryptography: that the bundle is signed by a root inside it, and that the caller holds that
-//! root's key. The token and the names are checked by the state, when the log is applied; unusable tokens are refused
+//! root's key. The token and the names are checked by the state, when the log is applied; unusable tokens are rejected
 //! before that.
 
 use std::sync::Arc;
@@ -57,7 +57,7 @@ impl Join for JoinService {
 }
 
 impl JoinService {
-    /// Refuses what the state would refuse, so that unauthenticated clients cause no write. An unknown token may be
+    /// Rejects what the state would reject, so that unauthenticated clients cause no write. An unknown token may be
     /// new, and an expired one may have been used before: those cost a linearizable read.
     async fn check_token(&self, claim: &Claim) -> Result<(), Status> {
         let presented = PresentedToken {
@@ -102,7 +102,7 @@ struct Claim {
 impl Claim {
     fn of(request: &JoinRequest) -> Result<Self, Status> {
         let (token_id, secret) =
-            request.token.split_once('.').ok_or_else(|| invalid("the token is not <id>.<secret>"))?;
+            request.token.split_once('.').ok_or_else(|| invalid("invalid token: expected <id>.<secret>"))?;
         if token_id.len() > TEXT_MAX || secret.len() > TEXT_MAX {
             return Err(invalid("the token is too long"));
         }
@@ -124,9 +124,9 @@ fn verify_join_request(claim: Claim, request: JoinRequest) -> Result<hub_state::
     let decoded = signed_facts::decode(signed.encode_to_vec())?;
     let bundle = decoded.bundle.ok_or_else(|| invalid("the signed payload is not a bundle"))?;
     verify_signed(&decoded.parts, &bundle)
-        .map_err(|error| invalid(format!("the bundle is not signed by a root in it: {error}")))?;
+        .map_err(|error| invalid(format!("the bundle is not signed by one of its own roots: {error}")))?;
     let signer = bundle.roots().iter().find(|root| sha256(root).as_slice() == decoded.parts.signer);
-    let signer = signer.ok_or_else(|| invalid("the bundle's signer is not in it"))?;
+    let signer = signer.ok_or_else(|| invalid("the bundle's signer is not one of its roots"))?;
     let message = [PROOF_CONTEXT, claim.token_id.as_bytes(), b"\0", claim.request_id.as_bytes()].concat();
     verify_proof(signer, &message, &request.proof)
         .map_err(|_| Status::permission_denied("the proof of possession of the root's key is not valid"))?;

@@ -12,9 +12,9 @@ use mesh::model::MeshId;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[derive(Debug, Parser)]
-#[command(name = "isthmus-hub", version, about = "A node of the hub", subcommand_negates_reqs = true)]
+#[command(name = "isthmus-hub", version, about = "Run a hub node", subcommand_negates_reqs = true)]
 struct Arguments {
-    /// The node's configuration.
+    /// Path to the node's configuration file (YAML).
     #[arg(long, required = true)]
     config: Option<PathBuf>,
     #[command(subcommand)]
@@ -23,15 +23,15 @@ struct Arguments {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Creates the hub's root, the certificates of its nodes and the first operator's credential.
+    /// Create the hub's root CA, the node certificates and the first operator credential.
     Init {
-        /// The mesh's id; the hub's trust domain is hub.<mesh-id>.
+        /// Mesh ID. The hub's trust domain is hub.<mesh-id>.
         #[arg(long)]
         mesh_id: String,
-        /// Where the files go.
+        /// Directory to write the files to.
         #[arg(long)]
         dir: PathBuf,
-        /// A node: <id>=<api host:port>,<join host:port>[,<advertised api>,<advertised join>].
+        /// Hub node, repeatable: <id>=<api host:port>,<join host:port>[,<advertised api>,<advertised join>].
         #[arg(long = "member", required = true)]
         members: Vec<String>,
     },
@@ -65,9 +65,9 @@ fn serve(path: &std::path::Path) -> anyhow::Result<()> {
         .worker_threads(2)
         .enable_all()
         .build()
-        .context("the runtime cannot start")?;
+        .context("cannot start the async runtime")?;
     runtime.block_on(async {
-        let shutdown = telemetry::Shutdown::on_signals().context("signals cannot be handled")?;
+        let shutdown = telemetry::Shutdown::on_signals().context("cannot install signal handlers")?;
         hub::run(config, shutdown).await
     })
 }

@@ -15,7 +15,7 @@ pub(crate) struct Metrics {
     pub(crate) commands: Counter,
     /// Log entries that they went into.
     pub(crate) batches: Counter,
-    /// Commands that were refused.
+    /// Commands that were rejected.
     pub(crate) refused: Counter,
     /// Times that the applied state was rebuilt on start.
     pub(crate) rebuilds: Counter,
@@ -27,7 +27,7 @@ pub(crate) struct Metrics {
     pub(crate) has_quorum: Gauge,
     /// Elections in which this node stood.
     pub(crate) elections: Counter,
-    /// The election timeout in force, in seconds.
+    /// The election timeout in effect, in seconds.
     pub(crate) election_timeout: Gauge<f64, AtomicU64>,
     /// The round trip to the farthest voter, in seconds.
     pub(crate) voter_rtt: Gauge<f64, AtomicU64>,
@@ -46,17 +46,21 @@ impl Metrics {
         Self {
             connections_refused: registry.make(
                 "isthmus_hub_connections_refused",
-                "Connections that were refused: too many, or a failed handshake",
+                "Connections rejected because of a connection limit or a failed handshake",
             ),
             commands: registry.make("isthmus_hub_commands", "Commands proposed by this node as leader"),
-            batches: registry.make("isthmus_hub_batches", "Entries of the Raft log that these commands went into"),
-            refused: registry.make("isthmus_hub_commands_refused", "Commands that were refused"),
-            rebuilds: registry.make("isthmus_hub_state_rebuilds", "Rebuilds of the applied state on start"),
+            batches: registry
+                .make("isthmus_hub_batches", "Raft log entries that carried the commands proposed by this node"),
+            refused: registry.make("isthmus_hub_commands_refused", "Commands that were rejected"),
+            rebuilds: registry.make("isthmus_hub_state_rebuilds", "Times the applied state was rebuilt at startup"),
             revision: registry.make("isthmus_hub_revision", "Revision that this node has applied"),
-            is_leader: registry.make("isthmus_hub_is_leader", "1 on the leader"),
-            has_quorum: registry.make("isthmus_hub_has_quorum", "1 while this node hears a leader, or leads a quorum"),
-            elections: registry.make("isthmus_hub_elections", "Elections in which this node stood"),
-            election_timeout: registry.make("isthmus_hub_election_timeout_seconds", "Election timeout in force"),
+            is_leader: registry.make("isthmus_hub_is_leader", "1 if this node is the leader"),
+            has_quorum: registry.make(
+                "isthmus_hub_has_quorum",
+                "1 while this node is in contact with a leader, or is the leader of a quorum",
+            ),
+            elections: registry.make("isthmus_hub_elections", "Elections in which this node was a candidate"),
+            election_timeout: registry.make("isthmus_hub_election_timeout_seconds", "Current election timeout"),
             voter_rtt: registry.make("isthmus_hub_voter_rtt_seconds", "Round-trip time to the farthest voter"),
             feature_level: registry.make("isthmus_hub_feature_level", "Feature level of the applied state"),
             watches: registry.make("isthmus_hub_watches", "Agents that watch this node for changes"),

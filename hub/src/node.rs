@@ -53,7 +53,7 @@ impl Node {
     /// The authenticated caller of a request.
     pub(crate) fn caller<T>(&self, request: &tonic::Request<T>) -> Result<Caller, Status> {
         let peer = request.extensions().get::<ClientIdentity>().and_then(|peer| peer.0.clone());
-        let peer = peer.ok_or_else(|| Status::unauthenticated("a client certificate is needed"))?;
+        let peer = peer.ok_or_else(|| Status::unauthenticated("a client certificate is required"))?;
         let cluster_of = |trust_domain: &_| self.replica().read(|state| state.cluster_of(trust_domain).cloned());
         let role = Role::of(&peer.id, &self.inner.mesh, cluster_of)
             .ok_or_else(|| Status::permission_denied(format!("{} has no role at the hub", peer.id)))?;

@@ -24,7 +24,7 @@ impl PeerService {
     fn require_hub_role<T>(&self, request: &Request<T>) -> Result<(), Status> {
         match self.node.caller(request)?.role {
             Role::Hub => Ok(()),
-            Role::Operator | Role::Agent(_) => Err(Status::permission_denied("only nodes of the hub may do this")),
+            Role::Operator | Role::Agent(_) => Err(Status::permission_denied("only hub nodes may do this")),
         }
     }
 
@@ -57,7 +57,7 @@ impl HubPeer for PeerService {
         self.node.consensus().check_space()?;
         let mut chunks = request.into_inner();
         let Some(Part::Header(header)) = next(&mut chunks).await? else {
-            return Err(Status::invalid_argument("a snapshot begins with a header"));
+            return Err(Status::invalid_argument("a snapshot must begin with a header"));
         };
         let mut body = Vec::new();
         let checksum = loop {

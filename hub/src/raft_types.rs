@@ -27,7 +27,7 @@ openraft::declare_raft_types!(
 /// One log entry: commands that waited together share one write to disk (openraft 0.9 does not group commits).
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Batch {
-    /// In the order in which they are applied.
+    /// The commands, in the order in which they are applied.
     pub commands: Vec<Command>,
 }
 
@@ -51,7 +51,7 @@ pub(crate) fn is_quorum(membership: &Membership, counts: impl Fn(NodeId) -> bool
 /// One result per command of the batch.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct BatchResults {
-    /// In the order of the commands.
+    /// The results, in the order of the commands.
     pub results: Vec<Result<Outcome, Refusal>>,
 }
 

@@ -37,13 +37,14 @@ fn restore(config: &Config, file: &[u8]) -> Result<OpenedStorage> {
     let volume = DataDir(config.data_dir.clone());
     let voters = metadata.nodes.into_iter().map(|(id, node)| (id, hub_node(node))).collect();
     if storage::seed(&volume, &state, voters)? {
-        tracing::info!(revision = state.revision(), "the node is restored from a backup");
+        tracing::info!(revision = state.revision(), "restored the node from a backup");
     }
     // Data of the same history is that of an earlier start, which ended before it deleted the file.
     let opened = storage::open(&volume, config.node_id)?;
     ensure!(
         opened.state_machine.replica().read(State::history_id) == state.history_id(),
-        "data_dir has data, which a restore never overwrites\nhint: delete the file to go on with that data, or restore into an empty directory"
+        "data_dir has data, which a restore never overwrites\nhint: delete the restore file to continue with the \
+         existing data, or restore into an empty directory"
     );
     Ok(opened)
 }
@@ -51,7 +52,7 @@ fn restore(config: &Config, file: &[u8]) -> Result<OpenedStorage> {
 fn check(config: &Config, metadata: &Metadata) -> Result<()> {
     const HINT: &str = "hint: use the directory that `hubctl hub restore` writes for this node";
     ensure!(metadata.source == Source::Restored, "it is a plain backup, which would continue the old history\n{HINT}");
-    ensure!(metadata.mesh_id == config.mesh_id, "mesh_id: the file is of the mesh {}\n{HINT}", metadata.mesh_id);
+    ensure!(metadata.mesh_id == config.mesh_id, "mesh_id: the file belongs to the mesh {}\n{HINT}", metadata.mesh_id);
     ensure!(metadata.nodes.contains_key(&config.node_id), "node_id: the file has no node {}\n{HINT}", config.node_id);
     Ok(())
 }

@@ -52,7 +52,7 @@ pub struct Listeners {
     pub api: TcpListener,
     /// TLS: `Join` only.
     pub join: TcpListener,
-    /// Plain HTTP.
+    /// The admin listener (plain HTTP).
     pub admin: TcpListener,
 }
 
@@ -186,7 +186,7 @@ fn require_role(
             trust.observe_caller(&request);
             Ok(request)
         }
-        false => Err(Status::permission_denied("this service is not for callers of this role")),
+        false => Err(Status::permission_denied("the caller's role is not allowed to use this service")),
     }
 }
 

@@ -80,7 +80,7 @@ pub(crate) async fn operations<T>(
 /// An operation whose signature is not checked yet.
 struct Unverified {
     key: Key,
-    /// `None` deletes.
+    /// The fact to store; `None` deletes the key.
     put: Option<DecodedFact>,
 }
 
@@ -126,7 +126,7 @@ fn verify(
 fn decode_bundle(payload: &[u8]) -> Result<(FactContent, TrustBundle), Status> {
     let bundle = pb::Bundle::decode(payload).map_err(|_| invalid("the payload is not a Bundle"))?;
     if bundle.roots.len() > ROOTS_MAX {
-        return Err(invalid(format!("a bundle has at most {ROOTS_MAX} roots")));
+        return Err(invalid(format!("a bundle can have at most {ROOTS_MAX} roots")));
     }
     let trust_domain = TrustDomain::new(bundle.trust_domain).map_err(invalid)?;
     let roots = bundle.roots.into_iter().map(Into::into).collect();
@@ -143,7 +143,7 @@ fn decode_gateways(payload: &[u8]) -> Result<FactContent, Status> {
 fn decode_export(payload: &[u8]) -> Result<FactContent, Status> {
     let export = pb::Export::decode(payload).map_err(|_| invalid("the payload is not an Export"))?;
     if export.groups.len() > GROUPS_MAX {
-        return Err(invalid(format!("an export has at most {GROUPS_MAX} groups")));
+        return Err(invalid(format!("an export can have at most {GROUPS_MAX} groups")));
     }
     let namespace = Namespace::new(export.namespace).map_err(invalid)?;
     let service = ServiceName::new(namespace, export.name).map_err(invalid)?;

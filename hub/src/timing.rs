@@ -12,7 +12,7 @@ const SLOWEST_BYTES_PER_MS: u64 = 250;
 /// What `hub.yaml` says about time.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct TimingConfig {
-    /// Between two heartbeats of the leader.
+    /// Interval between the leader's heartbeats.
     pub heartbeat_interval: Duration,
     /// The shortest silence of the leader after which an election begins; `None`: from the measured round trips.
     pub election_timeout: Option<Duration>,
@@ -24,7 +24,7 @@ impl Default for TimingConfig {
     }
 }
 
-/// The values in force.
+/// The timing values in effect.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) struct Timing {
     pub(crate) heartbeat_interval: Duration,
@@ -32,7 +32,7 @@ pub(crate) struct Timing {
 }
 
 impl Timing {
-    /// For a node whose farthest voter is `rtt` away.
+    /// Computes the timing for a node whose round-trip time to the farthest voter is `rtt`.
     pub(crate) fn new(config: TimingConfig, rtt: Duration) -> Self {
         let measured = config.heartbeat_interval.max(rtt.min(RTT_MAX)) * HEARTBEATS_PER_ELECTION;
         Self {

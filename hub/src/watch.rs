@@ -48,7 +48,7 @@ pub(crate) async fn start(
     request: pb::WatchRequest,
     draining: CancellationToken,
 ) -> Result<WatchStream, Status> {
-    // Refused as a call, the client tries the next node at once.
+    // Rejected as a call, the client tries the next node at once.
     tokio::select! {
         biased;
         () = node.quorum_lost() => return Err(no_quorum()),
@@ -75,7 +75,9 @@ impl Watcher {
         node.inner.metrics.watches.inc();
         let status = tokio::select! {
             biased;
-            () = draining.cancelled() => Status::unavailable("this node stops; hint: resume at another"),
+            () = draining.cancelled() => {
+                Status::unavailable("this node is stopping; hint: resume the watch on another node")
+            }
             () = node.quorum_lost() => no_quorum(),
             () = sender.closed() => client_gone(),
             Err(status) = self.deliver(&sender) => status,
@@ -130,5 +132,5 @@ fn client_gone() -> Status {
 }
 
 fn no_quorum() -> Status {
-    Status::unavailable("this node has no quorum; hint: resume at another")
+    Status::unavailable("this node has no quorum; hint: resume the watch on another node")
 }

@@ -32,7 +32,7 @@ pub(crate) fn key(key: Option<pb::Key>) -> Result<Key, Status> {
 
 /// Reads a kind; `None` if it is unspecified.
 pub(crate) fn kind(kind: i32) -> Result<Option<Kind>, Status> {
-    let kind = pb::Kind::try_from(kind).map_err(|_| Status::invalid_argument("kind is not known here"))?;
+    let kind = pb::Kind::try_from(kind).map_err(|_| Status::invalid_argument("unknown kind"))?;
     Ok(match kind {
         pb::Kind::Unspecified => None,
         pb::Kind::Cluster => Some(Kind::Cluster),
@@ -126,7 +126,7 @@ pub(crate) fn added_member(request: pb::AddMemberRequest) -> Result<(NodeId, Hub
     let pb::AddMemberRequest { id, api_address, join_address, advertised_api_address, advertised_join_address, .. } =
         request;
     if id == 0 {
-        return Err(invalid("id: the ids of members begin at 1"));
+        return Err(invalid("id: member IDs must be 1 or greater"));
     }
     let is_advertised = !(advertised_api_address.is_empty() && advertised_join_address.is_empty());
     let advertised = is_advertised.then_some(Advertised { api: advertised_api_address, join: advertised_join_address });
@@ -139,7 +139,9 @@ pub(crate) fn added_member(request: pb::AddMemberRequest) -> Result<(NodeId, Hub
     ];
     for (field, address) in fields {
         if !is_host_port(address) {
-            return Err(invalid(format!("{field}: {address:?} is not host:port; hint: write for example hub-1:7443")));
+            return Err(invalid(format!(
+                "{field}: {address:?} is not host:port; hint: use an address such as hub-1:7443"
+            )));
         }
     }
     Ok((id, node))

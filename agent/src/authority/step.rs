@@ -1,5 +1,5 @@
 //! The state machine of a rotation. It has no clock, no I/O and no memory but the [`Authority`], so an agent that
-//! restarts, or another replica, goes on where it was.
+//! restarts, or another replica, continues where it was.
 
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
@@ -53,9 +53,9 @@ pub(crate) enum Step {
 /// Why a step cannot be taken.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StepError {
-    #[error("no new CA can be made")]
+    #[error("cannot generate a new CA")]
     Generate(#[from] identity::CaError),
-    #[error("the old CA does not sign for the new one")]
+    #[error("cannot sign the handover to the new CA with the old CA")]
     HandOver(#[from] identity::IssueError),
 }
 

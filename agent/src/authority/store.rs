@@ -37,20 +37,21 @@ pub(crate) fn path(data_dir: &Path) -> PathBuf {
     data_dir.join("state/authority.json")
 }
 
-/// The authority of an agent that starts with `ca` in `ca/`. A cluster that joined anew leaves what it stored behind.
+/// Loads the authority for an agent that starts with `ca` in `ca/`. A cluster that rejoined ignores its stored
+/// authority.
 pub(crate) fn restore(data_dir: &Path, ca: ClusterCa) -> Result<Authority, StateError> {
     let root = ca.root_der().to_vec();
     let stored = load(data_dir)?.filter(|stored| stored.roots().contains(&root) || stored.has_replaced(&root));
     Ok(stored.unwrap_or_else(|| Authority::new(ca)))
 }
 
-/// What is stored. Blocking.
+/// Reads the stored authority. Blocks on file I/O.
 pub(crate) fn load(data_dir: &Path) -> Result<Option<Authority>, StateError> {
     let path = path(data_dir);
     state::read(&path)?.map(|stored| parse(stored).map_err(|why| state::damaged(&path, &why))).transpose()
 }
 
-/// Blocking.
+/// Stores the authority. Blocks on file I/O.
 pub(crate) fn save(data_dir: &Path, authority: &Authority) -> Result<(), StateError> {
     let rotation = authority.rotation.as_ref().map(|it| StoredRotation {
         phase: it.phase,

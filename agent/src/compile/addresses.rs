@@ -15,7 +15,7 @@ pub(super) struct AddressIndex {
     /// The services that have an address, with the pod if it is that of an endpoint.
     owners: BTreeMap<IpAddr, Vec<(ServiceName, Option<Pod>)>>,
     by_service: BTreeMap<ServiceName, Vec<IpAddr>>,
-    /// Not yet in the snapshot as they are here.
+    /// Addresses whose current owners are not yet in the snapshot.
     changed: BTreeSet<IpAddr>,
 }
 

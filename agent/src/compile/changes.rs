@@ -13,7 +13,7 @@ use super::sources::Sources;
 #[derive(Debug, Default)]
 pub(super) struct Changes {
     pub(super) services: BTreeSet<ServiceName>,
-    /// By `<namespace>/<name>`; also those that are gone.
+    /// Changed workloads, as `<namespace>/<name>`, including deleted workloads.
     pub(super) workloads: BTreeSet<String>,
 }
 

@@ -68,7 +68,7 @@ pub(super) fn imports_of<'a>(
     for (cluster, member) in &inputs.sources.accepted.members {
         for (name, export) in member.offered_to(&inputs.sources.mesh.cluster) {
             let Some(own) = imports.get_mut(name).filter(|_| is_imported(inputs, name, cluster)) else { continue };
-            // Exports that cannot be converted were refused on arrival.
+            // Exports that cannot be converted were rejected on arrival.
             let Ok(constituent) = ClusterExport::try_from(export) else { continue };
             let import = Import {
                 serial: export.serial,

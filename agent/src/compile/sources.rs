@@ -33,7 +33,7 @@ pub struct Sources {
     pub shares: BTreeMap<ClusterName, u32>,
     /// What the operators of this cluster revoked and federated.
     pub trust: Arc<PeerTrust>,
-    /// Whom proxies refuse, also at the word of other clusters.
+    /// The peers that proxies reject, also at the word of other clusters.
     pub revocations: Revocations,
 }
 
@@ -44,7 +44,7 @@ impl Sources {
         Self { mesh, content, registrations, accepted, addresses, pods, stale, shares, trust, revocations }
     }
 
-    /// Those that the cluster allocated itself, else the hub's.
+    /// The service's clusterset addresses: those allocated by the cluster if any, otherwise those allocated by the hub.
     pub(super) fn clusterset_addresses(&self, service: &ServiceName) -> Option<&Vec<IpAddr>> {
         self.content.addresses.get(service).or_else(|| self.addresses.get(service))
     }

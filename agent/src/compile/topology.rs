@@ -26,7 +26,7 @@ fn add_gateways(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     }
 }
 
-/// Every member whose bundle is in force, also one that only imports: its gateways must be trusted too.
+/// Every member whose bundle is in effect, also one that only imports: its gateways must be trusted too.
 fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
     for (name, member) in inputs.sources.accepted.members.iter().filter(|(_, member)| member.bundle.present) {
         let gateways = member.gateways.iter().filter(|fact| fact.present).flat_map(|fact| &fact.value.gateways);

@@ -14,12 +14,12 @@ pub(crate) struct ConditionState {
     /// Its type, such as `Ready`.
     #[serde(rename = "type")]
     pub(crate) kind: &'static str,
-    /// Its status.
+    /// The condition's status.
     #[serde(rename = "status", serialize_with = "as_status")]
     pub(crate) holds: bool,
-    /// Why, as one word.
+    /// The condition's one-word reason.
     pub(crate) reason: String,
-    /// Why, for people.
+    /// The human-readable explanation.
     pub(crate) message: String,
 }
 
@@ -67,6 +67,6 @@ pub(crate) fn conditions(
 
 /// The conditions of a ServiceExport that exports nothing.
 pub(crate) fn invalid(why: InvalidExport) -> Vec<ConditionState> {
-    let ready = ConditionState::new("Ready", false, "Failed", "it is not valid");
+    let ready = ConditionState::new("Ready", false, "Failed", "the ServiceExport is not valid");
     vec![ConditionState::new("Valid", false, why.reason(), why.message()), ready]
 }

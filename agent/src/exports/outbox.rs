@@ -1,6 +1,7 @@
-//! Which operations go to the hub together, and when a refused one is tried again. Pure.
+//! Which operations go to the hub together, and when a rejected one is tried again. Pure.
 //!
-//! The hub refuses a transaction as a whole. Its operations are then sent singly, so that one of them holds up no other.
+//! The hub rejects a transaction as a whole. Its operations are then sent singly, so that one of them holds up no
+//! other.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -23,7 +24,7 @@ const FAILED_RETRIES: usize = 4;
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     transactions: VecDeque<Vec<Operation>>,
-    /// Refused before, the longest ago first.
+    /// Previously rejected operations, oldest rejection first.
     retries: VecDeque<Operation>,
     failed_retries: usize,
     next_retry: Option<Instant>,
@@ -95,7 +96,7 @@ impl Outbox {
         }
     }
 
-    /// Returns what is refused, if that is now known and was not before.
+    /// Returns what is rejected, if that is now known and was not before.
     pub(super) fn handle_refusal(
         &mut self,
         transaction: Vec<Operation>,
@@ -113,7 +114,7 @@ impl Outbox {
         earlier.is_none_or(|earlier| earlier.message != message).then(|| Subject::of(operation))
     }
 
-    /// The exports that the hub refuses, with its reasons.
+    /// The exports that the hub rejects, with its reasons.
     pub(super) fn refused_exports(&self) -> impl Iterator<Item = (ServiceName, &str)> {
         self.refused.iter().filter_map(|(subject, refusal)| Some((subject.service()?, refusal.message.as_str())))
     }

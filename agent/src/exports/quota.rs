@@ -99,8 +99,8 @@ pub(super) fn hold_back_signing(
 
 fn reason(namespace: &str, share: u64, what: &str) -> String {
     format!(
-        "namespace {namespace} would exceed its share of the cluster's quota, {share} {what}; \
-         hint: export less, or see `hubctl quota list`"
+        "namespace {namespace} would exceed its share of the cluster's quota, {share} {what}; hint: export fewer \
+         services, or check the quota with `hubctl quota list`"
     )
 }
 

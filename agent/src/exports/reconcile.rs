@@ -178,7 +178,8 @@ impl Exporter {
         reasons.extend(unsigned);
         outbox.begin_round(operations, Instant::now());
         let revision = self.send(&client, outbox).await?;
-        reasons.extend(outbox.refused_exports().map(|(name, why)| (name, format!("the hub refuses it: {why}"))));
+        reasons
+            .extend(outbox.refused_exports().map(|(name, why)| (name, format!("the hub rejected the export: {why}"))));
         self.report(RefusedExports { reasons }).await?;
         if revision > 0 {
             let caught_up = self.mirror.wait_for(|mirror| mirror.as_ref().is_some_and(|it| it.revision >= revision));
@@ -206,7 +207,7 @@ impl Exporter {
                         tracing::warn!(
                             ?fact,
                             reason = message,
-                            "the hub refuses a fact; the others are sent without it"
+                            "the hub rejected a signed fact; sending the others without it"
                         );
                     }
                 }
@@ -235,7 +236,7 @@ impl Exporter {
 enum ReconcileError {
     #[error("the signed exports are not up to date")]
     SignedExports(#[from] SignedExportsError),
-    #[error("the exports were not written to the hub")]
+    #[error("failed to write the exports to the hub")]
     Hub(#[from] HubError),
 }
 

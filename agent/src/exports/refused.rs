@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 /// The content of `state/refused-exports.json`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RefusedExports {
-    /// Why, for people.
+    /// The human-readable reason for each rejected export.
     pub(crate) reasons: BTreeMap<ServiceName, String>,
 }
 

@@ -23,9 +23,9 @@ use crate::state::{self, StateError};
 /// Why signed exports cannot be updated.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SignedExportsError {
-    #[error("the signed exports cannot be stored")]
+    #[error("cannot store the signed exports")]
     State(#[from] StateError),
-    #[error("a fact cannot be signed")]
+    #[error("cannot sign a signed fact")]
     Sign(#[from] IssueError),
 }
 
@@ -36,7 +36,7 @@ pub(crate) struct SignedFact<T> {
     pub(crate) value: T,
 }
 
-/// What was signed last.
+/// The most recently signed facts of this cluster.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct SignedExports {
     path: PathBuf,
@@ -74,11 +74,18 @@ impl SignedExports {
         self.exports.iter().map(|(name, entry)| (name.clone(), entry.value.clone())).collect()
     }
 
-    /// The exports that every importer would refuse, and why.
+    /// The exports that every importer would reject, and why.
     pub(crate) fn beyond_limits(&self) -> BTreeMap<ServiceName, String> {
         let broken = self.exports.iter().filter_map(|(name, entry)| Some((name, check_export(&entry.value).err()?)));
         broken
-            .map(|(name, why)| (name.clone(), format!("other clusters would refuse it, as {why}; hint: export less")))
+            .map(|(name, why)| {
+                (
+                    name.clone(),
+                    format!(
+                        "other clusters would reject the export because {why}; hint: reduce the size of the export"
+                    ),
+                )
+            })
             .collect()
     }
 
@@ -139,7 +146,8 @@ impl SignedExports {
         for id in announced.filter(|id| !revoked_ids.contains(id)) {
             tracing::warn!(
                 id,
-                "an identity is no longer revoked; hint: if the list was lost, `hubctl trust revoke` it again"
+                "an identity was removed from the revocation list; hint: if the list was lost, revoke the identity \
+                 again with `hubctl trust revoke`"
             );
         }
         if self
@@ -170,7 +178,7 @@ impl SignedExports {
         self.apply_changes(ca, changes, now_ms)
     }
 
-    /// Adopts this cluster's facts in the hub that are missing here: after the state was lost, the counter goes on
+    /// Adopts this cluster's facts in the hub that are missing here: after the state was lost, the counter continues
     /// above the highest serial that others have seen.
     pub(crate) fn adopt_from_hub(&mut self, ca: &ClusterCa, mirror: &HubMirror) {
         let Ok(bundle) = ca.bundle(0) else { return };

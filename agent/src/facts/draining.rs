@@ -16,7 +16,7 @@ pub(crate) struct DrainProgress {
     /// When the hub received the request; another time is another drain.
     #[serde(rename = "wished_at_ms")]
     requested_at_ms: u64,
-    /// Its duration.
+    /// Duration of the drain, in milliseconds.
     #[serde(rename = "over_ms")]
     duration_ms: u64,
     /// The remaining share of the cluster, in percent.

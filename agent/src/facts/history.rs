@@ -1,5 +1,5 @@
 //! A hub that was restored from a backup knows less than its importers. Until the exporters have sent their facts again,
-//! what it says about those that changed since the backup is passed over. Pure.
+//! what it says about those that changed since the backup is skipped. Pure.
 
 use std::collections::BTreeMap;
 
@@ -137,7 +137,7 @@ fn lags(cluster: &ClusterName, member: &AcceptedMember, mirror: &HubMirror) -> B
         add(Kind::Gateways, "", &|found| lag(fact, found, |it: GatewaySet| it.serial < fact.value.serial));
     }
     for (name, fact) in &member.exports {
-        // A service that is exported anew gets a new serial.
+        // A service that is exported again gets a new serial.
         let is_outdated =
             |it: Export| it.serial < fact.value.serial || (it.serial == fact.value.serial && !fact.present);
         add(Kind::Export, &name.to_string(), &|found| lag(fact, found, is_outdated));
@@ -145,7 +145,7 @@ fn lags(cluster: &ClusterName, member: &AcceptedMember, mirror: &HubMirror) -> B
     lags
 }
 
-/// No signature is checked: the most that a forged fact achieves here is to be passed over.
+/// No signature is checked: at most, a forged fact can cause itself to be skipped.
 fn lag<T: Message + Default>(
     fact: &AcceptedFact<T>,
     found: Option<&Resource>,

@@ -79,7 +79,7 @@ impl Importer {
     }
 
     /// Brings the facts in sync with the mirror. Accepted facts are on disk before they are published. Returns what is in
-    /// force now; `None` if it must be tried again. An agent that does not lead only finds out what is refused.
+    /// force now; `None` if it must be tried again. An agent that does not lead only finds out what is rejected.
     async fn reconcile(&self, imported: Imported, leads: bool) -> Option<Imported> {
         let previous = Arc::clone(&self.facts.borrow());
         let data_dir = self.data_dir.clone();
@@ -108,7 +108,7 @@ impl Importer {
             Ok(Err(error)) => {
                 tracing::error!(
                     error = &error as &dyn std::error::Error,
-                    "imports are not accepted before they are stored"
+                    "cannot store the imports; they take effect only after they are stored"
                 );
                 None
             }
@@ -134,7 +134,11 @@ impl Importer {
 
     fn report(&self, previous: &RemoteFacts, facts: &RemoteFacts) {
         for cluster in facts.history.awaited.keys().filter(|it| !previous.history.awaited.contains_key(*it)) {
-            tracing::warn!(%cluster, "the hub has gone back; the cluster's facts stay until it has sent them again");
+            tracing::warn!(
+                %cluster,
+                "the hub has reverted to older data; keeping this cluster's signed facts until the cluster publishes \
+                 them again"
+            );
         }
         let of = |refused: &RefusedFact| {
             let refusal = &refused.refusal;
@@ -143,7 +147,7 @@ impl Importer {
         let known: BTreeMap<_, _> = previous.refused.iter().map(|refused| (of(refused), refused)).collect();
         for refused in facts.refused.iter().filter(|refused| known.get(&of(refused)) != Some(refused)) {
             self.metrics.refused(&refused.refusal);
-            tracing::error!(refusal = %refused.refusal, revision = refused.revision, "a fact from the hub is refused");
+            tracing::error!(refusal = %refused.refusal, revision = refused.revision, "rejected a signed fact from the hub");
         }
     }
 

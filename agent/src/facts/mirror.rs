@@ -8,7 +8,7 @@ use mesh::model::ClusterName;
 /// The hub's state, at a revision.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct HubMirror {
-    /// As of this revision; 0 before the first message.
+    /// The hub revision that the mirror reflects; 0 before the first message.
     pub(crate) revision: u64,
     /// The history that the revision belongs to; empty at feature level 1.
     pub(crate) history_id: Vec<u8>,

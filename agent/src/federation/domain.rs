@@ -21,7 +21,10 @@ pub(super) enum BundleRefusal {
     Format(#[from] SpiffeBundleError),
     #[error(transparent)]
     Roots(#[from] BundleError),
-    #[error("its spiffe_sequence is below {0}; hint: if the trust domain began anew, write its new trustDomainBundle")]
+    #[error(
+        "the bundle's spiffe_sequence is below {0}; hint: if the trust domain was recreated, set trustDomainBundle \
+         to its new bundle"
+    )]
     Older(u64),
 }
 
@@ -47,7 +50,7 @@ pub(super) struct ForeignDomain {
     pub(super) name: TrustDomain,
     pub(super) source: BundleSource,
     pub(super) bundle: SpiffeBundle,
-    /// Why the newest bundle is not in force.
+    /// Why the newest bundle is not in effect.
     pub(super) error: Option<String>,
     /// Unix milliseconds of the last good answer since the agent started.
     pub(super) fetched_at_ms: Option<u64>,
@@ -61,7 +64,7 @@ impl ForeignDomain {
         let mut domain =
             Self { name, source, bundle: SpiffeBundle::default(), error: None, fetched_at_ms: None, failures: 0 };
         let read = text.map(|text| domain.replace(SpiffeBundle::parse_document_or_pem(&text)?));
-        domain.error = read.and_then(Result::err).map(|error| format!("the configured bundle is refused: {error}"));
+        domain.error = read.and_then(Result::err).map(|error| format!("the configured bundle was rejected: {error}"));
         domain
     }
 
@@ -71,7 +74,7 @@ impl ForeignDomain {
             let bundle = SpiffeBundle::parse(document.as_bytes()).map_err(BundleRefusal::from);
             bundle
                 .and_then(|bundle| self.replace(bundle))
-                .map_err(|error| format!("the answer is refused: {error}"))?;
+                .map_err(|error| format!("the endpoint's response was rejected: {error}"))?;
             Ok(document)
         });
         self.error = accepted.as_ref().err().cloned();

@@ -38,11 +38,11 @@ const RETRY_DELAY: Duration = Duration::from_secs(30);
 pub(super) struct Endpoint {
     pub(super) ip: IpAddr,
     pub(super) credentials: Credentials,
-    /// For `/debug/federation`; null while there is no endpoint.
+    /// Status shown in `/debug/federation`; null while there is no endpoint.
     pub(super) status: watch::Sender<Value>,
 }
 
-/// With any change of these the listener is opened anew.
+/// Listener settings. Any change reopens the listener.
 #[derive(PartialEq)]
 struct Settings {
     own: OwnEndpoint,
@@ -85,7 +85,7 @@ impl Endpoint {
 
     async fn serve(&self, settings: &Settings) -> Result<()> {
         let (profile, tls) = if settings.own.credential_name.is_some() {
-            let missing = "credentialName: there is no such Secret; hint: it belongs into the root namespace";
+            let missing = "credentialName: Secret not found; hint: create the Secret in the root namespace";
             let secret = settings.credential.as_ref().context(missing)?;
             let pair = identity::load_key_pair(&secret.certificate, &secret.private_key).context("credentialName")?;
             ("https_web", bundle_endpoint::web_server(pair)?)
@@ -117,7 +117,7 @@ async fn serve_connection(connection: Connection, credentials: Credentials) {
     let service = service_fn(|request| std::future::ready(answer(&request, &credentials)));
     let serving = http1::Builder::new().keep_alive(false).serve_connection(TokioIo::new(connection), service);
     if let Err(error) = serving.await {
-        tracing::debug!(%error, "a connection to the bundle endpoint broke");
+        tracing::debug!(%error, "a connection to the bundle endpoint failed");
     }
 }
 

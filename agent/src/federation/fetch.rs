@@ -18,21 +18,23 @@ use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
 use tokio_util::task::AbortOnDropHandle;
 
-/// For all of one fetch.
+/// Timeout for a complete fetch.
 const TIMEOUT: Duration = Duration::from_secs(10);
 const MAX_REDIRECTS: usize = 3;
 
 /// The document of an endpoint, or the reason for operators. `of_server` authenticates a server of `https_spiffe`.
 pub(super) async fn fetch(endpoint: BundleEndpoint, of_server: Option<TrustBundle>) -> Result<String, String> {
     let fetched = async { follow_redirects(endpoint.url.parse()?, client(&endpoint.profile, of_server).await?).await };
-    let fetched = tokio::time::timeout(TIMEOUT, fetched).await.unwrap_or_else(|_| bail!("no answer in {TIMEOUT:?}"));
+    let fetched =
+        tokio::time::timeout(TIMEOUT, fetched).await.unwrap_or_else(|_| bail!("no response within {TIMEOUT:?}"));
     fetched.map_err(|error| format!("{}: {error:#}", endpoint.url))
 }
 
 async fn client(profile: &EndpointProfile, of_server: Option<TrustBundle>) -> Result<Arc<ClientConfig>> {
     Ok(match profile {
         EndpointProfile::HttpsSpiffe { endpoint_id } => {
-            let bundle = of_server.context("endpointSPIFFEID has no known roots; hint: federate its trust domain")?;
+            let bundle =
+                of_server.context("no roots are known for endpointSPIFFEID; hint: federate with its trust domain")?;
             bundle_endpoint::spiffe_client(endpoint_id, bundle)?
         }
         EndpointProfile::HttpsWeb { ca_bundle: Some(pem) } => {
@@ -51,10 +53,10 @@ async fn follow_redirects(mut url: Uri, tls: Arc<ClientConfig>) -> Result<String
         match response.headers().get(LOCATION).filter(|_| response.status().is_redirection()) {
             Some(location) => url = redirected(&url, location.to_str()?)?,
             None if response.status() == StatusCode::OK => return Ok(String::from_utf8(response.into_body().into())?),
-            None => bail!("it answers {}", response.status()),
+            None => bail!("the endpoint returned {}", response.status()),
         }
     }
-    bail!("it redirects more than {MAX_REDIRECTS} times")
+    bail!("the endpoint redirected more than {MAX_REDIRECTS} times")
 }
 
 fn redirected(from: &Uri, location: &str) -> Result<Uri> {
@@ -62,7 +64,7 @@ fn redirected(from: &Uri, location: &str) -> Result<Uri> {
         Some(authority) => format!("https://{authority}{location}").parse()?,
         None => location.parse()?,
     };
-    ensure!(to.scheme_str() == Some("https"), "it redirects to a URL without https");
+    ensure!(to.scheme_str() == Some("https"), "the endpoint redirected to a URL that is not https");
     Ok(to)
 }
 
@@ -77,7 +79,7 @@ async fn get(url: &Uri, tls: Arc<ClientConfig>) -> Result<Response<Bytes>> {
     let request = request.header(HOST, authority.as_str()).header(CONNECTION, "close").body(Empty::<Bytes>::new())?;
     let (head, body) = sender.send_request(request).await?.into_parts();
     let body = Limited::new(body, MAX_BYTES).collect().await;
-    let body = body.map_err(|error| anyhow!("no whole answer of at most {MAX_BYTES} bytes: {error}"))?;
+    let body = body.map_err(|error| anyhow!("cannot read the response (limit {MAX_BYTES} bytes): {error}"))?;
     Ok(Response::from_parts(head, body.to_bytes()))
 }
 
@@ -119,7 +121,7 @@ mod tests {
         let moved = "302 Found\r\nlocation: /next\r\n\r\n";
         assert_eq!(fetch_from(&[moved, "200 OK\r\n\r\n{}"]).await.unwrap(), "{}");
         assert!(fetch_from(&[moved; 4]).await.unwrap_err().contains("more than 3 times"));
-        assert!(fetch_from(&["500 Oops\r\n\r\n{}"]).await.unwrap_err().contains("answers 500"));
+        assert!(fetch_from(&["500 Oops\r\n\r\n{}"]).await.unwrap_err().contains("returned 500"));
         let large = format!("200 OK\r\n\r\n{}", " ".repeat(MAX_BYTES + 1));
         assert!(fetch_from(&[&large]).await.unwrap_err().contains("limit exceeded"));
         redirected(&Uri::from_static("https://a.test/"), "http://a.test/").unwrap_err();

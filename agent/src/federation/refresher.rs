@@ -23,7 +23,8 @@ use crate::peer_trust::PeerTrust;
 use crate::source::Content;
 use crate::state::StateError;
 
-const OF_MESH: &str = "it is a name of this mesh or in trustDomainAliases; hint: a foreign trust domain needs its own";
+const OF_MESH: &str = "the trust domain belongs to this mesh or is listed in trustDomainAliases; hint: a federated \
+     trust domain needs a distinct name";
 
 /// What federation reads of the agent, and where its result goes.
 pub(crate) struct FederationContext {
@@ -49,7 +50,7 @@ pub(super) struct Refresher {
     /// Configured, but names of the mesh.
     refused: Vec<TrustDomain>,
     pending: BTreeMap<TrustDomain, BoxFuture<'static, Event>>,
-    /// For `/debug/federation`.
+    /// Status shown in `/debug/federation`.
     pub(super) status: watch::Sender<Value>,
 }
 
@@ -88,7 +89,7 @@ impl Refresher {
         let (refused, wanted): (BTreeMap<_, _>, _) =
             all.partition(|(name, _)| is_of_mesh(name, &self.context.mesh_id, &known));
         for name in refused.keys().filter(|name| !self.refused.contains(name)) {
-            tracing::error!(trust_domain = %name, error = OF_MESH, "a trust domain is not federated");
+            tracing::error!(trust_domain = %name, error = OF_MESH, "cannot federate with a trust domain");
         }
         self.refused = refused.into_keys().collect();
         self.domains.retain(|name, domain| wanted.get(name) == Some(&domain.source));
@@ -121,7 +122,7 @@ impl Refresher {
         if self.context.leadership.leads()
             && let Ok(Err(error)) = tokio::task::spawn_blocking(move || store::save(&data_dir, name, &fetched)).await
         {
-            tracing::error!(error = &error as &dyn std::error::Error, "a federated bundle is not stored");
+            tracing::error!(error = &error as &dyn std::error::Error, "failed to store a federated bundle");
         }
     }
 

@@ -11,13 +11,13 @@ use crate::state::{self, StateError};
 
 const FILE: &str = "state/federation.json";
 
-/// An entry outlives its settings: after a typo in MeshConfig is mended, the configured bundle may long have expired.
+/// An entry outlives its settings: after a typo in MeshConfig is fixed, the configured bundle may long have expired.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Stored {
     pub(super) trust_domains: BTreeMap<TrustDomain, Fetched>,
 }
 
-/// Blocking.
+/// Reads the stored federated bundles. Blocks on file I/O.
 pub(super) fn load(data_dir: &Path) -> Result<Stored, StateError> {
     Ok(state::read(&data_dir.join(FILE))?.unwrap_or_default())
 }

@@ -38,7 +38,7 @@ enum UpdateError {
 pub(super) struct Membership {
     pub(super) path: PathBuf,
     pub(super) client: HubClient,
-    /// What the client trusts.
+    /// The trust bundles that the hub client uses.
     pub(super) bundles: watch::Sender<Arc<TrustBundles>>,
     pub(super) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(super) leadership: Leadership,
@@ -64,7 +64,7 @@ impl Membership {
             match self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await {
                 Ok(roots) => drop(announce.send_replace(Some(roots))),
                 // The lease warns of a hub that is away, and one of the first release has no such call.
-                Err(error) => tracing::debug!(%error, "the hub did not tell its roots"),
+                Err(error) => tracing::debug!(%error, "failed to fetch the hub's roots"),
             }
             let _ = timeout(interval, bundles.changed()).await;
         }
@@ -77,7 +77,7 @@ impl Membership {
             let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();
             let roots = announced.borrow().clone().filter(|_| answered);
             if let Err(error) = self.update(roots, &mut addresses).await {
-                tracing::warn!(error = &error as &dyn std::error::Error, "hub.json was not updated");
+                tracing::warn!(error = &error as &dyn std::error::Error, "failed to update hub.json");
             }
         }
     }

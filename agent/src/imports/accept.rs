@@ -98,7 +98,7 @@ fn accept_bundle(
     }
     let trust = parse_bundle(&bundle)?;
     let parts = signed_parts(&signed);
-    let offered = SignedBundle::decode(&signed.encode_to_vec()).ok_or_else(|| malformed(&"it is no bundle"))?;
+    let offered = SignedBundle::decode(&signed.encode_to_vec()).ok_or_else(|| malformed(&"it is not a bundle"))?;
     let lineage = Lineage::of(&offered);
     let mut seen = accepted.members.get(&cluster).map(|known| fingerprints(&known.trust)).unwrap_or_default();
     seen.extend(accepted.retired.get(&cluster).into_iter().flatten().cloned());
@@ -180,7 +180,7 @@ fn accept_gateways(member: &mut Arc<AcceptedMember>, cluster: &ClusterName, sign
         return Err(Reason::KeyMismatch);
     }
     if value.gateways.len() > MAX_GATEWAYS {
-        return Err(Reason::Malformed(format!("it names more than {MAX_GATEWAYS} gateways")));
+        return Err(Reason::Malformed(format!("it lists more than {MAX_GATEWAYS} gateways")));
     }
     if let Some(bad) = value.gateways.iter().find(|gateway| !is_host_port(&gateway.quic_address)) {
         return Err(Reason::Malformed(format!("the address {:?} is not host:port", bad.quic_address)));
@@ -224,7 +224,7 @@ pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
         return Err(Reason::Malformed(format!("it has more than {MAX_GROUPS} groups or {MAX_PORTS} ports")));
     }
     if export.pods.len().max(export.unmeshed_pods.len()) > MAX_PODS {
-        return Err(Reason::Malformed(format!("it names more than {MAX_PODS} pods")));
+        return Err(Reason::Malformed(format!("it lists more than {MAX_PODS} pods")));
     }
     federation_crds::mcs::check_exported_size(&export.labels, &export.annotations)
         .map_err(|excess| Reason::Malformed(format!("{}: {}", excess.field, excess.message)))?;

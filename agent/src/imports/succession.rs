@@ -28,8 +28,8 @@ impl Lineage {
         fingerprint.is_some_and(|it| self.endorsers.contains(it)) && (!self.is_first || self.roots.len() == 1)
     }
 
-    /// Whether it claims to be of a cluster that was made anew. It may have nothing to do with roots that were `seen`, in
-    /// force or retired, or the hub could roll a cluster back, and a retired key could take it over.
+    /// Whether it claims to be of a cluster that was made again. It may have nothing to do with roots that were `seen`,
+    /// in force or retired, or the hub could roll a cluster back, and a retired key could take it over.
     pub(super) fn begins_anew(&self, seen: &BTreeSet<String>, accepted: Option<&String>) -> bool {
         (self.is_first || self.is_accepted_by(accepted))
             && self.roots.is_disjoint(seen)

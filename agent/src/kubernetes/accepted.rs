@@ -13,7 +13,7 @@ use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
-/// The Secret.
+/// Name of the Secret that lists the accepted clusters.
 const NAME: &str = "agent-state-accepted";
 
 /// Keeps the files as the Secret is, until shutdown. While the API server is away they stay as they are.
@@ -35,7 +35,7 @@ pub(crate) async fn follow(client: kube::Client, data_dir: &Path, shutdown: Canc
             }
         };
         if let Err(error) = written {
-            tracing::error!(error = &error as &dyn std::error::Error, "the accepted clusters are not updated");
+            tracing::error!(error = &error as &dyn std::error::Error, "failed to update the accepted clusters");
         }
     }
 }
@@ -53,7 +53,11 @@ fn replace(directory: &Path, accepted: &BTreeMap<String, ByteString>) -> Result<
         match name.parse::<ClusterName>() {
             Ok(cluster) => files::write_private(&directory.join(cluster.as_str()), &fingerprint.0)?,
             Err(error) => {
-                tracing::warn!(%error, "{NAME} has a key that is no cluster; hint: write <cluster>: sha256:<hex>")
+                tracing::warn!(
+                    %error,
+                    "{NAME} has a key that is not a cluster name; hint: use entries of the form <cluster>: \
+                     sha256:<hex>"
+                )
             }
         }
     }

@@ -138,12 +138,13 @@ async fn resources(client: &Client, addresses: &mut AddressOutput) -> Resources 
             Ok(Some(resources)) => return resources,
             Ok(None) => {
                 tracing::warn!(
-                    "the cluster has no ServiceImports, so nothing is imported; hint: `hubctl join-cluster` installs the CRDs"
+                    "the ServiceImport CRD is not installed, so nothing is imported; hint: `hubctl join-cluster` \
+                     installs the CRDs"
                 );
                 // Who waits for the addresses would wait in vain.
                 addresses.publish(ClustersetAddresses::new());
             }
-            Err(error) => tracing::warn!(error = &error as &dyn std::error::Error, "the API server does not answer"),
+            Err(error) => tracing::warn!(error = &error as &dyn std::error::Error, "the API server is not responding"),
         }
         let delay = backoff.next_delay(&mut rand::rng());
         tokio::time::sleep(delay).await;
@@ -175,7 +176,7 @@ struct Reconciler {
     addresses: AddressOutput,
     observed: Observed,
     retries: Retries<PartKey, Option<Change>>,
-    /// The services whose objects are all in force. Pods of other services come and go without a comparison.
+    /// The services whose objects are all in effect. Pods of other services come and go without a comparison.
     in_sync: Option<Clusterset>,
     /// ServiceImports of others that were reported.
     reported: Vec<PartKey>,
@@ -270,7 +271,8 @@ impl Reconciler {
         for key in foreign.iter().filter(|key| !self.reported.contains(key)) {
             tracing::warn!(
                 object = %key,
-                "it is not the agent's, so the service is not imported here; hint: delete it, or stop what made it"
+                "the object is not managed by the agent, so the service is not imported; hint: delete the object, or \
+                 stop the controller that created it"
             );
         }
         self.reported = foreign;

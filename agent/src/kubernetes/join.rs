@@ -33,20 +33,20 @@ struct JoinFile {
     trust_domain: Option<TrustDomain>,
 }
 
-/// Why the cluster is no member yet.
+/// Why the cluster is not a member yet.
 #[derive(Debug, thiserror::Error)]
 enum AttemptError {
-    #[error("there is no join token\nhint: `hubctl token create` prints the command that brings one")]
+    #[error("no join token was provided\nhint: run `hubctl token create`, then run the command that it prints")]
     NoToken(#[source] FileError),
     #[error("{} is not valid\nhint: run the command that `hubctl token create` prints again", path.display())]
     Format { path: PathBuf, source: identity::versioned::FormatError },
-    #[error("the cluster did not join")]
+    #[error("the cluster failed to join the mesh")]
     Join(#[from] JoinError),
-    #[error("the cluster does not join before its state is stored")]
+    #[error("the cluster cannot join until its state is stored")]
     Secrets(#[from] SecretsError),
     #[error("the Secret ca is missing\nhint: restore it from a backup, or `hubctl uninstall` and join with a new CA")]
     NoCa,
-    #[error("the membership cannot be read")]
+    #[error("cannot read the cluster's membership")]
     Member(#[from] MemberFileError),
 }
 
@@ -73,7 +73,7 @@ impl Joiner {
             tokio::select! {
                 () = stored_by_another => {}
                 member = while_leading(replica.leads.clone(), || retry(|| self.attempt())) => {
-                    tracing::info!(cluster = %member.cluster, mesh = %member.mesh_id, "the cluster is a member");
+                    tracing::info!(cluster = %member.cluster, mesh = %member.mesh_id, "the cluster is a member of the mesh");
                 }
             }
         }
@@ -110,7 +110,9 @@ async fn retry<T, F: Future<Output = Result<T, AttemptError>>>(attempt: impl Fn(
     loop {
         match Box::pin(attempt()).await {
             Ok(done) => return done,
-            Err(error) => tracing::warn!(error = &error as &dyn std::error::Error, "the cluster is no member yet"),
+            Err(error) => {
+                tracing::warn!(error = &error as &dyn std::error::Error, "the cluster has not joined the mesh yet")
+            }
         }
         let delay = backoff.next_delay(&mut rand::rng());
         tokio::time::sleep(delay).await;

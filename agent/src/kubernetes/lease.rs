@@ -26,7 +26,7 @@ use decide::{LEASE_DURATION, Observation, RENEW_DEADLINE, RENEW_INTERVAL, Step, 
 use fitness::Fitness;
 pub(crate) use fitness::{Health, Phase, note_loss};
 
-/// The Lease.
+/// Name of the Lease that elects the leading agent.
 const NAME: &str = "agent";
 /// The annotation with the name of a holder that gives way.
 const OFFERED_BY: &str = "isthmus.dev/offered-by";
@@ -50,7 +50,7 @@ pub(crate) struct Standing {
 /// What an agent does about the Lease.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum LeaseRole {
-    /// It claims it.
+    /// The agent tries to acquire the Lease.
     Candidate,
     /// It only reads it, to know whether the API server answers.
     Observer,
@@ -76,7 +76,7 @@ pub(crate) fn start(client: Client, own: String, role: LeaseRole, shutdown: &Shu
     shutdown.spawn(async move {
         draining.run_until_cancelled(Box::pin(candidate.run())).await;
         if let Err(error) = candidate.release().await {
-            tracing::info!(%error, "the Lease was not released; it expires");
+            tracing::info!(%error, "failed to release the Lease; it will expire");
         }
     });
     standing
@@ -98,7 +98,7 @@ struct Candidate {
 
 impl Candidate {
     async fn run(&mut self) {
-        // A watch that fails only delays: a refused claim reads the Lease too.
+        // A watch that fails only delays: a rejected claim reads the Lease too.
         let mut changes = pin!(watch_object(self.leases.clone(), NAME).default_backoff().filter_map(Result::ok));
         let (mut backoff, mut not_before) = (BACKOFF, Instant::now());
         loop {
@@ -123,7 +123,7 @@ impl Candidate {
                         Ok(Ok(())) => backoff.reset(),
                         failed => self.report(failed.ok().and_then(Result::err)),
                     }
-                    // After a release the others come first.
+                    // After releasing the Lease, pause so that other agents can acquire it first.
                     let pause = if matches!(step, Step::Release | Step::Read) { RENEW_INTERVAL } else { Duration::ZERO };
                     not_before = Instant::now() + backoff.next_delay(&mut rand::rng()).max(pause);
                 }
@@ -131,7 +131,7 @@ impl Candidate {
         }
     }
 
-    /// Until when a claim must have succeeded.
+    /// The time by which a claim must have succeeded.
     fn deadline(&self) -> Instant {
         self.renewed.unwrap_or_else(Instant::now) + RENEW_DEADLINE
     }
@@ -167,8 +167,8 @@ impl Candidate {
     fn report(&self, error: Option<kube::Error>) {
         if self.away_since.borrow().is_none() {
             self.away_since.send_replace(Some(SystemTime::now()));
-            let error = error.map_or_else(|| "the API server does not answer".to_owned(), |error| error.to_string());
-            tracing::warn!(error, "the Lease cannot be claimed; the agent goes on serving");
+            let error = error.map_or_else(|| "the API server is not responding".to_owned(), |error| error.to_string());
+            tracing::warn!(error, "cannot acquire the Lease; the agent continues to serve proxies");
         }
     }
 
@@ -180,7 +180,10 @@ impl Candidate {
             Step::Request => drop(lease.annotations_mut().insert(REQUESTED_BY.to_owned(), self.own.clone())),
             Step::Read => return self.read().await,
             Step::Release => {
-                tracing::warn!(health = ?*self.health.borrow(), "this agent cannot do a leader's work and gives way");
+                tracing::warn!(
+                    health = ?*self.health.borrow(),
+                    "this agent cannot act as leader and is yielding to another agent"
+                );
                 self.release().await?;
                 return self.read().await;
             }

@@ -13,7 +13,7 @@ pub(crate) fn answer_probes(admin: &TcpListener, registry: Registry) -> std::io:
     let (readiness, shutdown) = (Readiness::new(), Shutdown::manual());
     let guard = shutdown.ended().drop_guard();
     tokio::spawn(async move {
-        let _not_ready = readiness.block("membership in a mesh, and the objects of the cluster");
+        let _not_ready = readiness.block("mesh membership and the cluster's objects");
         Admin::new(registry, readiness).serve(listener, shutdown).await
     });
     Ok(guard)

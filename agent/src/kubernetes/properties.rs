@@ -19,7 +19,7 @@ pub(crate) async fn write(client: Client, cluster: ClusterName, mesh: MeshId) {
     let mut backoff = BACKOFF;
     for (name, value) in [(CLUSTER_ID, cluster.as_str()), (CLUSTERSET_ID, mesh.as_str())] {
         while let Err(error) = write_one(&properties, name, value).await {
-            tracing::warn!(name, error = &error as &dyn std::error::Error, "a ClusterProperty is not written");
+            tracing::warn!(name, error = &error as &dyn std::error::Error, "failed to write a ClusterProperty");
             let delay = backoff.next_delay(&mut rand::rng());
             tokio::time::sleep(delay).await;
         }
@@ -40,7 +40,8 @@ async fn write_one(properties: &Api<ClusterProperty>, name: &str, value: &str) -
             name,
             theirs = known.spec.value,
             ours = value,
-            "other software gave a ClusterProperty another value, which stays; hint: use one name for the cluster"
+            "other software set a ClusterProperty to a different value, which is left unchanged; hint: use the same \
+             cluster name everywhere"
         ),
     }
     Ok(())

@@ -24,7 +24,7 @@ use tokio_util::sync::CancellationToken;
 
 use crate::authority::Authority;
 
-/// The ConfigMap.
+/// Name of the ConfigMap that holds the proxy configuration.
 pub(crate) const NAME: &str = "isthmus-proxy";
 /// Owner of the fields that the agent applies.
 const FIELD_MANAGER: &str = "isthmus-agent";
@@ -32,7 +32,7 @@ const FIELD_MANAGER: &str = "isthmus-agent";
 const INJECTION_LABELS: [&str; 2] = ["istio-injection", "isthmus.dev/injection"];
 /// The label of pods that have one.
 const MESHED: &str = "isthmus.dev/meshed=true";
-/// Delays after the API server refused a write or did not answer.
+/// Delays after the API server rejected a write or did not answer.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
 /// The files of the ConfigMap.
@@ -105,11 +105,11 @@ async fn write(
         }
         match apply(client, namespace, files).await {
             Ok(()) => {
-                tracing::info!(namespace, "wrote the configuration of proxies");
+                tracing::info!(namespace, "wrote the proxy configuration");
                 failures.remove(namespace);
             }
             Err(error) => {
-                tracing::warn!(namespace, error = &error as &dyn std::error::Error, "{NAME} is not written");
+                tracing::warn!(namespace, error = &error as &dyn std::error::Error, "failed to write {NAME}");
                 let new = || Failure { backoff: BACKOFF, not_before: Instant::now() };
                 let failure = failures.entry(namespace.clone()).or_insert_with(new);
                 failure.not_before = Instant::now() + failure.backoff.next_delay(&mut rand::rng());

@@ -7,7 +7,7 @@ use backoff::Backoff;
 use rand::RngExt;
 use tokio::time::Instant;
 
-/// A write that the API server refuses is repeated ever more rarely: mostly somebody has to do something first.
+/// A write that the API server rejects is repeated ever more rarely: mostly somebody has to do something first.
 const BACKOFF: Backoff = Backoff::new(Duration::from_millis(500), Duration::from_secs(300));
 
 /// The writes that failed, by object, with what should have been written.

@@ -34,7 +34,7 @@ async fn follow(secrets: Api<Secret>, directory: PathBuf, written: watch::Sender
         };
         let entries = secret.and_then(|secret| secret.data).unwrap_or_default();
         while let Err(error) = replace(&directory, &entries) {
-            tracing::error!(error = &error as &dyn std::error::Error, "the revocations are not updated");
+            tracing::error!(error = &error as &dyn std::error::Error, "failed to update the revocations");
             tokio::time::sleep(RETRY_DELAY).await;
         }
         written.send_replace(());

@@ -38,14 +38,18 @@ use crate::state::{Replicated, replicate};
 #[derive(Debug, thiserror::Error)]
 pub enum ClusterError {
     /// There is no API server to speak to.
-    #[error("the API server is not known\nhint: `source: {{kubernetes: {{}}}}` is for an agent that runs in a pod")]
+    #[error(
+        "cannot locate the Kubernetes API server\nhint: `source: {{kubernetes: {{}}}}` requires the agent to run in \
+         a pod"
+    )]
     Client(#[source] kube::Error),
     /// What the agent stored in the cluster cannot be used.
-    #[error("the agent's state in the cluster cannot be used")]
+    #[error("cannot load the agent's state from the cluster")]
     State(#[source] Box<dyn std::error::Error + Send + Sync>),
-    /// The configuration names no join file, and the cluster is no member.
+    /// The configuration names no join file, and the cluster is not a member.
     #[error(
-        "field `join`: it is missing, and the cluster is no member of a mesh\nhint: `hubctl join-cluster` installs an agent"
+        "field `join`: required because the cluster has not joined a mesh\nhint: install the agent with `hubctl \
+         join-cluster`"
     )]
     NoJoin,
 }
@@ -59,7 +63,7 @@ impl From<SecretsError> for ClusterError {
 /// The agent's place in its cluster.
 pub(crate) struct Cluster {
     client: Client,
-    /// Of its pod.
+    /// Name of the agent's pod.
     name: String,
     /// Ends with the agent, so that whatever is written before is stored.
     _state: Replicated,
@@ -209,7 +213,10 @@ impl Cluster {
         let leads = self.replica.leads.clone();
         tokio::spawn(async move {
             if let Err(error) = webhook::run(client, (listener, chosen), authority, (leads, in_force), stop).await {
-                tracing::error!(error = &error as &dyn std::error::Error, "no pod gets a sidecar");
+                tracing::error!(
+                    error = &error as &dyn std::error::Error,
+                    "the webhook failed; sidecars are not being injected"
+                );
             }
         });
     }

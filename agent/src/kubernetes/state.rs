@@ -1,8 +1,8 @@
 //! What the agent keeps under `data_dir` lies in Secrets of `isthmus-system`: a pod's disk ends with the pod.
 //!
 //! A file is the Secret `agent-state-…` with an index and the content. A large file has its pieces in Secrets of their own,
-//! which are never changed; the index names them. So one write of one object replaces the file, and the API server refuses
-//! it if another agent has written since. The CA is the Secret `ca` with `ca.crt` and `ca.key`.
+//! which are never changed; the index names them. So one write of one object replaces the file, and the API server
+//! rejects it if another agent has written since. The CA is the Secret `ca` with `ca.crt` and `ca.key`.
 
 mod content;
 mod error;
@@ -57,7 +57,7 @@ pub(crate) struct StateSecrets {
 /// A file as it was last read or written here.
 #[derive(Debug, Clone, Default)]
 struct KnownFile {
-    /// Of its Secret; `None` if there is none.
+    /// Resource version of the file's Secret; `None` if there is no Secret.
     resource_version: Option<String>,
     index: Index,
     /// Another agent wrote it and nobody has read that here.
@@ -80,7 +80,7 @@ impl StateSecrets {
                     restored => return restored.map(Some),
                 },
             };
-            tracing::warn!(error = &error as &dyn std::error::Error, "the agent waits for its state");
+            tracing::warn!(error = &error as &dyn std::error::Error, "the agent is waiting for its state");
             let delay = backoff.next_delay(&mut rand::rng());
             tokio::select! {
                 () = shutdown.cancelled() => return Ok(None),
@@ -203,7 +203,10 @@ impl StateSecrets {
                     return Ok(());
                 }
                 Some(found) if found.index != known.index && found.index.writer != self.writer => {
-                    tracing::warn!(file, "another agent of this cluster has written the state; its content counts");
+                    tracing::warn!(
+                        file,
+                        "another agent of this cluster has written the state; using that agent's version"
+                    );
                     self.adopt(&mut all, found)?;
                     return Err(SecretsError::Superseded);
                 }
@@ -294,7 +297,7 @@ impl StateSecrets {
     /// Deletes a piece that nothing names. What is left over is deleted by the next leader.
     async fn delete(&self, name: &str) {
         if let Err(error) = within(self.secrets.delete_opt(name, &DeleteParams::default()), "delete").await {
-            tracing::info!(name, error = &error as &dyn std::error::Error, "an unused Secret is left over");
+            tracing::info!(name, error = &error as &dyn std::error::Error, "failed to delete an unused Secret");
         }
     }
 }

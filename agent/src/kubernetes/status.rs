@@ -44,17 +44,17 @@ const MAX_WARNINGS: usize = 20;
 /// How often the API server is asked which conditions objects have.
 const RESYNC_INTERVAL: Duration = Duration::from_secs(1800);
 
-/// What conditions depend on.
+/// The inputs from which status conditions are computed.
 pub(crate) struct StatusSources {
     /// The newest configuration; `None` before the first snapshot.
     pub(crate) in_force: watch::Receiver<Option<Arc<InForce>>>,
-    /// The objects as they were read, with those that are refused.
+    /// The objects as they were read, with those that are rejected.
     pub(crate) objects: watch::Receiver<Arc<Objects>>,
     /// This cluster's services, with the exports that are not valid.
     pub(crate) local: watch::Receiver<Arc<LocalCluster>>,
     /// This cluster's exports.
     pub(crate) signed_exports: watch::Receiver<Arc<SignedExports>>,
-    /// Those of the others.
+    /// The facts of other clusters, including their exports.
     pub(crate) facts: watch::Receiver<Arc<RemoteFacts>>,
     /// Whether this agent is the one that writes.
     pub(crate) may_write: watch::Receiver<bool>,
@@ -137,7 +137,7 @@ impl Reporter {
             match self.writer.list().await {
                 Ok(conditions) => self.known = Some(Known { conditions, outdated_at: later }),
                 Err(error) => {
-                    tracing::warn!(error = &error as &dyn std::error::Error, "the status of objects is not known");
+                    tracing::warn!(error = &error as &dyn std::error::Error, "cannot determine the status of objects");
                     return now + PAUSE;
                 }
             }
@@ -176,7 +176,7 @@ impl Reporter {
                 Ok(conditions) => drop(known.conditions.insert(key, conditions)),
                 Err(error) => {
                     if self.retries.handle_failure(&key, (), now, &mut rand::rng()) {
-                        tracing::warn!(object = %key, error = &error as &dyn std::error::Error, "its status was not written");
+                        tracing::warn!(object = %key, error = &error as &dyn std::error::Error, "failed to write the object's status");
                     }
                 }
             }

@@ -33,16 +33,21 @@ pub(crate) struct PodAccount {
 pub(crate) enum TokenRefusal {
     #[error("the token is not valid\nhint: the pod needs a projected token with the audience {TOKEN_AUDIENCE:?}")]
     NotAuthenticated,
-    #[error("the token is not for {TOKEN_AUDIENCE:?}\nhint: the pod needs a projected token with this audience")]
+    #[error(
+        "the token does not have the audience {TOKEN_AUDIENCE:?}\nhint: the pod needs a projected token with this \
+         audience"
+    )]
     WrongAudience,
     #[error("the token belongs to {0:?}, not to a service account\nhint: use the projected token of the pod")]
     NoServiceAccount(String),
     #[error(
-        "the token is not bound to a pod\nhint: use a projected token; one of a Secret or of `kubectl create token` is not bound"
+        "the token is not bound to a pod\nhint: use a projected token; tokens from a Secret or from `kubectl create \
+         token` are not bound to a pod"
     )]
     NoPod,
     #[error(
-        "the token belongs to the pod {found}, not to {requested}\nhint: POD_NAMESPACE and POD_NAME must be those of the pod"
+        "the token belongs to the pod {found}, not to {requested}\nhint: set POD_NAMESPACE and POD_NAME to the pod's \
+         own namespace and name"
     )]
     OtherPod { found: String, requested: String },
 }
@@ -55,7 +60,8 @@ pub(crate) enum ReviewError {
     #[error("the API server did not review the token")]
     ApiServer(#[source] Box<kube::Error>),
     #[error(
-        "the API server may not be asked to review tokens\nhint: the agent's role needs the verb create for tokenreviews"
+        "the agent is not allowed to create TokenReviews\nhint: the agent's role needs the verb create for \
+         tokenreviews"
     )]
     Forbidden,
     #[error("the API server did not review the token within {} s", TIMEOUT.as_secs())]
@@ -80,7 +86,7 @@ impl TokenReviewer {
         }
         let status = tokio::time::timeout(TIMEOUT, self.review(token)).await.map_err(|_| ReviewError::TimedOut)??;
         if let Some(error) = &status.error {
-            tracing::info!(pod, error, "the API server refuses a token");
+            tracing::info!(pod, error, "the API server rejected a token");
         }
         Ok(account_of(&status, pod)?)
     }

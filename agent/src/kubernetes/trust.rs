@@ -20,7 +20,7 @@ use tokio_util::task::AbortOnDropHandle;
 
 use super::state::{CA_SECRET, secret_of_texts, texts_of_secret};
 
-/// For one request.
+/// Timeout for one API server request.
 const TIMEOUT: Duration = Duration::from_secs(10);
 /// The label that says which program a pod runs.
 const NAME_LABEL: &str = "app.kubernetes.io/name";

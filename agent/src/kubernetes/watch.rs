@@ -1,9 +1,9 @@
 //! The Kubernetes source: everything that the mesh reads from the API server, followed by watches.
 //!
 //! Invariants:
-//! * Lost contact deletes nothing: what was last seen stays in force until a complete list says otherwise.
+//! * Lost contact deletes nothing: what was last seen stays in effect until a complete list says otherwise.
 //! * Nothing is handed over until every kind was listed once. Secrets, which users name, delay that only briefly.
-//! * An object that is refused keeps its last valid content, also across restarts ([`last_valid`]).
+//! * An object that is rejected keeps its last valid content, also across restarts ([`last_valid`]).
 //! * Of Secrets, only those are read that the configuration names.
 //!
 //! [`observed`] is the pure state, [`follow`] feeds it, and [`objects`] is the result.
@@ -81,7 +81,11 @@ pub(crate) async fn run(
                     pace.handle_change(Instant::now());
                     // Only news: while the server is away, watches fail again and again.
                     if let Some(error) = failure {
-                        tracing::error!(%watch, error, "an update from the API server is refused or missing; what was last seen stays");
+                        tracing::error!(
+                            %watch,
+                            error,
+                            "an update from the API server was rejected or is missing; keeping the last known state"
+                        );
                     }
                 }
             }
@@ -118,7 +122,7 @@ pub(crate) async fn run(
     }
 }
 
-/// Why a change leaves the previous objects in force.
+/// Why a change leaves the previous objects in effect.
 fn failure(change: &Change) -> Option<String> {
     match change {
         Change::Lost(loss) => Some(loss.error.clone()),
@@ -127,7 +131,7 @@ fn failure(change: &Change) -> Option<String> {
     }
 }
 
-/// What follows from the objects in force.
+/// State derived from the objects in effect.
 #[derive(Debug, Default)]
 struct Source {
     /// The revision of [`Observed`] that the rest belongs to.

@@ -32,7 +32,7 @@ use crate::own_svid::{self, ACCOUNT};
 const CERTIFICATE_TTL: Duration = Duration::from_secs(24 * 3600);
 /// The first minor version of Kubernetes 1 that has native sidecars by default.
 const NATIVE_SIDECARS: u32 = 29;
-/// Delays after the API server refused a request or did not answer.
+/// Delays after the API server rejected a request or did not answer.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
 /// Why the webhook cannot run.
@@ -42,7 +42,7 @@ pub(crate) enum WebhookError {
     #[error("the webhook has no certificate")]
     Certificate(#[source] IssueError),
     /// TLS cannot be set up.
-    #[error("TLS of the webhook cannot be set up")]
+    #[error("cannot set up TLS for the webhook")]
     Tls(#[source] identity::TlsConfigError),
 }
 
@@ -91,11 +91,13 @@ async fn options(client: &Client) -> Options {
     loop {
         match read_options(client).await {
             Ok(Some(options)) => {
-                tracing::info!(image = options.image, native = options.native_sidecar, "sidecars are added to pods");
+                tracing::info!(image = options.image, native = options.native_sidecar, "sidecar injection is enabled");
                 return options;
             }
-            Ok(None) => tracing::warn!("no sidecars are added: the agent's pod names no image"),
-            Err(error) => tracing::warn!(%error, "no sidecars are added: the agent does not know its own image"),
+            Ok(None) => tracing::warn!("sidecar injection is disabled: the agent's pod does not specify an image"),
+            Err(error) => {
+                tracing::warn!(%error, "sidecar injection is disabled: the agent cannot determine its own image")
+            }
         }
         let delay = backoff.next_delay(&mut rand::rng());
         tokio::time::sleep(delay).await;

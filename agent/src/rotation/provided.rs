@@ -39,7 +39,7 @@ fn check(
 ) -> Result<ClusterCa, String> {
     let ca = files.check(authority.ca.trust_domain(), now).map_err(|error| error.to_string())?;
     if authority.has_replaced(ca.root_der()) {
-        return Err("the cluster has replaced this CA before\nhint: issue a new one".to_owned());
+        return Err("the cluster has already used and replaced this CA\nhint: issue a new CA certificate".to_owned());
     }
     // A key that is announced already can have been copied into another bundle by anybody.
     let is_announced = authority.roots().iter().any(|root| ca.has_key_of(root));
@@ -49,6 +49,7 @@ fn check(
 fn shared(ca: &ClusterCa, others: &AcceptedFacts) -> Option<String> {
     let (cluster, _) = others.members.iter().find(|(_, it)| it.trust.roots().iter().any(|root| ca.has_key_of(root)))?;
     Some(format!(
-        "cluster {cluster} lists this CA too; with its key, each can speak for the other\nhint: issue an intermediate for each cluster"
+        "cluster {cluster} lists this CA too; with the shared key, each cluster can impersonate the other\nhint: \
+         issue a separate intermediate CA for each cluster"
     ))
 }

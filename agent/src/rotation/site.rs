@@ -13,7 +13,7 @@ use crate::kubernetes::trust::TrustObjects;
 /// Whatever fails here is logged and tried again.
 pub(super) type Failure = Box<dyn std::error::Error + Send + Sync>;
 
-/// The place.
+/// Storage for CA state: the data directory, or Kubernetes objects.
 pub(crate) struct Site {
     pub(crate) data_dir: PathBuf,
     pub(crate) kubernetes: Option<TrustObjects>,

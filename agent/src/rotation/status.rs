@@ -26,10 +26,10 @@ impl CaMetrics {
     pub(crate) fn register(registry: &telemetry::Registry) -> Self {
         Self {
             expiry: registry
-                .make("isthmus_agent_ca_expiry_timestamp_seconds", "When the cluster's CA ends, in Unix seconds"),
+                .make("isthmus_agent_ca_expiry_timestamp_seconds", "Expiry time of the cluster's CA, in Unix seconds"),
             phase: registry.make(
                 "isthmus_agent_ca_rotation_phase",
-                "Step of the rotation of the cluster's CA, 1 to 4; 0 without one",
+                "Current step of the cluster's CA rotation, 1 to 4; 0 when no rotation is in progress",
             ),
             warned_of: None,
         }
@@ -43,7 +43,7 @@ impl CaMetrics {
         if days_left < WARN_DAYS && self.warned_of.replace(days_left) != Some(days_left) {
             tracing::warn!(
                 days_left,
-                "the cluster's CA ends soon; hint: renew it in cacerts, or see `hubctl trust status`"
+                "the cluster's CA expires soon; hint: renew it in cacerts, or see `hubctl trust status`"
             );
         }
     }

@@ -1,4 +1,4 @@
-//! The task. Each round looks at everything anew, so a timer, a restart and a change of leader are the same to it.
+//! The task. Each round looks at everything again, so a timer, a restart and a change of leader are the same to it.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -184,7 +184,7 @@ impl Rotator {
         let next = Arc::new(step::apply(&round.authority, step.clone(), round.now)?);
         let stored = Arc::clone(&next);
         self.site.blocking(move |data_dir| store::save(&data_dir, &stored)).await?;
-        tracing::info!(?step, serial = next.serial, issuer = next.ca.fingerprint(), "a step of the CA's rotation");
+        tracing::info!(?step, serial = next.serial, issuer = next.ca.fingerprint(), "the CA rotation advanced");
         self.authority.send_replace(next);
         Ok(())
     }

@@ -10,22 +10,22 @@ use crate::state::StateError;
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
     /// A directory cannot be made.
-    #[error("the data directory cannot be used")]
+    #[error("cannot use the data directory")]
     Directory(#[source] identity::files::FileError),
     /// The agent cannot work in its Kubernetes cluster.
-    #[error("the cluster cannot be used")]
+    #[error("cannot use the Kubernetes cluster")]
     Cluster(#[from] ClusterError),
     /// Neither the configuration names the mesh, nor has the cluster joined one.
-    #[error("the mesh is not known: the cluster has not joined one")]
+    #[error("the mesh ID is unknown: the cluster has not joined a mesh")]
     NoMember(#[source] MemberFileError),
     /// The CA cannot be loaded or made.
-    #[error("the cluster's CA cannot be used")]
+    #[error("cannot load the cluster's CA")]
     Ca(#[source] CaError),
     /// The agent cannot issue its own SVID.
     #[error("the agent cannot issue its own certificate")]
     Own(#[source] identity::IssueError),
     /// The last-good state cannot be used.
-    #[error("the last-good state cannot be used")]
+    #[error("cannot load the last known good state")]
     State(#[from] StateError),
     /// It is unknown who is revoked.
     #[error(transparent)]
@@ -35,13 +35,13 @@ pub enum RunError {
     Listen {
         /// Which listener.
         field: &'static str,
-        /// Its address.
+        /// The listener's address.
         address: std::net::SocketAddr,
         /// The system's error.
         source: std::io::Error,
     },
     /// TLS cannot be set up.
-    #[error("TLS cannot be set up")]
+    #[error("cannot set up TLS")]
     Tls(#[source] identity::TlsConfigError),
     /// A listener failed.
     #[error("the listener `{0}` failed")]

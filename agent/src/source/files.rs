@@ -1,4 +1,4 @@
-//! The files of a directory, and which content of each is in force.
+//! The files of a directory, and which content of each is in effect.
 
 use std::collections::BTreeMap;
 
@@ -14,9 +14,9 @@ pub(super) const TOO_LARGE: &[u8] = b"!file-too-large";
 struct SourceFile {
     /// The content last read, good or bad; `None` before the first scan.
     last_read: Option<Vec<u8>>,
-    /// The last content that parsed; what is in force.
+    /// The last content that parsed; what is in effect.
     last_good: Option<ParsedFile>,
-    /// Why `last_read` is not in force.
+    /// Why `last_read` is not in effect.
     error: Option<String>,
 }
 
@@ -43,9 +43,9 @@ pub struct Files {
 pub struct FileStatus {
     /// File name.
     pub file: String,
-    /// Objects in force.
+    /// Objects in effect.
     pub objects: usize,
-    /// Why the newest content is not in force; the previous one is.
+    /// Why the newest content is not in effect; the previous one is.
     pub error: Option<String>,
 }
 
@@ -61,7 +61,7 @@ impl Files {
         files
     }
 
-    /// Starts without knowing what was in force in an earlier run.
+    /// Starts without knowing what was in effect in an earlier run.
     pub(super) fn with_damaged_record() -> Self {
         Self { is_record_damaged: true, ..Self::default() }
     }
@@ -101,7 +101,11 @@ impl Files {
             let file = match parsed {
                 Ok(good) => SourceFile { last_read: Some(content), last_good: Some(good), error: None },
                 Err(error) => {
-                    tracing::error!(file = name, %error, "a manifest file is refused; its previous content stays");
+                    tracing::error!(
+                        file = name,
+                        %error,
+                        "rejected a manifest file; its previous content stays in effect"
+                    );
                     SourceFile { last_read: Some(content), last_good: previous, error: Some(error) }
                 }
             };
@@ -116,12 +120,12 @@ impl Files {
         self.is_record_damaged && self.files.values().all(|file| file.last_good.is_some())
     }
 
-    /// What the compiler reads.
+    /// The objects that the compiler reads.
     pub(super) fn inventory(&self) -> Inventory {
         Inventory { lost: self.lost(), ..Inventory::from_manifests(self.manifests()) }
     }
 
-    /// What was in force, or may have been, and cannot be read.
+    /// What was in effect, or may have been, and cannot be read.
     pub(super) fn lost(&self) -> Vec<LostObject> {
         let known = self.files.values().flat_map(|file| &file.last_good).flat_map(|good| good.lost.clone());
         let unread = self.files.values().filter(|file| file.last_good.is_none()).flat_map(|file| &file.error);
@@ -133,7 +137,7 @@ impl Files {
         known.chain(unknown).collect()
     }
 
-    /// Everything in force. If two files contain an object, the first file's (by name) counts.
+    /// All manifests in effect. If two files contain the same object, the first file by name takes precedence.
     pub fn manifests(&self) -> Vec<Manifest> {
         let mut seen = std::collections::BTreeSet::new();
         let all = self.files.values().filter_map(|file| file.last_good.as_ref()).flat_map(|good| &good.manifests);
@@ -147,7 +151,8 @@ impl Files {
         for (name, file) in &self.files {
             for manifest in file.last_good.iter().flat_map(|good| &good.manifests) {
                 match first.get(&manifest.key()) {
-                    Some(other) => duplicates.push(format!("{} in {name} is ignored: {other} has it", manifest.key())),
+                    Some(other) => duplicates
+                        .push(format!("{} in {name} is ignored: it is already defined in {other}", manifest.key())),
                     None => drop(first.insert(manifest.key(), name)),
                 }
             }
@@ -161,7 +166,7 @@ impl Files {
         self.files.iter().filter_map(good).collect()
     }
 
-    /// The files with the hashes of their last good texts: whoever wrote a file can tell whether it is in force.
+    /// The files with the hashes of their last good texts: whoever wrote a file can tell whether it is in effect.
     pub(super) fn digests(&self) -> BTreeMap<String, String> {
         let digest = |(name, text): (String, String)| (name, identity::root_hash(text.as_bytes()));
         self.texts().into_iter().map(digest).collect()
@@ -188,14 +193,10 @@ fn parse(name: &str, content: &[u8]) -> Result<ParsedFile, String> {
     let text = text.map_err(|errors| errors.to_string())?;
     let read = read_manifests(&text, name, Purpose::Run);
     for warning in &read.warnings {
-        tracing::warn!(%warning, "an object breaks an admission rule, which does not keep it out of force");
+        tracing::warn!(%warning, "an object violates an admission rule but is still applied");
     }
     if !read.others.is_empty() {
-        tracing::info!(
-            file = name,
-            objects = read.others.len(),
-            "objects that do not configure the mesh are passed over"
-        );
+        tracing::info!(file = name, objects = read.others.len(), "skipped objects that do not configure the mesh");
     }
     let manifests = read.into_manifests().map_err(|errors| errors.to_string())?;
     Ok(ParsedFile { text, manifests, lost: Vec::new() })

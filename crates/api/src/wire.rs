@@ -50,7 +50,10 @@ fn texts<T: ToString>(values: &[T]) -> Vec<String> {
 }
 
 fn port_number(field: &'static str, number: u32) -> Result<u16, WireError> {
-    u16::try_from(number).ok().filter(|port| *port > 0).ok_or_else(|| error(field, "a port is 1 to 65535"))
+    u16::try_from(number)
+        .ok()
+        .filter(|port| *port > 0)
+        .ok_or_else(|| error(field, "expected a port between 1 and 65535"))
 }
 
 fn service_name(namespace: &str, name: &str) -> Result<ServiceName, WireError> {
@@ -59,7 +62,7 @@ fn service_name(namespace: &str, name: &str) -> Result<ServiceName, WireError> {
 }
 
 fn protocol(value: &str) -> Result<Protocol, WireError> {
-    Protocol::from_wire(value).ok_or_else(|| error("protocol", format!("{value:?} is not known")))
+    Protocol::from_wire(value).ok_or_else(|| error("protocol", format!("unknown value {value:?}")))
 }
 
 /// Decodes a configuration document. What a newer agent wrote and this version does not know is in `not_understood`.
@@ -82,7 +85,7 @@ fn to_document<T: Serialize + Default + PartialEq>(value: &T) -> Vec<u8> {
         return Vec::new();
     }
     // All map keys are strings or numbers, so this cannot fail; the reader would reject the error text.
-    serde_json::to_vec(value).unwrap_or_else(|error| format!("not written: {error}").into_bytes())
+    serde_json::to_vec(value).unwrap_or_else(|error| format!("cannot encode: {error}").into_bytes())
 }
 
 fn convert_all<'a, T, U>(values: &'a [T]) -> Result<Vec<U>, WireError>

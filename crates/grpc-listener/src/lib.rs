@@ -54,14 +54,14 @@ pub struct ListenerConfig {
 /// How clients authenticate.
 #[derive(Debug, Clone)]
 pub enum ClientAuth {
-    /// With a certificate. The connection ends when it expires.
+    /// Clients present a certificate. The connection is closed when the certificate expires.
     Certificate {
         /// Their trust bundles decide how long a client is trusted.
         credentials: Credentials,
         /// How long a connection is kept after the bundles stopped validating its client.
         untrusted_grace_period: Duration,
     },
-    /// Not by TLS.
+    /// Clients are not authenticated by TLS.
     Anonymous {
         /// The maximum age of a connection, or unauthenticated clients could use up all of them.
         lifetime: Duration,
@@ -73,7 +73,7 @@ pub enum ClientAuth {
 pub struct ConnectionLimits {
     /// Open connections, including those in their handshake.
     pub total: usize,
-    /// Of these, from one address (of IPv6: from one /64).
+    /// Open connections from one source address (for IPv6, from one /64).
     pub per_source: usize,
     /// Handshakes in progress.
     pub handshakes: HandshakeLimits,
@@ -112,7 +112,12 @@ async fn accept_all(
             Ok(permits) => permits,
             Err(reason) => {
                 config.record_refused(reason);
-                tracing::debug!(listener = config.name, %client, reason, "a connection beyond the limits is closed");
+                tracing::debug!(
+                    listener = config.name,
+                    %client,
+                    reason,
+                    "closed a connection that exceeds the connection limits"
+                );
                 continue;
             }
         };
@@ -166,7 +171,7 @@ impl ListenerConfig {
     }
 
     async fn handshake(&self, tcp: TcpStream) -> Result<(TlsConnection, ClientIdentity), TlsError> {
-        // Small messages are sent at once; a socket that refuses the option still works.
+        // Small messages are sent at once; a socket that rejects the option still works.
         let _ = tcp.set_nodelay(true);
         let tls = Arc::clone(&self.tls);
         match &self.client_auth {

@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 
 /// The [`Request`]: its file in the data directory, and its key in [`REQUEST_SECRET`].
 pub const REQUEST_FILE: &str = "trust-request.json";
-/// Its Secret in `isthmus-system`.
+/// Name of the Secret in `isthmus-system` that holds the rotation request.
 pub const REQUEST_SECRET: &str = "agent-state-trust-request";
 /// The [`Status`]: its file in the data directory, and its key in [`STATUS_SECRET`].
 pub const STATUS_FILE: &str = "trust-status.json";
-/// Its Secret in `isthmus-system`.
+/// Name of the Secret in `isthmus-system` that holds the trust status.
 pub const STATUS_SECRET: &str = "agent-state-trust-status";
 /// What the names of acknowledgements begin with.
 const ACKNOWLEDGEMENT: &str = "trust-ack-";
@@ -28,7 +28,7 @@ pub struct Request {
     pub options: Options,
 }
 
-/// How a rotation goes.
+/// Options of a CA rotation.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Options {
     /// How long the new root is known before it is used, and the old one after it was used last, at least.
@@ -82,8 +82,8 @@ impl fmt::Display for Blocker {
         match self {
             Self::Hub => write!(f, "the hub"),
             Self::Webhook => write!(f, "the caBundle of the webhook"),
-            Self::Fact(name) => write!(f, "the hub to take {name}"),
-            Self::StaleCluster(name) => write!(f, "cluster {name} (its lease ran out)"),
+            Self::Fact(name) => write!(f, "the hub to accept {name}"),
+            Self::StaleCluster(name) => write!(f, "cluster {name} (its lease has expired)"),
             Self::Cluster(name) => write!(f, "cluster {name}"),
             Self::Agent(name) => write!(f, "the proxies of {name}"),
             Self::Proxy(name) => write!(f, "proxy {name}"),
@@ -98,13 +98,13 @@ pub struct Status {
     pub cluster: ClusterName,
     /// Its trust domain.
     pub trust_domain: TrustDomain,
-    /// Of the root that issues.
+    /// Fingerprint of the issuing root.
     pub fingerprint: String,
     /// Whether the operator provided it.
     pub provided: bool,
     /// When it ends, Unix seconds.
     pub expires_at: u64,
-    /// Of the bundle.
+    /// Serial of the trust bundle.
     pub serial: u64,
     /// The rotation that is under way.
     pub rotation: Option<Progress>,
@@ -117,13 +117,13 @@ pub struct Status {
 /// How far a rotation has come.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Progress {
-    /// The step.
+    /// The current phase of the rotation.
     pub phase: Phase,
     /// Fingerprint of the old root.
     pub from: String,
     /// Fingerprint of the new root.
     pub to: String,
-    /// The options in force.
+    /// The options in effect.
     pub options: Options,
     /// Who has not done this step.
     pub waiting_for: Vec<Blocker>,

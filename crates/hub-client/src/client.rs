@@ -225,7 +225,13 @@ impl HubClient {
     fn reconnect(&self, unresponsive: &Node) {
         match self.node(unresponsive.address.clone()) {
             Ok(node) => self.with_nodes(|nodes| nodes.replace_channel(unresponsive, node)),
-            Err(error) => tracing::warn!(address = unresponsive.address, %error, "the unresponsive channel is kept"),
+            Err(error) => {
+                tracing::warn!(
+                    address = unresponsive.address,
+                    %error,
+                    "cannot reconnect; keeping the unresponsive connection"
+                )
+            }
         }
     }
 
@@ -250,7 +256,7 @@ impl HubClient {
         self.call_with_failover(request, send).await.map(|(_, answer)| answer)
     }
 
-    /// Tries node after node, beginning with the last good one, until one answers, one refuses or the deadline passes.
+    /// Tries node after node, beginning with the last good one, until one answers, one rejects or the deadline passes.
     async fn call_with_failover<Q, A, F>(
         &self,
         request: Q,
@@ -274,7 +280,7 @@ impl HubClient {
                         return Ok((node, response.into_inner()));
                     }
                     Err(status) if is_retriable(&status) => {
-                        tracing::debug!(address = node.address, %status, "hub node did not answer");
+                        tracing::debug!(address = node.address, %status, "hub node did not respond");
                         self.avoid(&node.address);
                         if started.elapsed() >= ATTEMPT_TIMEOUT && node.connected_since.connected_before(started) {
                             self.reconnect(&node);
@@ -308,7 +314,7 @@ async fn with_timeout<A>(
 ) -> Result<Response<A>, Status> {
     match tokio::time::timeout(within, answer).await {
         Ok(answer) => answer,
-        Err(_) => Err(Status::deadline_exceeded(format!("no answer within {} ms", within.as_millis()))),
+        Err(_) => Err(Status::deadline_exceeded(format!("no response within {} ms", within.as_millis()))),
     }
 }
 

@@ -46,8 +46,8 @@ impl ConnectedSince {
     }
 }
 
-/// A channel to the API of one node. It connects on the first call, and again after every loss. Connecting goes on when
-/// the call that started it has timed out: a high-latency node takes more than one attempt.
+/// A channel to the API of one node. It connects on the first call, and again after every loss. Connecting continues
+/// when the call that started it has timed out: a high-latency node takes more than one attempt.
 pub(crate) fn channel(
     address: &str,
     credentials: &Credentials,
@@ -97,7 +97,7 @@ pub(crate) async fn dial(address: &str) -> io::Result<TcpStream> {
     };
     let tcp = tokio::time::timeout(TCP_TIMEOUT, first)
         .await
-        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, format!("{address} does not answer")))??;
+        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, format!("{address} is not responding")))??;
     tcp.set_nodelay(true)?;
     Ok(tcp)
 }

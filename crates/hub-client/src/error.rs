@@ -8,20 +8,21 @@ use tonic::{Code, Status};
 #[derive(Debug, thiserror::Error)]
 pub enum HubError {
     /// The client knows no node at all.
-    #[error("no address of a hub node is known\nhint: give at least one host:port of a hub node")]
+    #[error("no hub node address is configured\nhint: specify the host:port of at least one hub node")]
     NoAddress,
     /// An address is not valid.
-    #[error("hub address {address:?} is not valid\nhint: write host:port")]
+    #[error("hub address {address:?} is not valid\nhint: use the form host:port")]
     Address {
         /// The invalid text.
         address: String,
     },
     /// TLS could not be set up from the credential.
-    #[error("the TLS configuration towards the hub could not be built")]
+    #[error("cannot build the TLS configuration for the hub connection")]
     Tls(#[source] identity::TlsConfigError),
     /// No node answered before the deadline.
     #[error(
-        "no hub node answered within {} s (last tried {address})\nhint: check that the hub runs and that a majority of its nodes is up",
+        "no hub node answered within {} s (last tried {address})\nhint: check that the hub is running and that a \
+         majority of its nodes are up",
         within.as_secs()
     )]
     Unreachable {
@@ -32,8 +33,8 @@ pub enum HubError {
         /// The error of the last attempt.
         source: Box<Status>,
     },
-    /// The hub refused the request.
-    #[error("the hub refused: {message}")]
+    /// The hub rejected the request.
+    #[error("the hub rejected the request: {message}")]
     Refused {
         /// gRPC's class of the refusal, such as [`Code::PermissionDenied`].
         code: Code,

@@ -82,7 +82,8 @@ pub struct InitRequest {
 pub enum InitError {
     /// A `--member` that does not parse.
     #[error(
-        "member {text:?} is not <id>=<api host:port>,<join host:port>[,<advertised api>,<advertised join>]\nhint: write for example 1=10.0.0.1:7443,10.0.0.1:7444"
+        "invalid member {text:?}: expected <id>=<api host:port>,<join host:port>[,<advertised api>,<advertised \
+         join>]\nhint: for example, 1=10.0.0.1:7443,10.0.0.1:7444"
     )]
     Member {
         /// The text given.
@@ -95,25 +96,26 @@ pub enum InitError {
         why: String,
     },
     /// There already is a hub in the directory.
-    #[error("{} exists: this directory already holds a hub\nhint: use another --dir; a second root would cut off every member of the first", path.display())]
+    #[error("{} exists: this directory already holds a hub\nhint: use another --dir; a new root CA would disconnect \
+         every member of the existing hub", path.display())]
     AlreadyInitialised {
         /// The file that was found.
         path: PathBuf,
     },
     /// A name does not fit into an identity.
-    #[error("the mesh id gives no valid identity")]
+    #[error("cannot derive a valid identity from the mesh ID")]
     Name(#[from] NameError),
     /// The root could not be made or loaded, or did not sign.
     #[error("the hub's certificate authority failed")]
     Ca(#[from] identity::CaError),
     /// The root did not sign.
-    #[error("the hub's certificate authority issued no certificate")]
+    #[error("the hub's certificate authority failed to issue a certificate")]
     Issue(#[from] identity::IssueError),
     /// The files of a node could not be made.
     #[error(transparent)]
     Root(#[from] RootError),
     /// A file could not be written.
-    #[error("the hub's files are not usable")]
+    #[error("cannot access the hub's files")]
     File(#[from] files::FileError),
     /// The operator's credential could not be written.
     #[error("the operator's credential could not be written")]
@@ -169,13 +171,13 @@ pub fn issue_node_tls(dir: &Path, mesh_id: &MeshId, node: &Path) -> Result<(), I
 pub fn check_members(members: &[Member]) -> Result<(), InitError> {
     let wrong = |why: String| Err(InitError::Members { why });
     if members.is_empty() {
-        return wrong("there is none\nhint: give --member at least once".to_owned());
+        return wrong("the list is empty\nhint: pass --member at least once".to_owned());
     }
     let mut seen = std::collections::BTreeSet::new();
     let mut ids = std::collections::BTreeSet::new();
     for member in members {
         if member.id == 0 {
-            return wrong("node ids begin at 1".to_owned());
+            return wrong("node IDs must be 1 or greater".to_owned());
         }
         if !ids.insert(member.id) {
             return wrong(format!("node id {} is given twice", member.id));
@@ -276,7 +278,7 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         let good = "1=127.9.0.1:7443,127.9.0.1:7444";
         let cases: [(&[&str], &str); 7] = [
-            (&[], "there is none"),
+            (&[], "the list is empty"),
             (&[good, "1=a:1,a:2"], "node id 1 is given twice"),
             (&[good, "2=127.9.0.1:7444,b:1"], "address 127.9.0.1:7444 is given twice"),
             (&["0=a:1,a:2"], "node ids begin at 1"),

@@ -69,7 +69,7 @@ pub enum JoinError {
     /// An argument cannot be right; nothing was sent.
     #[error("{what}\nhint: copy the line that `hubctl token create` printed")]
     Argument {
-        /// Which one, and why.
+        /// Which argument is invalid, and why.
         what: String,
     },
     /// A name is not valid.
@@ -95,14 +95,15 @@ pub enum JoinError {
     #[error("the cluster's certificate authority failed")]
     Ca(#[from] identity::CaError),
     /// The cluster's own CA did not sign.
-    #[error("the cluster's certificate authority signed nothing")]
+    #[error("the cluster's certificate authority failed to sign")]
     Sign(#[from] identity::IssueError),
     /// `hub.json` could not be written.
     #[error(transparent)]
     Member(#[from] MemberFileError),
     /// The peer is not the hub that the token line names.
     #[error(
-        "{address} is not the hub of this token: {why}\nhint: if the hub was set up anew or its root was rotated, create a new token"
+        "{address} is not the hub that issued this token: {why}\nhint: if the hub was recreated or its root was \
+         rotated, create a new token"
     )]
     NotTheHub {
         /// The peer's address.
@@ -115,13 +116,13 @@ pub enum JoinError {
     Unreachable {
         /// The one tried last.
         address: String,
-        /// How long.
+        /// How long the join was retried.
         within: Duration,
         /// The last error.
         why: String,
     },
-    /// The hub refused the join.
-    #[error("the hub refused: {message}{}", default_hint(.message))]
+    /// The hub rejected the join.
+    #[error("the hub rejected the request: {message}{}", default_hint(.message))]
     Refused {
         /// gRPC's class of the refusal.
         code: tonic::Code,
@@ -129,15 +130,19 @@ pub enum JoinError {
         message: String,
     },
     /// No common protocol version.
-    #[error("the hub speaks protocol version {theirs}, this build {min} to {max}\nhint: upgrade the older side", min = api::PROTOCOL_MIN, max = api::PROTOCOL_MAX)]
+    #[error(
+        "the hub uses protocol version {theirs}, but this build supports {min} to {max}\nhint: upgrade the older side",
+        min = api::PROTOCOL_MIN,
+        max = api::PROTOCOL_MAX
+    )]
     Version {
-        /// What the hub chose.
+        /// The protocol version that the hub chose.
         theirs: u32,
     },
     /// The hub's response contradicts its certificate.
     #[error("the hub's response is not valid: {why}")]
     InvalidResponse {
-        /// The contradiction.
+        /// What is wrong with the response.
         why: String,
     },
 }
@@ -146,7 +151,10 @@ pub enum JoinError {
 fn default_hint(message: &str) -> &'static str {
     match message.contains("hint: ") {
         true => "",
-        false => "\nhint: make a token for this cluster with `hubctl token create --cluster <name>` and use it once",
+        false => {
+            "\nhint: create a token for this cluster with `hubctl token create --cluster <name>`; each token works \
+             only once"
+        }
     }
 }
 
@@ -204,14 +212,14 @@ fn token_id(token: &str) -> &str {
 fn check(config: &JoinConfig) -> Result<(), JoinError> {
     let wrong = |what: &str| Err(JoinError::Argument { what: what.to_owned() });
     if !config.token.split_once('.').is_some_and(|(id, secret)| !id.is_empty() && !secret.is_empty()) {
-        return wrong("the token is not <id>.<secret>");
+        return wrong("invalid token: expected <id>.<secret>");
     }
     let hex = config.ca_hash.strip_prefix("sha256:").unwrap_or_default();
     if hex.len() != 64 || !hex.bytes().all(|b| b.is_ascii_hexdigit()) {
-        return wrong("the hub's CA hash is not sha256:<64 hex digits>");
+        return wrong("the hub's CA hash is invalid: expected sha256:<64 hex digits>");
     }
     if config.hub.is_empty() {
-        return wrong("no address of the hub is given");
+        return wrong("no hub address was specified");
     }
     match config.hub.iter().find(|address| !crate::init::is_host_port(address)) {
         Some(address) => wrong(&format!("hub address {address:?} is not host:port")),
@@ -266,13 +274,13 @@ fn validate_response(
         return Err(JoinError::Version { theirs: response.version });
     }
     if response.mesh_id != mesh_id.as_str() || response.hub_trust_domain != hub.trust_domain.as_str() {
-        return wrong("it names another mesh than its certificate");
+        return wrong("its mesh ID does not match the hub's certificate");
     }
     if !response.hub_roots.iter().any(|root| root.as_slice() == hub.root.as_ref()) {
-        return wrong("its roots do not include the one that the token line names");
+        return wrong("its roots do not include the root whose hash was given with the token");
     }
     if response.hub_addresses.is_empty() || !response.hub_addresses.iter().all(|a| crate::init::is_host_port(a)) {
-        return wrong("it gives no usable API addresses");
+        return wrong("it contains no usable API addresses");
     }
     let member = MemberFile {
         mesh_id,

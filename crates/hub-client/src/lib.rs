@@ -8,7 +8,7 @@
 //! * Nothing is sent to a peer before TLS has authenticated it as `hub` in `isthmus-system` of the hub's own trust
 //!   domain: verified against the bundle in the credential, or, in [`join`], against the root whose hash the
 //!   operator provided.
-//! * Every call may meet several nodes: it is retried only when the hub cannot have refused it, and what changes
+//! * Every call may meet several nodes: it is retried only when the hub cannot have rejected it, and what changes
 //!   state has a request id that makes the retry apply once.
 //! * Private keys are written 0600 and are never printed. Only that of the hub's root is ever sent, to its nodes.
 //!

@@ -14,16 +14,16 @@ const WARNING_PERIOD: Duration = Duration::from_secs(30 * DAY);
 pub enum Expiry {
     /// At least half of [`NODE_TTL`] is left.
     Distant,
-    /// It should be renewed.
+    /// The certificate should be renewed.
     RenewalDue,
     /// Less than 30 days are left: a person must be told.
     Near,
-    /// It has ended.
+    /// The certificate has expired.
     Passed,
 }
 
 impl Expiry {
-    /// Of a certificate that ends at `not_after`.
+    /// Classifies a certificate that expires at `not_after`.
     pub fn of(not_after: SystemTime, now: SystemTime) -> Self {
         match not_after.duration_since(now) {
             Err(_) => Self::Passed,

@@ -23,10 +23,10 @@ pub enum MemberClientError {
     #[error(transparent)]
     Member(#[from] MemberFileError),
     /// The cluster's CA is not usable.
-    #[error("the cluster's own CA is not usable")]
+    #[error("cannot load the cluster's CA")]
     Ca(#[from] CaError),
     /// The CA issued no certificate.
-    #[error("the cluster's own CA issues no certificate")]
+    #[error("the cluster's CA failed to issue a certificate")]
     Issue(#[from] IssueError),
     /// The hub's addresses are not usable.
     #[error(transparent)]

@@ -29,9 +29,9 @@ pub struct MemberFile {
 #[derive(Debug, thiserror::Error)]
 pub enum MemberFileError {
     /// It cannot be read or written.
-    #[error("hub.json is not usable\nhint: `hubctl join-cluster` writes it")]
+    #[error("cannot use hub.json\nhint: `hubctl join-cluster` creates this file")]
     File(#[from] files::FileError),
-    /// It does not parse.
+    /// The file cannot be parsed.
     #[error("{} is malformed", path.display())]
     Malformed {
         /// The file.

@@ -47,7 +47,7 @@ impl fmt::Debug for OperatorCredential {
 #[derive(Debug, thiserror::Error)]
 pub enum OperatorError {
     /// The file cannot be read or written.
-    #[error("the operator's credential is not usable\nhint: `isthmus-hub init` writes operator.json")]
+    #[error("cannot use the operator's credential\nhint: `hubctl hub init` creates operator.json")]
     File(#[from] files::FileError),
     /// The file does not parse.
     #[error("the operator's credential {} is malformed", path.display())]
@@ -58,10 +58,10 @@ pub enum OperatorError {
         source: FormatError,
     },
     /// Its certificate or key is not usable.
-    #[error("the operator's credential holds no usable certificate and key")]
+    #[error("the operator's credential contains no usable certificate and key")]
     Svid(#[from] identity::SvidError),
     /// Its roots are not usable.
-    #[error("the operator's credential holds no usable roots of the hub")]
+    #[error("the operator's credential contains no usable hub roots")]
     Bundle(#[from] identity::BundleError),
 }
 
@@ -85,7 +85,7 @@ impl OperatorCredential {
         Ok(versioned::write(path, self)?)
     }
 
-    /// When the certificate ends.
+    /// When the certificate expires.
     pub fn not_after(&self) -> Result<SystemTime, OperatorError> {
         Ok(Svid::from_pem(&self.cert_pem, &self.key_pem)?.not_after())
     }

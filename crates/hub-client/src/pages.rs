@@ -52,7 +52,7 @@ fn count(total: &mut usize, bytes: usize) -> Result<(), Status> {
     match *total <= TOTAL_BYTES_MAX {
         true => Ok(()),
         false => {
-            Err(Status::resource_exhausted("the answer exceeds 1 GiB; hint: lower quotas with `hubctl quota set`"))
+            Err(Status::resource_exhausted("the response exceeds 1 GiB; hint: lower quotas with `hubctl quota set`"))
         }
     }
 }

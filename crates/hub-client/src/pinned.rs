@@ -65,6 +65,8 @@ pub(crate) async fn connect_pinned(address: &str, ca_hash: &str) -> Result<HubCo
     }
     // The verifier has found it in the chain already.
     let root = peer.chain().iter().find(|der| identity::root_hash(der) == ca_hash).cloned();
-    let root = root.ok_or_else(|| PinnedConnectError::NotTheHub("its chain lacks the root".to_owned()))?;
+    let root = root.ok_or_else(|| {
+        PinnedConnectError::NotTheHub("its certificate chain does not include the expected root".to_owned())
+    })?;
     Ok(HubConnection { io, hub: PinnedHub { trust_domain, root } })
 }

@@ -23,7 +23,8 @@ const PREVIOUS: &str = "ca-previous";
 #[derive(Debug, thiserror::Error)]
 pub enum RootError {
     /// The directory has no root, or that of another mesh.
-    #[error("{} has no root of {trust_domain}\nhint: name the directory that `hubctl hub init` or `hubctl install hub` made with --dir", path.display())]
+    #[error("{} has no root of {trust_domain}\nhint: specify the directory that `hubctl hub init` or `hubctl install \
+         hub` created with --dir", path.display())]
     Missing {
         /// The directory.
         path: PathBuf,
@@ -31,16 +32,16 @@ pub enum RootError {
         trust_domain: TrustDomain,
     },
     /// The mesh id does not fit into an identity.
-    #[error("the mesh id gives no valid identity")]
+    #[error("cannot derive a valid identity from the mesh ID")]
     Name(#[from] NameError),
     /// A root could not be made or loaded.
     #[error("the hub's root is not usable")]
     Ca(#[from] identity::CaError),
     /// The root did not sign.
-    #[error("the hub's root issued no certificate")]
+    #[error("the hub's root failed to issue a certificate")]
     Issue(#[from] identity::IssueError),
     /// A file could not be read, written or moved.
-    #[error("the hub's files are not usable")]
+    #[error("cannot access the hub's files")]
     File(#[from] FileError),
 }
 
@@ -76,7 +77,7 @@ impl Root {
 pub struct Rotation {
     /// The one that ends.
     pub old: Root,
-    /// Its successor.
+    /// The root that replaces the old root.
     pub new: Root,
 }
 
@@ -100,7 +101,7 @@ impl RootDirectory {
         Self { ignores_previous: true, ..self.clone() }
     }
 
-    /// Where it is.
+    /// The path of the directory.
     pub fn path(&self) -> &Path {
         &self.path
     }

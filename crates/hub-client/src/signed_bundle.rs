@@ -12,14 +12,14 @@ use prost::Message as _;
 /// A decoded bundle whose signature is not checked yet.
 #[derive(Debug, Clone)]
 pub struct SignedBundle {
-    /// Its roots and serial.
+    /// The bundle's roots and serial.
     pub trust: TrustBundle,
     parts: SignedPayload,
     handovers: Vec<Handover>,
 }
 
 impl SignedBundle {
-    /// Decodes an encoded `Signed`; `None` if it is no bundle.
+    /// Decodes an encoded `Signed`; `None` if it is not a bundle.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let Signed { kind, payload, signature, signer } =
             Signed::decode(bytes).ok().filter(|it| it.kind == "bundle")?;

@@ -2,8 +2,8 @@
 //! token of its pod, which the Kubernetes API verifies.
 //!
 //! For the secret, `register` writes both halves: the agent's registration
-//! (`<agent data>/bootstrap/<namespace>.<workload>.json`, read anew for each request) and the proxy's credential file. Both
-//! are 0600.
+//! (`<agent data>/bootstrap/<namespace>.<workload>.json`, read again for each request) and the proxy's credential file.
+//! Both are 0600.
 
 mod credential;
 mod error;
@@ -37,7 +37,7 @@ pub struct Registration {
     pub namespace: Namespace,
     /// The service account of the identity that it gets.
     pub service_account: String,
-    /// Its cluster.
+    /// The workload's cluster.
     pub cluster: ClusterName,
     /// The trust domain of its cluster.
     pub trust_domain: TrustDomain,
@@ -126,7 +126,7 @@ pub fn register_with_agent(agent_dir: &Path, registration: &Registration) -> Res
     Ok(file)
 }
 
-/// Removes a workload's registration; its secret is invalid at once. A missing one is no error.
+/// Removes a workload's registration; its secret is invalid at once. A missing one is not an error.
 pub fn unregister(agent_dir: &Path, workload: &str) -> Result<(), BootstrapError> {
     let path = registration_path(agent_dir, workload)?;
     match std::fs::remove_file(&path) {

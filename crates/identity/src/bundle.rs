@@ -42,25 +42,25 @@ pub enum BundleError {
     /// A root cannot be parsed.
     #[error("root {index} of {trust_domain} is not a certificate")]
     Malformed {
-        /// Whose bundle.
+        /// The trust domain of the bundle.
         trust_domain: TrustDomain,
-        /// Which root, from 0.
+        /// Zero-based index of the root.
         index: usize,
     },
     /// A root is an end-entity certificate.
     #[error("root {index} of {trust_domain} is not a CA certificate")]
     NotCa {
-        /// Whose bundle.
+        /// The trust domain of the bundle.
         trust_domain: TrustDomain,
-        /// Which root, from 0.
+        /// Zero-based index of the root.
         index: usize,
     },
     /// A root says that it belongs to another trust domain.
-    #[error("root {index} of {trust_domain} names the trust domain {names:?}")]
+    #[error("root {index} of {trust_domain} is for a different trust domain, {names:?}")]
     Foreign {
-        /// Whose bundle.
+        /// The trust domain of the bundle.
         trust_domain: TrustDomain,
-        /// Which root, from 0.
+        /// Zero-based index of the root.
         index: usize,
         /// The trust domain in its URI SAN.
         names: String,
@@ -94,7 +94,7 @@ impl TrustBundle {
         files::certs_to_pem(self.roots())
     }
 
-    /// Whose roots these are.
+    /// The trust domain that these roots belong to.
     pub fn trust_domain(&self) -> &TrustDomain {
         &self.trust_domain
     }
@@ -169,7 +169,7 @@ impl TrustBundles {
         self.federated.get(trust_domain)
     }
 
-    /// Replaces the list of those who are refused, whatever root signed their certificates.
+    /// Replaces the list of those who are rejected, whatever root signed their certificates.
     pub fn set_revocations(&mut self, revocations: Arc<Revocations>) {
         self.revocations = revocations;
     }
@@ -182,7 +182,7 @@ impl TrustBundles {
             && self.revocations.covers(id) == other.revocations.covers(id)
     }
 
-    /// Who is refused.
+    /// The revoked peers.
     pub(crate) fn revocations(&self) -> &Revocations {
         &self.revocations
     }

@@ -56,7 +56,7 @@ pub struct ClusterCa {
     is_provided: bool,
     /// Sent after each issued certificate.
     intermediates: Vec<CertificateDer<'static>>,
-    /// From the CAs before it, newest first.
+    /// Handovers from the preceding CAs, newest first.
     handovers: Vec<Handover>,
     /// Its key as certified by the CA before it, then that one's, and so on.
     cross_certificates: Vec<CertificateDer<'static>>,
@@ -66,11 +66,11 @@ impl ClusterCa {
     /// The error says what is wrong with the key.
     fn new(trust_domain: TrustDomain, root: CertificateDer<'static>, key_pem: &str) -> Result<Self, String> {
         let key = files::key_from_pem(key_pem).map_err(|_| "it has no unencrypted private key in PEM")?;
-        let key =
-            KeyPair::try_from(&key).map_err(|_| "it is neither RSA of 2048 to 8192 bits nor ECDSA on a NIST curve")?;
+        let key = KeyPair::try_from(&key)
+            .map_err(|_| "unsupported key: expected RSA with 2048 to 8192 bits, or ECDSA on a NIST curve")?;
         let certificate = leaf::parse(&root).map_err(|_| "its certificate is malformed")?;
         if certificate.public_key().subject_public_key.data.as_ref() != key.public_key_raw() {
-            return Err("it is not the key of the CA's certificate".to_owned());
+            return Err("the key does not match the CA's certificate".to_owned());
         }
         Ok(Self {
             trust_domain,
@@ -100,7 +100,7 @@ impl ClusterCa {
         self.is_provided
     }
 
-    /// Whose CA this is.
+    /// The trust domain of this CA.
     pub fn trust_domain(&self) -> &TrustDomain {
         &self.trust_domain
     }
@@ -161,7 +161,7 @@ impl ClusterCa {
     }
 
     /// As [`ClusterCa::issue_with_new_key`], with a chosen validity and for **any** identity, also one outside of the trust
-    /// domain. Who holds a CA key can mint such certificates anyway; tests mint them here to see them refused.
+    /// domain. Who holds a CA key can mint such certificates anyway; tests mint them here to see them rejected.
     pub fn issue_with_validity(
         &self,
         id: &SpiffeId,

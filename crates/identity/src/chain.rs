@@ -51,11 +51,11 @@ pub enum PeerUsage {
 /// Why a peer is not trusted.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum PeerError {
-    /// It sent no certificate.
+    /// The peer sent no certificate.
     #[error("the peer presented no certificate")]
     NoCertificate,
     /// It sent too many certificates.
-    #[error("the peer presented {0} certificates")]
+    #[error("the peer presented too many certificates ({0})")]
     TooLong(usize),
     /// A certificate is not DER or contradicts itself.
     #[error("a certificate of the peer is malformed")]
@@ -64,19 +64,19 @@ pub enum PeerError {
     #[error("the peer presented a CA certificate as its own")]
     IsCa,
     /// Key usage is missing, lacks `digitalSignature`, or allows signing certificates.
-    #[error("the peer's certificate has a key usage that no workload may have")]
+    #[error("the peer's certificate has a key usage that is not allowed for workloads")]
     KeyUsage,
-    /// Not exactly one URI SAN.
-    #[error("the peer's certificate has {found} URI names instead of one")]
+    /// The certificate does not have exactly one URI SAN.
+    #[error("the peer's certificate has {found} URI SANs, expected exactly one")]
     UriNames {
-        /// How many there are.
+        /// The number of URI SANs.
         found: usize,
     },
     /// The URI SAN is not a workload identity.
-    #[error("the peer's certificate names no workload identity")]
+    #[error("the peer's certificate does not contain a workload identity")]
     Name(#[source] NameError),
-    /// There is no bundle for the claimed trust domain.
-    #[error("{id} belongs to a trust domain that is not known here")]
+    /// There is not a bundle for the claimed trust domain.
+    #[error("{id} belongs to an unknown trust domain")]
     UnknownTrustDomain {
         /// The claimed identity.
         id: SpiffeId,
@@ -118,7 +118,7 @@ pub enum PeerError {
         id: SpiffeId,
     },
     /// The chain is valid, but this peer is not expected here.
-    #[error("{id} is not a peer that is expected here")]
+    #[error("{id} is not an expected peer")]
     NotExpected {
         /// The authenticated identity.
         id: SpiffeId,
@@ -157,7 +157,7 @@ pub(crate) struct ValidatedPeer {
     pub(crate) valid_until: SystemTime,
 }
 
-/// As [`validate_chain`], with the end of its validity.
+/// Like [`validate_chain`], but also returns when the chain expires.
 pub(crate) fn validate(
     chain: &[CertificateDer<'_>],
     bundles: &TrustBundles,
@@ -214,7 +214,7 @@ fn check_path(
     Ok(root_end.map_or(until, |end| until.min(end)))
 }
 
-/// Refuses a path through a CA that names another trust domain (an intermediate's URI SAN, if it has one, must name the
+/// Rejects a path through a CA that names another trust domain (an intermediate's URI SAN, if it has one, must name the
 /// leaf's).
 fn refuse_foreign(path: &VerifiedPath<'_>, trust_domain: &TrustDomain) -> Result<(), webpki::Error> {
     for intermediate in path.intermediate_certificates() {

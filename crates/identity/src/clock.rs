@@ -9,7 +9,7 @@ use tokio::sync::watch;
 
 /// How often the two clocks are compared.
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
-/// So far they may move apart unnoticed.
+/// How far the two clocks may drift apart before the difference counts as a jump.
 const TOLERANCE: Duration = Duration::from_millis(200);
 
 /// Changes after each jump. Closed if there is no thread to watch.
@@ -28,7 +28,10 @@ static JUMPS: LazyLock<watch::Receiver<()>> = LazyLock::new(|| {
         }
     });
     if let Err(error) = watcher {
-        tracing::warn!(%error, "no thread watches the clock, so each connection does");
+        tracing::warn!(
+            %error,
+            "cannot start the thread that watches the clock; each connection checks the clock itself"
+        );
     }
     watching
 });

@@ -24,14 +24,14 @@ pub struct Credentials {
     bundles: watch::Receiver<Arc<TrustBundles>>,
 }
 
-/// The TLS library refuses a configuration; no input causes this, only a wrong build of the library.
+/// The TLS library rejects a configuration; no input causes this, only a wrong build of the library.
 #[derive(Debug, thiserror::Error)]
 pub enum TlsConfigError {
-    /// rustls refuses.
-    #[error("the TLS library refuses the configuration")]
+    /// rustls rejected the configuration.
+    #[error("the TLS library rejected the configuration")]
     Tls(#[from] rustls::Error),
     /// The provider lacks the cipher suite that QUIC begins with.
-    #[error("the cryptography provider cannot do QUIC")]
+    #[error("the cryptography provider does not support QUIC")]
     Quic(#[from] NoInitialCipherSuite),
 }
 

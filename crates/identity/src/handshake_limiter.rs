@@ -30,11 +30,11 @@ pub async fn run_in_cpu_slot<T>(cpu_slots: &Semaphore, handshake: impl Future<Ou
 /// Bounds on the handshakes of one listener.
 #[derive(Debug, Clone, Copy)]
 pub struct HandshakeLimits {
-    /// That use CPU at one time; the others wait for a slot.
+    /// Handshakes that may use the CPU at the same time; the others wait for a slot.
     pub cpu_slots: usize,
-    /// In progress, including those that wait for their client.
+    /// Handshakes in progress, including those that are waiting for their client.
     pub pending: usize,
-    /// Of these, of one address.
+    /// Handshakes in progress from one source address.
     pub per_source: usize,
 }
 

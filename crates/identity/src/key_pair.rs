@@ -35,8 +35,8 @@ pub enum KeyPairError {
     NotYetValid(String),
 }
 
-/// A chain and its key, from PEM. rustls' own check that they match refuses X.509 version 1, which `openssl x509 -req` makes
-/// of a request without extensions; a server may present such a certificate.
+/// A chain and its key, from PEM. rustls' own check that they match rejects X.509 version 1, which `openssl x509 -req`
+/// makes of a request without extensions; a server may present such a certificate.
 pub fn load_key_pair(chain: &[u8], key: &[u8]) -> Result<CertifiedKey, KeyPairError> {
     let chain: Vec<_> =
         CertificateDer::pem_slice_iter(chain).collect::<Result<_, _>>().map_err(|_| KeyPairError::NoChain)?;

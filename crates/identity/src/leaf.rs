@@ -46,7 +46,7 @@ pub(crate) fn svid_uri<'a>(certificate: &'a X509Certificate<'_>) -> Result<&'a s
     Ok(uri)
 }
 
-/// Parses a certificate, refusing trailing bytes.
+/// Parses a certificate, rejecting trailing bytes.
 pub(crate) fn parse<'a>(der: &'a CertificateDer<'_>) -> Result<X509Certificate<'a>, PeerError> {
     match X509Certificate::from_der(der.as_ref()) {
         Ok(([], certificate)) => Ok(certificate),

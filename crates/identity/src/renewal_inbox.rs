@@ -15,9 +15,9 @@ pub(crate) type Binding = [u8; 32];
 /// One end of a TLS connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Side {
-    /// It opened the connection.
+    /// This side opened the connection.
     Client,
-    /// It accepted the connection.
+    /// This side accepted the connection.
     Server,
 }
 

@@ -33,7 +33,7 @@ pub enum RenewalError {
     #[error(transparent)]
     Certificate(PeerError),
     /// The certificate names another identity than the handshake did.
-    #[error("the certificate is for another identity, {0}")]
+    #[error("the certificate is for a different identity, {0}")]
     OtherIdentity(SpiffeId),
     /// The signature is by another key, or for another connection or direction.
     #[error("the signature is not valid for this connection")]

@@ -16,12 +16,12 @@ use crate::versioned;
 
 /// Below the agent's data directory.
 pub const DIRECTORY: &str = "revoked";
-/// In the namespace of the agent.
+/// Name of the Secret, in the agent's namespace, that holds the revocations.
 pub const SECRET: &str = "agent-state-revoked";
 /// Bytes of the SPIFFE ids that one cluster announces to the others: they are part of one signed fact.
 pub const MAX_ANNOUNCED_BYTES: usize = 32 * 1024;
 
-/// Who is cut off.
+/// The target of a revocation.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Subject {
@@ -53,7 +53,7 @@ impl fmt::Display for Subject {
 /// One revocation.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
-    /// Who.
+    /// The target of the revocation.
     pub subject: Subject,
     /// Unix milliseconds; only for people.
     pub revoked_at_ms: u64,
@@ -64,7 +64,7 @@ pub struct Entry {
 /// All entries of a cluster.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct RevocationList {
-    /// By their names.
+    /// The revocations, by entry name.
     pub entries: BTreeMap<String, Entry>,
     /// Names of entries that cannot be read.
     pub damaged: BTreeSet<String>,

@@ -38,7 +38,7 @@ pub struct SpiffeBundle {
 #[derive(Debug, thiserror::Error)]
 pub enum SpiffeBundleError {
     /// It is beyond the limits.
-    #[error("it has more than {MAX_BYTES} bytes or {MAX_ROOTS} roots")]
+    #[error("the bundle has more than {MAX_BYTES} bytes or {MAX_ROOTS} roots")]
     TooLarge,
     /// It is not a JWK set.
     #[error("it is not a SPIFFE bundle: {0}")]
@@ -47,10 +47,10 @@ pub enum SpiffeBundleError {
     #[error("it is neither a SPIFFE bundle nor certificates in PEM")]
     Pem,
     /// A key has not exactly one certificate.
-    #[error("keys[{0}].x5c is not one certificate in base64")]
+    #[error("keys[{0}].x5c must contain exactly one base64-encoded certificate")]
     Certificate(usize),
     /// A root has a key that no JWK describes.
-    #[error("the key of root {0} is none of RSA, P-256, P-384, P-521 and Ed25519")]
+    #[error("root {0} has an unsupported key type: expected RSA, P-256, P-384, P-521 or Ed25519")]
     KeyType(usize),
 }
 

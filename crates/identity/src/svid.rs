@@ -26,13 +26,13 @@ pub struct Svid {
 #[derive(Debug, thiserror::Error)]
 pub enum SvidError {
     /// No key could be made, or no request for it.
-    #[error("cannot make a private key and its signing request")]
+    #[error("cannot generate a private key and its signing request")]
     KeyGeneration(#[source] rcgen::Error),
     /// The chain's first certificate is not that of a workload.
-    #[error("the issued certificate is not a workload's")]
+    #[error("the issued certificate is not a workload certificate")]
     Certificate(#[source] PeerError),
     /// The certificate was issued for another key.
-    #[error("the certificate does not belong to the private key")]
+    #[error("the certificate does not match the private key")]
     KeyMismatch(#[source] rustls::Error),
     /// The PEM text is not usable.
     #[error("cannot read the SVID")]
@@ -82,7 +82,7 @@ impl Svid {
         self.leaf.not_before
     }
 
-    /// When the certificate ends.
+    /// When the certificate expires.
     pub fn not_after(&self) -> SystemTime {
         self.leaf.not_after
     }

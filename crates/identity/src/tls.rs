@@ -18,10 +18,10 @@ pub const DUMMY_SERVER_NAME: &str = "isthmus.invalid";
 #[derive(Debug, thiserror::Error)]
 pub enum TlsError {
     /// We do not trust the peer.
-    #[error("the peer was refused")]
+    #[error("the peer was rejected")]
     Peer(#[source] PeerError),
     /// The peer does not trust us, or supports other TLS parameters: it sent an alert.
-    #[error("the peer ended the handshake")]
+    #[error("the peer aborted the handshake")]
     Refused(#[source] rustls::Error),
     /// Another failure of the handshake on our side; for a server this includes having no SVID yet.
     #[error("the handshake failed")]
@@ -33,7 +33,7 @@ pub enum TlsError {
     #[error("the peer negotiated no application protocol")]
     NoProtocol,
     /// The transport failed or ended.
-    #[error("the connection broke during the handshake")]
+    #[error("the connection failed during the handshake")]
     Transport(#[source] io::Error),
 }
 

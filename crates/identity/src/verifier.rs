@@ -58,7 +58,7 @@ pub(crate) fn verify_peer(
 
 /// A refusal as rustls knows it; [`crate::TlsError`] finds the reason again.
 pub(crate) fn to_rustls_error(error: PeerError) -> rustls::Error {
-    tracing::debug!(%error, "refused a peer");
+    tracing::debug!(%error, "rejected a peer");
     rustls::Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(error))))
 }
 

@@ -1,6 +1,7 @@
 //! JSON files that older and newer releases read too.
 //!
-//! * A file without `version` has version 1, and 1 is not written: the first release refuses fields that it does not know.
+//! * A file without `version` has version 1, and 1 is not written: the first release rejects fields that it does not
+//!   know.
 //! * A release may add fields that an older one can do without. They are accepted here, and kept when the file is replaced.
 //!   The types therefore have no `deny_unknown_fields`.
 //! * Any other change raises `version`. Such a file is neither read nor replaced.
@@ -24,7 +25,8 @@ pub enum FormatError {
     Malformed(#[from] serde_json::Error),
     /// A newer release wrote it, with this version.
     #[error(
-        "version: it is {0}, and this build reads up to {VERSION}\nhint: run the newer release that wrote the file, or restore a copy from before the upgrade"
+        "version: found {0}, but this build supports up to {VERSION}\nhint: run the newer release that wrote the \
+         file, or restore a copy from before the upgrade"
     )]
     Newer(u64),
 }
@@ -32,7 +34,7 @@ pub enum FormatError {
 /// Why a file cannot be read or replaced.
 #[derive(Debug, thiserror::Error)]
 pub enum VersionedError {
-    /// The system refuses.
+    /// The operating system returned an error.
     #[error(transparent)]
     File(#[from] FileError),
     /// Its content is of no use.
@@ -40,7 +42,7 @@ pub enum VersionedError {
     Format {
         /// The file.
         path: PathBuf,
-        /// Why not.
+        /// The reason why the file cannot be used.
         source: FormatError,
     },
 }

@@ -93,7 +93,7 @@ impl HubService {
         membership.nodes().map(member).collect()
     }
 
-    /// With what each says of itself.
+    /// The members, with the status that each reports about itself.
     async fn probed_members(&self) -> Vec<pb::Member> {
         let answers = self.node.consensus().survey_members().await;
         let probed = |member: pb::Member| {

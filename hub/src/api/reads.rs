@@ -10,7 +10,7 @@ use crate::watch::{self, Pages};
 use crate::wire;
 
 impl HubService {
-    /// At least one page, all of one revision.
+    /// Returns at least one page. All pages have the same revision.
     pub(super) async fn pages(
         &self,
         request: Request<pb::ReadRequest>,

@@ -31,7 +31,7 @@ impl HubService {
         let ttl = match request.ttl_seconds {
             0 => TTL_DEFAULT_SECONDS,
             ttl if ttl <= TTL_MAX_SECONDS => ttl,
-            _ => return Err(invalid("ttl_seconds is at most 86400 (24 hours)")),
+            _ => return Err(invalid("ttl_seconds must be at most 86400 (24 hours)")),
         };
         let (id, secret) = (hex(&random::<8>()?), URL_SAFE_NO_PAD.encode(random::<32>()?));
         let expires_at_ms = now_ms().saturating_add(ttl * 1000);

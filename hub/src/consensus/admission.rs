@@ -18,7 +18,7 @@ pub(super) struct Inquiry<'a> {
     pub(super) id: NodeId,
     /// The members in its configuration.
     pub(super) configured: BTreeSet<NodeId>,
-    /// Of the other nodes.
+    /// The answers of the other nodes.
     pub(super) answers: &'a BTreeMap<NodeId, Probe>,
     /// Since it began to ask.
     pub(super) waited: Duration,
@@ -54,7 +54,7 @@ pub(super) fn decide(inquiry: &Inquiry<'_>) -> Admission {
         return Admission::WaitForUpgrade;
     }
     let is_new_hub = newest.is_none() && silent.len() * 2 < configured.len() && *waited >= FORMATION_DELAY;
-    // Nothing has counted on a node that is no voter, and it becomes one only when it has caught up.
+    // Nothing has counted on a node that is not a voter, and it becomes one only when it has caught up.
     if silent.is_empty() || is_outside || is_new_hub { Admission::Admitted } else { Admission::WaitFor(silent) }
 }
 

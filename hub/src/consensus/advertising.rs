@@ -11,14 +11,14 @@ use super::handle::Consensus;
 use crate::peer::NodeRequest;
 use crate::raft_types::HubNode;
 
-/// While there is no quorum, or a leader of an earlier build refuses.
+/// While there is no quorum, or a leader of an earlier build rejects.
 const RETRY_INTERVAL: Duration = Duration::from_secs(10);
 
 /// Ends when the membership has them.
 pub(super) async fn advertise(node: Arc<Consensus>) {
     let Some(advertised) = node.settings.members.get(&node.id()).and_then(|own| own.advertised.clone()) else { return };
     let own = || node.replica.nodes().remove(&node.id());
-    // A node that is added to a running hub is no member at first.
+    // A node that is added to a running hub is not a member at first.
     if node.replica.position().wait_for(|_| own().is_some()).await.is_err() {
         return;
     }
@@ -30,7 +30,7 @@ pub(super) async fn advertise(node: Arc<Consensus>) {
             }
             Err(status) => {
                 let why = status.message();
-                tracing::warn!(why, "the hub does not have the advertised addresses of this node yet; it tries again");
+                tracing::warn!(why, "failed to register this node's advertised addresses with the hub; retrying");
             }
         }
         tokio::time::sleep(RETRY_INTERVAL).await;

@@ -37,17 +37,21 @@ impl Consensus {
                     return Ok(admit.await?);
                 }
                 Admission::Refused { witness } => anyhow::bail!(
-                    "node {id} has no data, but node {witness} knows that it took part in the hub: under this id it could undo acknowledged writes; hint: `hubctl hub replace {id}` puts a node with a new id in its place"
+                    "node {id} has no data, but node {witness} knows that it was a member of the hub: reusing this \
+                     ID could undo acknowledged writes; hint: run `hubctl hub replace {id}` to replace it with a \
+                     node that has a new ID"
                 ),
                 waiting if Some(waiting) == reported.as_ref() => {}
                 Admission::WaitFor(nodes) => {
                     tracing::info!(
                         ?nodes,
-                        "this node is empty, and waits for these to confirm that its id is new; hint: if they are gone, list the present nodes in `members`"
+                        "this node has no data and is waiting for the listed nodes to confirm that its ID is new; \
+                         hint: if those nodes are gone, list the current nodes in `members`"
                     );
                 }
                 Admission::WaitForUpgrade => tracing::warn!(
-                    "this node is empty, and the others are too old to tell whether its id is new; hint: upgrade them, or, if it is new, leave it out of its own `members`"
+                    "this node has no data, and the other nodes run a version that cannot confirm that its ID is \
+                     new; hint: upgrade them or, if this node is new, omit it from its own `members`"
                 ),
             }
             reported = Some(admission);
@@ -65,7 +69,7 @@ impl Consensus {
         while members.keys().next() == Some(&self.id()) && !self.raft.is_initialized().await? {
             let answers = self.survey(self.other_configured_members()).await;
             if answers.values().any(is_initialised) {
-                tracing::warn!("this node is empty but the other hub nodes are not; it waits to be added as a member");
+                tracing::warn!("this node has no data but the other hub nodes do; waiting to be added as a member");
                 break;
             }
             let ready = answers.values().filter(|answer| answer.status().is_none_or(|status| status.admitted));

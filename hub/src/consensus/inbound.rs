@@ -41,7 +41,9 @@ impl Consensus {
 
     async fn take_part(&self, sender: Vote) -> Result<(), Status> {
         if !self.peers.participation().admitted {
-            return Err(Status::unavailable("this node is empty, and still asks the others whether its id is new"));
+            return Err(Status::unavailable(
+                "this node has no data and is still checking with the other nodes that its ID is new",
+            ));
         }
         self.peers.witness(sender.leader_id.node_id).await
     }

@@ -27,7 +27,7 @@ impl Consensus {
                 self.raft.is_initialized().await.ok().map(NodeResponse::Initialised)
             }
         };
-        response.unwrap_or_else(|| NodeResponse::TryAgain(format!("node {} has no quorum that it leads", self.id())))
+        response.unwrap_or_else(|| NodeResponse::TryAgain(format!("node {} is not the leader of a quorum", self.id())))
     }
 
     async fn handle_propose(&self, actor: String, action: Action) -> Option<NodeResponse> {

@@ -11,7 +11,7 @@ use crate::raft_types::Vote;
 use crate::storage::Replica;
 use crate::timing::millis;
 
-/// Renewals that this node received. Both methods take its confirmed leadership: without one it refuses renewals, so
+/// Renewals that this node received. Both methods take its confirmed leadership: without one it rejects renewals, so
 /// afterwards every cluster gets a full time-to-live again.
 pub(super) struct Leases {
     clock: Mutex<Option<TermClock>>,

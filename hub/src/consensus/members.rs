@@ -80,7 +80,7 @@ impl Consensus {
     async fn settle_members(&self) -> Step {
         let committed = self.raft.ensure_linearizable().await.map_err(try_again)?;
         if committed < *self.members().log_id() {
-            return Err(try_again("another change of members is in progress"));
+            return Err(try_again("another membership change is in progress"));
         }
         if self.is_between_voters() {
             // Forwards, unless that removes the leader.
@@ -94,10 +94,10 @@ impl Consensus {
         match self.members().membership().get_node(&id) {
             Some(known) if *known == node => Ok(()),
             Some(known) if (&known.api, &known.join) != (&node.api, &node.join) => {
-                refuse("is a member with other addresses; hint: remove it first, and use a new id")
+                refuse("is already a member with different addresses; hint: remove it first, and use a new id")
             }
             None if self.replica.read(|state| state.is_node_removed(id)) => {
-                refuse("was removed, and ids are not used again; hint: use a new id")
+                refuse("was removed, and IDs cannot be reused; hint: use a new id")
             }
             // For a member only the advertised addresses change, which the nodes themselves do not use.
             _ => self.write_members(ChangeMembers::SetNodes(BTreeMap::from([(id, node)]))).await,
@@ -116,7 +116,9 @@ impl Consensus {
         };
         let caught_up = tokio::time::timeout(self.timing().leader_lease(), metrics.wait_for(has_applied)).await.is_ok();
         if !caught_up || !self.reaches(id) {
-            return Err(try_again(format!("node {id} is a learner that has not caught up; hint: is it running?")));
+            return Err(try_again(format!(
+                "node {id} is a learner that has not caught up; hint: check that the node is running"
+            )));
         }
         self.write_members(ChangeMembers::AddVoterIds(BTreeSet::from([id]))).await
     }
@@ -141,13 +143,14 @@ impl Consensus {
             self.members().voter_ids().filter(|voter| *voter != id).partition(is_up);
         if up.len() <= down.len() {
             return Err(NodeResponse::Refused(format!(
-                "without node {id} the hub would have no quorum: of the other voters, {up:?} answer and {down:?} do not; hint: first remove those that are down, or add a voter"
+                "without node {id} the hub would have no quorum: of the other voters, {up:?} are reachable and \
+                 {down:?} are not; hint: first remove the nodes that are down, or add a voter"
             )));
         }
         // A leader that fails while it removes itself may have the only log that can win, and no longer stand.
         if id == self.id() {
             self.timers().yielded_at = Some(Instant::now());
-            return Err(try_again(format!("node {id} hands over its leadership first")));
+            return Err(try_again(format!("node {id} must transfer its leadership first")));
         }
         self.write_members(ChangeMembers::RemoveVoters(BTreeSet::from([id]))).await
     }

@@ -75,7 +75,7 @@ impl BatchWriter {
         }
     }
 
-    /// Writes until Raft refuses.
+    /// Writes until Raft rejects a write.
     async fn lead(&mut self) -> Option<Infallible> {
         // From here on the applied state is the hub's whenever no entry is under way, so commands can be checked on it.
         self.raft.ensure_linearizable().await.ok()?;

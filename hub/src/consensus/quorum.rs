@@ -53,7 +53,7 @@ impl Consensus {
         if self.has_quorum.send_if_modified(|known| std::mem::replace(known, has_quorum) != has_quorum) {
             match has_quorum {
                 true => tracing::info!("this node has a quorum"),
-                false => tracing::warn!("this node has no quorum; it ends its watches and confirms no leases"),
+                false => tracing::warn!("this node has no quorum; closing its watches and not renewing leases"),
             }
         }
     }

@@ -27,13 +27,13 @@ impl Consensus {
     /// Returns when this node has applied everything that was acknowledged before the call.
     pub(crate) async fn barrier(&self) -> Result<(), Status> {
         let NodeResponse::ReadIndex(index) = self.execute(NodeRequest::ReadIndex).await? else {
-            return Err(Status::internal("the leader gave no read index"));
+            return Err(Status::internal("the leader did not return a read index"));
         };
         let mut position = self.replica.position();
         let applied = position.wait_for(|position| position.index >= index);
         match tokio::time::timeout(DEADLINE, applied).await {
             Ok(Ok(_)) => Ok(()),
-            Ok(Err(_)) | Err(_) => Err(Status::unavailable("this node lags behind; hint: ask another")),
+            Ok(Err(_)) | Err(_) => Err(Status::unavailable("this node is lagging behind; hint: try another node")),
         }
     }
 

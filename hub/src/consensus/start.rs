@@ -37,7 +37,7 @@ impl Consensus {
         let recorded = participation.clone().unwrap_or_default();
         let peers = Peers::new(Box::new(transport), replica.clone(), log.clone(), recorded, timing);
         let raft = Raft::new(settings.id, raft_config(&settings, timing)?, Arc::clone(&peers), log, state_machine);
-        let raft = Box::pin(raft).await.context("raft cannot start from what is stored")?;
+        let raft = Box::pin(raft).await.context("cannot start Raft from the stored data")?;
         // Raft's metrics tell what is stored once it has answered.
         let members = raft.with_raft_state(|state| Arc::clone(state.membership_state.effective())).await?;
         let last_log_id = raft.data_metrics().borrow().last_log;

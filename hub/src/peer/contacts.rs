@@ -7,7 +7,7 @@ use tokio::time::Instant;
 
 use crate::raft_types::{NodeId, Vote};
 
-/// The round trip is the shortest of this many probes: handshakes and busy moments are no distance.
+/// The round trip is the shortest of this many probes: handshakes and busy moments do not indicate distance.
 const RTT_SAMPLES: usize = 8;
 
 #[derive(Default)]
@@ -18,7 +18,7 @@ struct Contact {
     answered: Option<Instant>,
     /// The leadership that it last accepted an append of, and when that was sent.
     followed: Option<(Vote, Instant)>,
-    /// The vote for which it last refused this node as leader.
+    /// The vote for which it last rejected this node as leader.
     higher_vote: Option<Vote>,
     rtts: VecDeque<Duration>,
     disk_full: bool,

@@ -42,7 +42,7 @@ impl Envelope {
     pub(crate) fn check_history(self, other: Option<HistoryId>) -> Result<(), Status> {
         match (self.history_id, other) {
             (Some(own), Some(other)) if own != other => Err(Status::failed_precondition(format!(
-                "the nodes have different histories, {own} and {other}; hint: stop the nodes from before a restore"
+                "the nodes have different histories, {own} and {other}; hint: stop the nodes that predate the restore"
             ))),
             _ => Ok(()),
         }
@@ -55,7 +55,7 @@ pub(super) fn is_from_other_node(status: &Status) -> bool {
 }
 
 pub(super) fn undecodable(error: FormatError) -> Status {
-    Status::invalid_argument(format!("the message does not decode: {error}"))
+    Status::invalid_argument(format!("cannot decode the message: {error}"))
 }
 
 #[cfg(test)]

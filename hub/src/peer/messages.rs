@@ -27,14 +27,14 @@ pub(crate) enum NodeRequest {
     },
     /// Add a voter, or change the advertised addresses of one.
     AddMember {
-        /// Its id.
+        /// The node's ID.
         id: NodeId,
-        /// Its addresses.
+        /// The node's addresses.
         node: HubNode,
     },
     /// Remove a member.
     RemoveMember {
-        /// Its id.
+        /// The node's ID.
         id: NodeId,
     },
     /// Whether the node belongs to an initialised hub. Any node answers it.
@@ -43,9 +43,9 @@ pub(crate) enum NodeRequest {
     Probe,
     /// Add a node that does not vote, or change the advertised addresses of a member.
     AddLearner {
-        /// Its id.
+        /// The node's ID.
         id: NodeId,
-        /// Its addresses.
+        /// The node's addresses.
         node: HubNode,
     },
 }
@@ -53,15 +53,15 @@ pub(crate) enum NodeRequest {
 /// The answer to a [`NodeRequest`].
 #[derive(Debug, Clone, Serialize, Deserialize)]
 pub(crate) enum NodeResponse {
-    /// To `Propose`.
+    /// The response to `Propose`.
     Proposed(Result<Outcome, Refusal>),
-    /// To `ReadIndex`.
+    /// The response to `ReadIndex`.
     ReadIndex(u64),
-    /// To the rest.
+    /// The response to all other requests.
     Done,
-    /// The request is refused, whichever node leads.
+    /// The request is rejected, whichever node leads.
     Refused(String),
-    /// To `IsInitialised`.
+    /// The response to `IsInitialised`.
     Initialised(bool),
     /// Retry, perhaps at another node.
     TryAgain(String),

@@ -67,7 +67,7 @@ impl Target {
     /// openraft's replication streams outlive a leadership, and would send entries of the next leader under the old vote.
     fn check_leading(&self, vote: Vote) -> Result<(), Status> {
         if self.peers.is_silent() || !self.peers.log.is_led_by(vote) {
-            return Err(Status::unavailable("this node gives up its leadership"));
+            return Err(Status::unavailable("this node is giving up its leadership"));
         }
         Ok(())
     }

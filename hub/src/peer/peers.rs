@@ -25,7 +25,7 @@ pub(crate) struct Peers {
     pub(crate) log: LogStore,
     contacts: Mutex<Contacts>,
     timing: watch::Sender<Timing>,
-    /// As it is on disk.
+    /// The participation state, as stored on disk.
     participation: watch::Sender<Participation>,
     saving_participation: tokio::sync::Mutex<()>,
     yielding: AtomicBool,
@@ -106,7 +106,7 @@ impl Peers {
         saved.map_err(|error| Status::unavailable(error.to_string()))
     }
 
-    /// For messages to a node, at this node's feature level.
+    /// The envelope for messages to a node, at this node's feature level.
     pub(crate) fn envelope(&self, recipient: NodeId) -> Envelope {
         self.replica.read(|state| Envelope { level: state.feature_level(), history_id: state.history_id(), recipient })
     }
@@ -174,6 +174,6 @@ impl Peers {
     async fn exchange(&self, address: &str, message: PeerMessage) -> Result<Vec<u8>, Status> {
         let timeout = self.timing().call_timeout(message.size());
         let answer = tokio::time::timeout(timeout, self.transport.call(address, message)).await;
-        answer.map_err(|_| Status::deadline_exceeded(format!("{address} did not answer in time")))?
+        answer.map_err(|_| Status::deadline_exceeded(format!("{address} did not respond in time")))?
     }
 }

@@ -15,7 +15,7 @@ pub(crate) enum PeerMessage {
 }
 
 impl PeerMessage {
-    /// In bytes.
+    /// The size in bytes.
     pub(crate) fn size(&self) -> usize {
         match self {
             Self::Append(data) | Self::Vote(data) | Self::Forward(data) => data.len(),

@@ -69,7 +69,7 @@ fn an_emptied_node_does_not_help_to_undo_what_it_acknowledged() {
         world.patiently("a removal", operator.remove(2)).await;
         world.patiently("a new node", operator.add_voter()).await;
         let again = operator.try_change(1, 2, MemberChange::AddVoter(addresses_of(2))).await.unwrap_err();
-        assert!(again.message().contains("ids are not used again"), "{again}");
+        assert!(again.message().contains("IDs cannot be reused"), "{again}");
     });
 }
 

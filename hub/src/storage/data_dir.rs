@@ -25,7 +25,7 @@ impl Volume for DataDir {
     fn open_log(&self) -> Result<Box<dyn Store>, StoreError> {
         let path = self.0.join(LOG);
         if !path.exists() {
-            // redb refuses a file whose creation was interrupted.
+            // redb rejects a file whose creation was interrupted.
             let incomplete = path.with_extension("tmp");
             File::create(&incomplete)?;
             drop(RedbStore::open(&incomplete)?);
@@ -48,7 +48,10 @@ impl Volume for DataDir {
     fn set_rows_aside(&self) -> io::Result<()> {
         let path = self.0.join(ROWS);
         let free = (1..u32::MAX).map(|n| path.with_extension(format!("set-aside-{n}"))).find(|path| !path.exists());
-        fs::rename(&path, free.ok_or_else(|| io::Error::other("no free name to move a directory aside"))?)
+        fs::rename(
+            &path,
+            free.ok_or_else(|| io::Error::other("cannot move the directory aside: no unused name is available"))?,
+        )
     }
 
     fn open_snapshots(&self) -> io::Result<Box<dyn Directory>> {
@@ -73,7 +76,7 @@ fn open_when_unlocked(path: &Path, timeout: Duration) -> Result<RedbStore, Store
     let deadline = Instant::now() + timeout;
     let mut opened = RedbStore::open(path);
     if matches!(opened, Err(StoreError::Locked)) {
-        tracing::warn!(path = %path.display(), "another process still holds it; waiting for its end");
+        tracing::warn!(path = %path.display(), "another process still holds it; waiting for that process to exit");
     }
     while matches!(opened, Err(StoreError::Locked)) && Instant::now() < deadline {
         std::thread::sleep(Duration::from_millis(20));

@@ -27,7 +27,7 @@ use crate::raft_types::{Entry, LogId, NodeId, StorageError, StorageIOError, Type
 
 /// Replication reads at most about this much at once, so that one message stays far below the limit of gRPC.
 const READ_BYTES: usize = 2 * 1024 * 1024;
-/// In place of an index, while every entry is on disk.
+/// Sentinel index meaning that every entry is on disk.
 const ALL_FLUSHED: u64 = u64::MAX;
 
 /// The log; clones share it.

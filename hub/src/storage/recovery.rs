@@ -22,7 +22,7 @@ use super::volume::{LOG, ROWS, SNAPSHOTS, Volume};
 use super::worker::Worker;
 use crate::raft_types::{HubNode, LogId, NO_LEADER, NodeId, Snapshot, StoredMembership, Vote};
 
-const REPLACE: &str = "hint: `hubctl hub replace` puts a node with a new id in its place";
+const REPLACE: &str = "hint: run `hubctl hub replace` to replace it with a node that has a new ID";
 
 /// Why a node cannot start from its data directory.
 #[derive(Debug, thiserror::Error)]
@@ -34,10 +34,16 @@ pub(crate) enum OpenError {
     #[error("cannot open the log {}; hint: if its disk is full, free space; if it is damaged, run `hubctl hub replace`", path.display())]
     Log { path: PathBuf, source: StoreError },
     /// Another process uses the same directory.
-    #[error("another process holds {}; hint: a data directory belongs to one node; end the other process", path.display())]
+    #[error(
+        "another process holds {}; hint: only one node can use a data directory; stop the other process",
+        path.display()
+    )]
     Locked { path: PathBuf },
     /// The log is gone although the node was a member.
-    #[error("{} is missing or empty but other data is there, so the node has forgotten its votes; {REPLACE}", path.display())]
+    #[error(
+        "{} is missing or empty but other data exists, so the node has lost its record of votes; {REPLACE}",
+        path.display()
+    )]
     LogMissing { path: PathBuf },
     /// The applied state is damaged and no snapshot covers what the log no longer has.
     #[error(
@@ -111,7 +117,7 @@ pub(crate) fn open(volume: &dyn Volume, node: NodeId) -> Result<OpenedStorage, O
     let (applied, rebuild_reason) = match load(volume, &log, covered) {
         Ok(applied) => (applied, None),
         Err(reason) => {
-            tracing::warn!(reason, "the applied state is moved aside and rebuilt");
+            tracing::warn!(reason, "moving the applied state aside and rebuilding it");
             (rebuild(volume, &log, snapshot)?, Some(reason))
         }
     };
@@ -122,7 +128,9 @@ pub(crate) fn open(volume: &dyn Volume, node: NodeId) -> Result<OpenedStorage, O
     let beyond_log = applied.last.filter(|_| applied.last.next_index() > log.last.next_index());
     let level = applied.state.feature_level();
     if covered < beyond_log.or(log.purged) {
-        tracing::warn!("no valid snapshot covers what the log lacks; writing one from the applied state");
+        tracing::warn!(
+            "no valid snapshot covers the entries missing from the log; writing a snapshot from the applied state"
+        );
         let snapshot = snapshot_of(&applied.state, applied.last, applied.membership.clone());
         files.write(level, &snapshot).map_err(failed(volume, SNAPSHOTS))?;
         covered = applied.last;

@@ -44,7 +44,7 @@ impl SnapshotFiles {
         for name in self.newest_first(COMPLETE)? {
             match decode(&self.0.read(&name)?)? {
                 Some(snapshot) => return Ok(Some(snapshot)),
-                None => tracing::error!(name, "a snapshot file is damaged and skipped"),
+                None => tracing::error!(name, "skipped a damaged snapshot file"),
             }
         }
         Ok(None)
@@ -147,7 +147,9 @@ impl Snapshots {
                     return Ok(result);
                 }
                 Err(StoreError::Io(error)) if error.kind() == io::ErrorKind::StorageFull => {
-                    tracing::error!("there is no space for a snapshot; hint: free some; the node goes on by itself");
+                    tracing::error!(
+                        "not enough disk space for a snapshot; hint: free disk space; the node resumes automatically"
+                    );
                     tokio::time::sleep(RETRY_INTERVAL).await;
                 }
                 Err(error) => return Err(error),

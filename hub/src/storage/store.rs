@@ -17,7 +17,7 @@ pub(crate) enum StoreError {
         source: Box<dyn std::error::Error + Send + Sync>,
     },
     /// The engine panicked. sled does on some damaged files.
-    #[error("{engine} panicked while it tried to {act}")]
+    #[error("{engine} panicked while trying to {act}")]
     Panicked {
         /// `redb` or `sled`.
         engine: &'static str,
@@ -35,7 +35,7 @@ pub(crate) enum StoreError {
     Unreadable {
         /// What was read.
         what: String,
-        /// Why not.
+        /// The reason why the data cannot be read.
         #[source]
         source: hub_state::format::FormatError,
     },
@@ -46,14 +46,14 @@ pub(crate) enum StoreError {
     #[error("another process holds it")]
     Locked,
     /// The store was closed because the node stops, or after a write failed.
-    #[error("the store is closed, because the node stops or a write failed; hint: is the disk full?")]
+    #[error("the store is closed because the node is stopping or a write failed; hint: check whether the disk is full")]
     Closed,
 }
 
 /// When a batch must be on disk.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Durability {
-    /// Before the call returns.
+    /// The batch is on disk before the call returns.
     Immediate,
     /// With the next immediate batch, or never if the machine stops before.
     Eventual,
@@ -86,7 +86,7 @@ pub(crate) trait Store: Send + 'static {
     /// The value of a key.
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError>;
 
-    /// Pairs of a range in key order until `accept` returns false; the pair it refuses is not included.
+    /// Pairs of a range in key order until `accept` returns false; the pair it rejects is not included.
     fn scan(&self, range: Range<Vec<u8>>, accept: &mut dyn FnMut(&Pair) -> bool) -> Result<Vec<Pair>, StoreError>;
 
     /// The last pair of a range.

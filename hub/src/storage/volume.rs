@@ -19,7 +19,7 @@ pub(crate) type Jobs = mpsc::Receiver<Box<dyn FnOnce() + Send>>;
 
 /// Where one node keeps its data. All calls block.
 pub(crate) trait Volume {
-    /// For messages.
+    /// The path to show in messages.
     fn path(&self) -> &Path;
 
     fn has_log(&self) -> bool;

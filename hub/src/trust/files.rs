@@ -69,7 +69,7 @@ impl NodeFiles {
             let public = pb::HubRoots { generation, roots: ders(&roots_pem)?, former_issuers };
             Roots::new(&self.hub, public, key_pem).map(Some)
         };
-        read().context("roots.json is not usable; hint: copy that of another node")
+        read().context("roots.json is not usable; hint: copy roots.json from another node")
     }
 
     pub(super) fn store(&self, roots: &Roots) -> anyhow::Result<()> {
@@ -86,7 +86,7 @@ impl NodeFiles {
         let svid = Svid::from_pem(&self.read("node.crt")?, &self.read("node.key")?);
         let svid = svid.context("tls/node.crt and tls/node.key do not match")?;
         let (found, expected) = (svid.id(), SpiffeId::system(self.hub.clone(), HUB_ACCOUNT)?);
-        anyhow::ensure!(*found == expected, "tls/node.crt is for {found}, not {expected}; hint: is mesh_id right?");
+        anyhow::ensure!(*found == expected, "tls/node.crt is for {found}, not {expected}; hint: check mesh_id");
         Ok(svid)
     }
 

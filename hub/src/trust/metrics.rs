@@ -34,10 +34,15 @@ struct Watched {
 impl CertificateMetrics {
     pub(super) fn register(registry: &Registry) -> Self {
         Self {
-            expiry: registry
-                .make("isthmus_hub_certificate_expiry_timestamp_seconds", "When a certificate ends, in Unix seconds"),
+            expiry: registry.make(
+                "isthmus_hub_certificate_expiry_timestamp_seconds",
+                "Expiry time of a certificate, in Unix seconds",
+            ),
             renewal: registry.make("isthmus_hub_certificate_renewal_enabled", "1 if this node can renew certificates"),
-            roots: registry.make("isthmus_hub_roots", "Roots of the hub that this node trusts: 2 during a rotation"),
+            roots: registry.make(
+                "isthmus_hub_roots",
+                "Number of hub root certificates that this node trusts; 2 during a rotation",
+            ),
         }
     }
 
@@ -54,7 +59,7 @@ impl CertificateMetrics {
 pub(super) fn warnings(own: &Identity, operator: Option<SystemTime>, now: SystemTime) -> Vec<String> {
     let ending = watched(own, operator).filter(|watched| Expiry::of(watched.not_after, now) >= Expiry::Near);
     let ending = ending.map(|Watched { name, not_after, hint }| match not_after.duration_since(now) {
-        Ok(left) => format!("the {name} certificate ends in {} d; hint: {hint}", left.as_secs() / 86_400),
+        Ok(left) => format!("the {name} certificate expires in {} d; hint: {hint}", left.as_secs() / 86_400),
         Err(_) => format!("the {name} certificate has expired; hint: {hint}"),
     });
     let no_key = "this node cannot renew certificates; hint: run `hubctl hub enable-renewal`";
@@ -64,6 +69,6 @@ pub(super) fn warnings(own: &Identity, operator: Option<SystemTime>, now: System
 fn watched(own: &Identity, operator: Option<SystemTime>) -> impl Iterator<Item = Watched> {
     let node = Watched { name: "node", not_after: own.svid.not_after(), hint: "run `hubctl hub reissue --node`" };
     let root = Watched { name: "root", not_after: own.roots.not_after(), hint: "run `hubctl hub rotate-root`" };
-    let hint = "run `hubctl hub certificates` with it, or `hubctl hub reissue`";
+    let hint = "run `hubctl hub certificates` with that credential, or run `hubctl hub reissue`";
     [node, root].into_iter().chain(operator.map(|not_after| Watched { name: "operator", not_after, hint }))
 }

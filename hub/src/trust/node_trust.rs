@@ -81,7 +81,7 @@ impl NodeTrust {
         tokio::join!(self.follow_members(), self.renew(), self.spread_roots(&node));
     }
 
-    /// For TLS; they follow every change.
+    /// TLS credentials that follow every change of the certificate or the roots.
     pub(crate) fn credentials(&self) -> Credentials {
         Credentials::new(self.svid.subscribe(), self.bundles.subscribe())
     }

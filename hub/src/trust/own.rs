@@ -77,7 +77,10 @@ fn choose(
         None => {
             let id = SpiffeId::system(roots.bundle.trust_domain().clone(), HUB_ACCOUNT)?;
             let issued = key.ca.issue_with_new_key(&id, NODE_TTL, now);
-            Arc::new(issued.context("the hub's root issues no certificate; hint: has it expired, is the clock right?")?)
+            Arc::new(issued.context(
+                "the hub's root failed to issue a certificate; hint: check that the root has not expired and that \
+                 the clock is correct",
+            )?)
         }
     };
     Ok(Identity { svid, roots: roots.clone() })

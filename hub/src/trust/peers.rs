@@ -43,7 +43,7 @@ impl Peers {
             calls.spawn(ask(*id, self.client(&member.api, &hub), request));
         }
         let reports = calls.join_all().await;
-        // The others connect anew: a name may lead elsewhere by now.
+        // Nodes that did not answer get a new connection, because their names may now resolve to other addresses.
         let answered = reports.iter().filter_map(|report| Some((members.get(&report.id)?, report.client.clone()?)));
         let answered = answered.map(|(member, client)| (member.api.clone(), client)).collect();
         *self.clients.lock().unwrap_or_else(PoisonError::into_inner) = answered;
@@ -66,7 +66,7 @@ impl PeerReport {
         if theirs.is_some_and(|theirs| theirs.generation < roots.public.generation) {
             let request = pb::SetRootsRequest { roots: Some(roots.public.clone()), key_pem: key.pem.clone() };
             if let Err(error) = client.set_roots(request).await {
-                tracing::warn!(node = self.id, %error, "a node did not take the hub's roots");
+                tracing::warn!(node = self.id, %error, "failed to send the hub's roots to a node");
             }
         }
     }
@@ -82,7 +82,7 @@ async fn ask(id: u64, client: Result<HubClient, HubError>, request: pb::ReportCe
         Ok(answer) if answer.node.as_ref().is_some_and(|node| node.id == id) => {
             PeerReport { id, answer: Ok(answer), client: Some(client) }
         }
-        Ok(_) => failed("another node answers at its address".to_owned()),
+        Ok(_) => failed("a different node responded at its address".to_owned()),
         Err(HubError::Refused { code: Code::Unimplemented, .. }) => failed("it must be upgraded".to_owned()),
         Err(HubError::Unreachable { source, .. }) => failed(format!("unreachable: {}", source.message())),
         Err(error) => failed(error.to_string()),

@@ -39,13 +39,15 @@ impl IssuerKey {
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub(super) enum RootsRefusal {
     #[error(
-        "key_pem: it is not the key of a root that may issue for this hub\nhint: use the directory in which the root was rotated last"
+        "key_pem: not the key of a root that is allowed to issue certificates for this hub\nhint: use the directory \
+         in which the root was last rotated"
     )]
     NotAuthorized,
-    #[error("roots.generation: the node has other roots, of generation {0}\nhint: try again")]
+    #[error("roots.generation: the node has different roots, of generation {0}\nhint: try again")]
     Outdated(u64),
     #[error(
-        "roots.former_issuers: the root of the node's tls/node.crt is missing\nhint: `hubctl hub reissue --node` makes new files for it"
+        "roots.former_issuers: the root that issued the node's tls/node.crt is missing\nhint: run `hubctl hub \
+         reissue --node` to create new files for the node"
     )]
     UnknownFiles,
 }
@@ -56,7 +58,12 @@ impl Roots {
         let bundle = TrustBundle::new(hub.clone(), 0, public.roots.iter().map(|der| der.clone().into()).collect())?;
         let issuer = bundle.roots().first().context("there is no root")?.clone();
         let key = key_pem.map(|pem| IssuerKey::new(&issuer, pem).map(Arc::new));
-        Ok(Self { key: key.transpose().context("the key is not that of the issuing root")?, public, bundle, issuer })
+        Ok(Self {
+            key: key.transpose().context("the key does not belong to the issuing root")?,
+            public,
+            bundle,
+            issuer,
+        })
     }
 
     /// Whether `next` may replace these. Only the key of a root that is trusted already authorizes that, and no longer

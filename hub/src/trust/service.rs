@@ -93,7 +93,8 @@ impl HubCertificates for CertificateService {
         // Otherwise a leaked credential would outlive the rotation that is meant to end it.
         if !peer.is_some_and(|peer| roots.issued(peer.chain(), now)) {
             return Err(Status::permission_denied(
-                "the credential is not from the root that issues now\nhint: `hubctl hub reissue` makes one that is",
+                "the credential was not issued by the current root\nhint: run `hubctl hub reissue` to create a new \
+                 credential",
             ));
         }
         let no_key = "the node does not have the root's key\nhint: run `hubctl hub enable-renewal`";
@@ -147,7 +148,7 @@ impl HubCertificates for CertificateService {
 }
 
 fn wrong_role() -> Status {
-    Status::permission_denied("this call is not for callers of this role")
+    Status::permission_denied("the caller's role is not allowed to make this call")
 }
 
 fn members(state: &State) -> Vec<String> {

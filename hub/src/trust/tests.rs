@@ -84,7 +84,7 @@ fn a_node_without_the_key_warns_until_it_gets_it() {
     std::fs::remove_file(fixture.place.path().join("tls/hub-ca.key")).unwrap();
     let mut node = fixture.start(day(340)).unwrap();
     let told = warnings(node.current(), Some(day(0) + NODE_TTL), day(340)).concat();
-    for expected in ["node certificate ends in 24 d", "operator certificate ends in", "enable-renewal"] {
+    for expected in ["node certificate expires in 24 d", "operator certificate expires in", "enable-renewal"] {
         assert!(told.contains(expected), "{told}");
     }
     node.set_roots(roots(1, &[&fixture.directory.issuer().unwrap()], &[]), day(340)).unwrap();

@@ -27,7 +27,7 @@ pub(crate) struct Feed {
     signals: Arc<Mutex<BTreeMap<Viewer, watch::Sender<()>>>>,
 }
 
-/// What the feed lacks.
+/// The changes that the feed has not processed yet.
 enum Backlog {
     Changes(Vec<Change>),
     /// The changes are not known, as after a snapshot was installed.

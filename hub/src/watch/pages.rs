@@ -12,7 +12,7 @@ use crate::wire::{to_key, to_resource};
 /// A page ends with the resource that reaches this size.
 pub(crate) const PAGE_BYTES: usize = 128 * 1024;
 
-/// At least one message, all but the last with `more`.
+/// The pages of one response: at least one message, with `more` set in all but the last.
 pub(crate) struct Pages {
     /// What every page says; `None` after the last.
     header: Option<pb::WatchResponse>,

@@ -32,7 +32,7 @@ impl AddressRecord {
         Ipv4Addr::from(0xf300_0000 | (self.number & ADDRESSES_MAX))
     }
 
-    /// In fd49:5354:484d::/96.
+    /// The IPv6 address, in fd49:5354:484d::/96.
     pub fn ipv6(&self) -> Ipv6Addr {
         let [a, b, c, d, e, f] = IPV6_PREFIX;
         let [g, h, i, j] = self.number.to_be_bytes();

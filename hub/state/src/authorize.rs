@@ -22,7 +22,7 @@ pub enum Role {
 pub enum Verb {
     /// Create or replace.
     Put,
-    /// Remove.
+    /// Remove the resource.
     Delete,
 }
 

@@ -45,7 +45,7 @@ pub struct Backup {
 pub struct Metadata {
     /// The hub's mesh.
     pub mesh_id: MeshId,
-    /// Unix milliseconds.
+    /// When the backup was created, in Unix milliseconds.
     pub created_at_ms: u64,
     /// How the state was obtained.
     pub source: Source,
@@ -91,10 +91,10 @@ pub enum BackupError {
     /// It begins with something else.
     #[error("it is not a backup of a hub\nhint: `hubctl hub backup` writes one; unpack it if it was compressed")]
     NotABackup,
-    /// It ends too early.
+    /// The file is truncated.
     #[error("it is truncated after {0} bytes\nhint: copy it again, or use another backup")]
     Truncated(usize),
-    /// It was changed.
+    /// The checksum does not match the content.
     #[error("it is damaged: its checksum does not match\nhint: copy it again, or use another backup")]
     Checksum,
     /// A later release wrote it.

@@ -84,9 +84,9 @@ pub enum Action {
     },
     /// Records a change of the hub's own nodes.
     ChangeNode {
-        /// The node.
+        /// The node's ID.
         id: u64,
-        /// What happens to it.
+        /// The change to apply to the node.
         change: NodeChange,
     },
     /// Changes the limits of a member.
@@ -184,7 +184,7 @@ pub struct Leave {
     pub role: Role,
     /// Also if it is the only exporter of services.
     pub force: bool,
-    /// The step.
+    /// The step of leaving to apply.
     pub step: LeaveStep,
 }
 
@@ -206,7 +206,7 @@ pub struct NewToken {
     pub secret_sha256: [u8; 32],
     /// The cluster that it is for.
     pub cluster: ClusterName,
-    /// Its trust domain.
+    /// The cluster's trust domain.
     pub trust_domain: TrustDomain,
     /// Its expiry, in Unix milliseconds.
     pub expires_at_ms: u64,
@@ -221,7 +221,7 @@ pub struct Join {
     pub secret_sha256: [u8; 32],
     /// The cluster that joins.
     pub cluster: ClusterName,
-    /// Its trust domain.
+    /// The cluster's trust domain.
     pub trust_domain: TrustDomain,
     /// The same for every retry of one join.
     pub request_id: String,
@@ -258,7 +258,7 @@ pub struct Outcome {
 pub struct Change {
     /// The revision that made the change.
     pub revision: u64,
-    /// What changed.
+    /// The key of the changed resource.
     pub key: Key,
     /// Before; `None` = did not exist.
     pub before: Option<Resource>,
@@ -280,7 +280,7 @@ pub struct RowChange {
 pub struct AuditEntry {
     /// The revision of the write.
     pub revision: u64,
-    /// Unix milliseconds.
+    /// The time of the action, in Unix milliseconds.
     pub at_ms: u64,
     /// The writer.
     pub actor: String,

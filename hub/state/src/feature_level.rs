@@ -21,7 +21,7 @@ impl FeatureLevel {
         Self(level)
     }
 
-    /// Its number.
+    /// The level as a number.
     pub const fn get(self) -> u32 {
         self.0
     }

@@ -1,7 +1,7 @@
 //! The encoding of everything that the hub stores or sends to its other nodes.
 //!
 //! Level 1 is plain postcard. Later levels are ten bytes 0xFF, the level as a varint, then postcard. No varint begins
-//! with those bytes, so the first release refuses newer data instead of misreading it.
+//! with those bytes, so the first release rejects newer data instead of misreading it.
 //!
 //! # Adding a field at a new level
 //!

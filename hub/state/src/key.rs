@@ -20,7 +20,7 @@ pub enum Kind {
     Address,
     /// Whether a cluster's announcements are fresh, decided here.
     Lease,
-    /// That a cluster drains or leaves.
+    /// Marks a cluster as draining or leaving.
     Drain,
 }
 
@@ -44,7 +44,7 @@ pub enum Key {
 }
 
 impl Key {
-    /// What the resource is.
+    /// The kind of the resource.
     pub fn kind(&self) -> Kind {
         match self {
             Self::Cluster(_) => Kind::Cluster,

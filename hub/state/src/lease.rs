@@ -19,7 +19,7 @@ pub struct LeaseRecord {
     pub live: bool,
     /// Unix milliseconds of the last change of `live`.
     pub changed_at_ms: u64,
-    /// Counts the changes of `live`, so that an expiry decided on an older state is refused.
+    /// Counts the changes of `live`, so that an expiry decided on an older state is rejected.
     pub epoch: u64,
 }
 

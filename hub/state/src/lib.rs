@@ -10,7 +10,7 @@
 //! Invariants (checked by [`State::validate`], after every apply in tests):
 //! * **one revision per visible change**: a command that changes anything raises the revision by exactly one, and every
 //!   resource it touched has that revision;
-//! * **all or nothing**: a refused command changes no row;
+//! * **all or nothing**: a rejected command changes no row;
 //! * **rows are the state**: `State::from_rows(state.rows()) == state`;
 //! * **an address is stable**: a service keeps its address while it is exported, and no two services share one;
 //! * **projections do not leak**: an agent sees an export of another cluster only if it was exported to its own.

@@ -10,7 +10,7 @@ use mesh::model::{ClusterName, ServiceName};
 use crate::key::{Key, Kind};
 use crate::resource::{Resource, Resources, Statement, Value};
 
-/// The reader.
+/// The reader for whom the state is projected.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Viewer {
     /// Sees everything.

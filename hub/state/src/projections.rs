@@ -99,7 +99,7 @@ impl Projections {
         std::mem::take(&mut self.audiences.concerned)
     }
 
-    /// What the viewer sees, in the order of keys; `None` for a cluster that is no member.
+    /// What the viewer sees, in the order of keys; `None` for a cluster that is not a member.
     pub fn read(&self, viewer: &Viewer, filter: &Filter) -> Option<Vec<Arc<Entry>>> {
         let sight = match viewer {
             Viewer::Operator => None,

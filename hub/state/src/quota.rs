@@ -29,7 +29,7 @@ pub struct ClusterQuota {
 }
 
 impl ClusterQuota {
-    /// The defaults.
+    /// The default quotas.
     pub const CURRENT: Self = Self {
         exports: 2000,
         value_bytes: 64 * 1024,

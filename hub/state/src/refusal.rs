@@ -1,4 +1,4 @@
-//! Why commands are refused. Refusals travel between nodes, so new variants go at the end.
+//! Why commands are rejected. Refusals travel between nodes, so new variants go at the end.
 
 use mesh::model::{ClusterName, TrustDomain};
 use serde::{Deserialize, Serialize};
@@ -22,13 +22,13 @@ pub enum Refusal {
     /// The role does not allow it.
     #[error("the caller may not change {key}")]
     Forbidden {
-        /// The key.
+        /// The key that the caller may not change.
         key: Key,
     },
     /// An older signed fact than the one that is stored.
     #[error("serial {offered} of {key} is older than the stored {stored}")]
     Serial {
-        /// The key.
+        /// The key of the fact.
         key: Key,
         /// The serial that is stored.
         stored: u64,
@@ -38,7 +38,7 @@ pub enum Refusal {
     /// The signed message is not about the resource that the key names.
     #[error("the message signed for {key} is about something else")]
     Mismatch {
-        /// The key.
+        /// The key under which the message was submitted.
         key: Key,
     },
     /// A cluster would exceed what it may store.
@@ -50,10 +50,10 @@ pub enum Refusal {
         cluster: ClusterName,
         /// What is limited.
         what: String,
-        /// The limit.
+        /// The quota that would be exceeded.
         limit: u64,
     },
-    /// The cluster is no member (any more).
+    /// The cluster is not a member (any more).
     #[error("cluster {cluster} is not a member")]
     NotMember {
         /// The cluster.
@@ -85,13 +85,13 @@ pub enum Refusal {
     TokenForOtherCluster {
         /// The cluster that it is for.
         cluster: ClusterName,
-        /// Its trust domain.
+        /// The trust domain that the token is for.
         trust_domain: TrustDomain,
     },
     /// The name or trust domain belongs to the hub itself.
     #[error("{name} is reserved for the hub")]
     Reserved {
-        /// The name.
+        /// The reserved name or trust domain.
         name: String,
     },
     /// A member of that name exists with another key.
@@ -105,7 +105,7 @@ pub enum Refusal {
     TrustDomainTaken {
         /// The trust domain.
         trust_domain: TrustDomain,
-        /// Its owner.
+        /// The cluster that owns the trust domain.
         cluster: ClusterName,
     },
     /// The cluster is leaving.
@@ -121,7 +121,7 @@ pub enum Refusal {
         cluster: ClusterName,
         /// The first of them.
         services: String,
-        /// How many there are.
+        /// The total number of such services.
         count: u64,
     },
     /// The action belongs to a feature level that the hub has not reached.

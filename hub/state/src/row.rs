@@ -48,7 +48,7 @@ pub(crate) struct Meta {
 /// A request that was applied.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct AppliedRequest {
-    /// Who sent it.
+    /// The sender of the request.
     pub(crate) actor: String,
     /// Its id, unique per actor.
     pub(crate) id: String,

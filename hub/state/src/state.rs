@@ -52,7 +52,7 @@ pub struct State {
 }
 
 impl State {
-    /// The formats and rules in force.
+    /// The formats and rules in effect.
     pub fn feature_level(&self) -> FeatureLevel {
         match self.records.get(&RecordKey::Version) {
             Some(Record::Version { level, .. }) => *level,
@@ -73,7 +73,7 @@ impl State {
         self.feature_level() >= FeatureLevel::VERSIONED
     }
 
-    /// The value of a row, in the format in force.
+    /// The value of a row, in the format in effect.
     pub(crate) fn encode<T: serde::Serialize>(&self, value: &T) -> Vec<u8> {
         crate::format::encode(self.feature_level(), value)
     }

@@ -51,7 +51,7 @@ pub struct PresentedToken<'a> {
 pub enum TokenState {
     /// May be used once.
     Unused,
-    /// Was used.
+    /// The token has been used.
     Used,
     /// Ran out unused.
     Expired,

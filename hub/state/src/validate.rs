@@ -18,7 +18,7 @@ pub enum InvariantViolation {
     /// A value of the wrong shape, or a signed fact under another key.
     #[error("{0} holds a value that belongs elsewhere")]
     Value(Key),
-    /// A resource of a cluster that is no member.
+    /// A resource of a cluster that is not a member.
     #[error("{0} belongs to no member")]
     Orphan(Key),
     /// An export whose service has no address.
@@ -93,7 +93,7 @@ impl State {
                 Value::Cluster(record) if !seen.insert(&record.trust_domain) => {
                     return Err(InvariantViolation::TrustDomain(key.clone()));
                 }
-                // At feature level 1 a second join could store such a bundle, and the state must load to be mended.
+                // At feature level 1 a second join could store such a bundle, and the state must load to be fixed.
                 Value::Signed(fact) if self.is_versioned() => {
                     let Statement::Bundle { trust_domain } = &fact.content.statement else { continue };
                     let registered = self.cluster(&fact.content.cluster).map(|record| &record.trust_domain);

@@ -34,7 +34,7 @@ async fn an_operators_credential_alone_neither_changes_roots_nor_crosses_a_rotat
     hub.client.set_roots(request(2, &[new, old], &[old])).await.unwrap();
     assert_eq!(hub.token("late").await.hub_ca_hash, new.hash());
     let error = renewed.renewed(&renewed.client().unwrap()).await.unwrap_err().to_string();
-    assert!(error.contains("not from the root that issues now"), "{error}");
+    assert!(error.contains("not issued by the current root"), "{error}");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -180,7 +180,7 @@ async fn a_hub_without_the_key_warns_and_renews_after_one_command() {
     hub.let_credential_end_at(SystemTime::now() + 10 * DAY);
     let output = scenario.hubctl(&["clusters"]).await;
     let told = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success() && told.contains("ends in 9 d") && told.contains("enable-renewal"), "{told}");
+    assert!(output.status.success() && told.contains("expires in 9 d") && told.contains("enable-renewal"), "{told}");
     scenario.ok(&hub.command("hub enable-renewal")).await;
     scenario.ok(&["clusters"]).await;
     assert_eq!(Expiry::of(hub.operator().not_after().unwrap(), SystemTime::now()), Expiry::Distant);

@@ -39,7 +39,7 @@ pub(crate) struct Inputs<'a> {
     pub(crate) import_version: &'a str,
     /// Whether its ServiceImports have `status.endpointSliceObjects`.
     pub(crate) reports_slices: bool,
-    /// For conditions that change.
+    /// The current time, for conditions that change.
     pub(crate) now: Timestamp,
 }
 
@@ -202,7 +202,7 @@ fn derived_spec(merged: &MergedExport) -> ServiceSpec {
         target_port: Some(IntOrString::Int(port.number.into())),
         ..CorePort::default()
     };
-    // They have no endpoints, so kube-proxy refuses clients at once.
+    // They have no endpoints, so kube-proxy rejects clients at once.
     let sctp = |port: &HostPort| CorePort {
         name: Some(port_name(merged, &port.name, SCTP, port.number)),
         protocol: Some(SCTP.to_owned()),

@@ -19,7 +19,7 @@ pub(crate) enum Change {
     },
     /// Deletes the object, if it still has this uid.
     Delete {
-        /// Its uid.
+        /// The object's UID.
         uid: String,
     },
 }

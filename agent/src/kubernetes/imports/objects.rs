@@ -53,7 +53,7 @@ impl PartKey {
     }
 }
 
-/// `ServiceImport default/reviews`.
+/// Formats the key as, for example, `ServiceImport default/reviews`.
 impl std::fmt::Display for PartKey {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         let kind = match self.part {

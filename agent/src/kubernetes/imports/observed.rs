@@ -58,7 +58,7 @@ pub(crate) struct Observed {
     imports: Mirror<Value>,
     /// Derived Services.
     services: Mirror<Value>,
-    /// Their EndpointSlices.
+    /// The EndpointSlices of the derived Services.
     slices: Mirror<Value>,
 }
 

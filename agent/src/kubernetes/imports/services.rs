@@ -29,7 +29,7 @@ pub(crate) struct ClustersetService {
 /// The clusterset, as one cluster sees it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub(crate) struct Clusterset {
-    /// By name.
+    /// The services, ordered by name.
     pub(crate) services: Vec<ClustersetService>,
     /// Addresses of this cluster's gateways.
     pub(crate) gateways: BTreeSet<IpAddr>,

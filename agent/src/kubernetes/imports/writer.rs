@@ -23,7 +23,7 @@ pub(crate) struct Resources {
     import: ApiResource,
     service: ApiResource,
     slice: ApiResource,
-    /// Whether ServiceImports have `status.endpointSliceObjects`. With an older CRD the whole status would be refused.
+    /// Whether ServiceImports have `status.endpointSliceObjects`. With an older CRD the whole status would be rejected.
     pub(crate) reports_slices: bool,
 }
 
@@ -79,9 +79,9 @@ async fn reports_slices(client: &Client, import: &ApiResource) -> Result<bool, k
 
 /// An event of one of the watches.
 pub(crate) enum WatchEvent {
-    /// Of a ServiceImport, a derived Service or an EndpointSlice.
+    /// An event for a ServiceImport, a derived Service or an EndpointSlice.
     Object(Part, Event<DynamicObject>),
-    /// Of a namespace.
+    /// An event for a namespace.
     Namespace(Event<PartialObjectMeta<Namespace>>),
 }
 
@@ -113,13 +113,16 @@ fn events<K: Send + 'static>(
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum WriteError {
     /// The request failed.
-    #[error("the API server did not accept it")]
+    #[error("the API server rejected the object")]
     Request(#[from] kube::Error),
     /// Somebody else has an object with the name.
-    #[error("an object of this name exists that is not the agent's; hint: rename or delete it")]
+    #[error("an object with this name already exists and is not managed by the agent; hint: rename or delete it")]
     Taken,
     /// Somebody, perhaps an admission webhook, changes what the agent writes.
-    #[error("the API server changes what the agent writes; hint: look for an admission webhook or another controller")]
+    #[error(
+        "the API server modifies the object that the agent writes; hint: look for an admission webhook or another \
+         controller"
+    )]
     Changed,
 }
 

@@ -158,7 +158,7 @@ fn a_file_that_is_missing_or_wrong_is_reported_with_a_hint() {
     let directory = tempfile::tempdir().expect("a directory");
     let path = directory.path().join("join.json");
     let error = read(&path).err().expect("missing").to_string();
-    assert!(error.contains("there is no join token\nhint: "), "{error}");
+    assert!(error.contains("no join token was provided\nhint: "), "{error}");
     std::fs::write(&path, r#"{"hub": [], "token": "a.b"}"#).expect("written");
     let error = read(&path).err().expect("incomplete");
     let source = std::error::Error::source(&error).expect("the reason").to_string();

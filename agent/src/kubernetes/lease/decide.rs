@@ -13,7 +13,7 @@ use super::fitness::Fitness;
 pub(super) const LEASE_DURATION: Duration = Duration::from_secs(15);
 /// How long a holder writes after it sent its last successful renewal. The rest of the duration is for writes on their way.
 pub(super) const RENEW_DEADLINE: Duration = Duration::from_secs(12);
-/// Between two renewals.
+/// Interval between renewals of the Lease.
 pub(super) const RENEW_INTERVAL: Duration = Duration::from_secs(5);
 
 /// The Lease as it was seen last.

@@ -1,7 +1,7 @@
 //! A file as the content of Secrets: compressed, and in pieces if it is large. Pure.
 //!
 //! Pieces end where the content says so, not at fixed offsets. A change in the middle of a file so changes one or two of
-//! them, and only those are written anew.
+//! them, and only those are written again.
 
 use std::io::{self, Read, Write};
 

@@ -5,29 +5,31 @@ use std::time::Duration;
 use identity::files::FileError;
 use mesh::model::SYSTEM_NAMESPACE;
 
-/// For one request.
+/// Timeout for one API server request.
 const TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Why a file and its Secret are not in sync.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum SecretsError {
-    #[error("the API server did not answer within {} s", TIMEOUT.as_secs())]
+    #[error("the API server did not respond within {} s", TIMEOUT.as_secs())]
     TimedOut,
     #[error(
-        "the agent may not {0} Secrets in {SYSTEM_NAMESPACE}\nhint: `hubctl join-cluster` gives its service account the role"
+        "the agent is not allowed to {0} Secrets in {SYSTEM_NAMESPACE}\nhint: `hubctl join-cluster` grants the \
+         required role to the agent's service account"
     )]
     Forbidden(&'static str),
-    #[error("the API server did not {0} a Secret")]
+    #[error("the API server failed to {0} a Secret")]
     Api(&'static str, #[source] Box<kube::Error>),
     #[error(
-        "the Secret {SYSTEM_NAMESPACE}/{secret} is damaged: {why}\nhint: restore it from a backup; if you delete it, announcements older than those seen before are believed again"
+        "the Secret {SYSTEM_NAMESPACE}/{secret} is damaged: {why}\nhint: restore it from a backup; if you delete it, \
+         the agent can accept announcements that are older than those it has already seen"
     )]
     Damaged { secret: String, why: String },
     #[error("another agent of this cluster has written the file")]
     Superseded,
-    #[error("the file has {0} bytes")]
+    #[error("the file is too large ({0} bytes)")]
     TooLarge(usize),
-    #[error("the files of the agent cannot be used")]
+    #[error("cannot access the agent's files")]
     File(#[from] FileError),
 }
 

@@ -53,7 +53,7 @@ impl StateSecrets {
         Ok(())
     }
 
-    /// The file is read anew: an event can be older than what is known here.
+    /// Reads the file again, because an event can be older than the local copy.
     async fn refresh(&self, index: &Index) -> Result<(), SecretsError> {
         let mut known = self.known.lock().await;
         if known.get(&index.file).is_some_and(|known| known.index == *index) {

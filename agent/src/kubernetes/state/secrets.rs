@@ -22,7 +22,7 @@ const UNUSED_AFTER: Duration = Duration::from_secs(3600);
 /// What a file consists of.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Index {
-    /// Its path below `data_dir`.
+    /// Path of the file, relative to `data_dir`.
     pub(super) file: String,
     /// Hash of the whole content.
     pub(super) digest: String,
@@ -36,7 +36,7 @@ pub(super) struct Index {
 /// A piece of a large file.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct Piece {
-    /// Its Secret.
+    /// Name of the file's Secret.
     pub(super) name: String,
     /// Hash of its content.
     pub(super) digest: String,
@@ -98,7 +98,7 @@ pub(crate) fn texts_of_secret(secret: Secret) -> BTreeMap<String, String> {
         .collect()
 }
 
-/// A Secret of the agent that is no file, such as that of the CA.
+/// A Secret of the agent that is not a file, such as that of the CA.
 pub(crate) fn secret_of_texts(name: &str, texts: BTreeMap<String, String>) -> Secret {
     let data = texts.into_iter().map(|(key, text)| (key, ByteString(text.into_bytes()))).collect();
     secret(name.to_owned(), None, data)
@@ -158,7 +158,7 @@ fn read(name: &str, secret: &Secret, index: Index, all: &BTreeMap<&str, &Secret>
         content.extend(text(all.get(piece.name.as_str()).copied(), &piece.name)?);
     }
     if digest(&content) != index.digest {
-        return Err(damaged("its content is not what its index says".to_owned()));
+        return Err(damaged("its content does not match its index".to_owned()));
     }
     Ok(StoredFile { resource_version: secret.metadata.resource_version.clone(), index, content })
 }

@@ -87,7 +87,7 @@ async fn nothing_is_written_while_the_api_server_is_away() {
     agent.write("state/exports.json", &json!({"serial": 5})).expect("stored");
     server.fail_with(503);
     let error = agent.write("state/exports.json", &json!({"serial": 6})).expect_err("not stored");
-    assert!(!error.is_superseded() && error.to_string().contains("state/exports.json is not stored in the cluster"));
+    assert!(!error.is_superseded() && error.to_string().contains("cannot store state/exports.json in the cluster"));
     assert_eq!(agent.read("state/exports.json"), Some(json!({"serial": 5})));
     // Done, but nobody here knows.
     server.lose_answers();
@@ -152,5 +152,5 @@ async fn what_the_agent_may_not_do_is_said_with_a_hint() {
     server.fail_with(403);
     let disk = tempfile::tempdir().expect("a disk");
     let error = StateSecrets::restore(server.client(), disk.path()).await.err().expect("forbidden").to_string();
-    assert!(error.contains("the agent may not list Secrets in isthmus-system\nhint: "), "{error}");
+    assert!(error.contains("the agent is not allowed to list Secrets in isthmus-system\nhint: "), "{error}");
 }

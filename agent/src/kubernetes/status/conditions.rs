@@ -31,9 +31,9 @@ pub(crate) fn dated(
 pub(crate) struct StatusEvent {
     /// Whether somebody should look at it.
     pub(crate) warning: bool,
-    /// One word.
+    /// The one-word reason.
     pub(crate) reason: String,
-    /// Why, for people.
+    /// The human-readable explanation.
     pub(crate) note: String,
 }
 

@@ -51,13 +51,13 @@ impl InForce {
 pub(crate) struct Inputs<'a> {
     /// The newest configuration.
     pub(crate) in_force: &'a InForce,
-    /// Objects whose newest content is refused, and why.
+    /// Objects whose newest content is rejected, and why.
     pub(crate) refused: &'a BTreeMap<ManifestKey, String>,
     /// This cluster's services, with the exports that are not valid.
     pub(crate) local: &'a LocalCluster,
     /// This cluster's exports.
     pub(crate) signed_exports: &'a SignedExports,
-    /// Those of the others.
+    /// The accepted facts of other clusters.
     pub(crate) accepted: &'a AcceptedFacts,
 }
 
@@ -83,7 +83,7 @@ pub(crate) fn plan(
     let in_force =
         inputs.in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
     let in_force = in_force.map(|manifest| (manifest.key(), Some(manifest)));
-    // Which generation is refused is not known, and perhaps an earlier one is in force.
+    // The rejected generation is unknown, and an earlier generation may be in effect.
     let refused = inputs.refused.keys().map(|key| (key.clone(), None));
     let objects: BTreeMap<ManifestKey, Option<&Manifest>> = in_force.chain(refused).collect();
     let losses = Losses::new(&inputs.in_force.inventory, inputs.local);
@@ -120,7 +120,11 @@ fn is_programmed(conditions: &[Condition], generation: Option<i64>) -> bool {
 }
 
 fn held_state(lost: &LostObject) -> ConditionState {
-    let why = format!("running proxies may not get it until this is mended or deleted: {}", lost.error);
+    let why = format!(
+        "running proxies may not receive this object until the following error is fixed or the broken object is \
+         deleted: {}",
+        lost.error
+    );
     ConditionState::new("Programmed", false, "Held", &why)
 }
 

@@ -13,13 +13,14 @@ use crate::facts::RefusedFact;
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Warning {
     pub(crate) key: ManifestKey,
-    /// One word.
+    /// The one-word reason.
     pub(crate) reason: &'static str,
-    /// Why, for people.
+    /// The human-readable explanation.
     pub(crate) note: String,
 }
 
-/// All warnings that hold now. What is refused of other clusters has no object here, so it is told of the Service `agent`.
+/// All warnings that hold now. What is rejected of other clusters has no object here, so it is told of the Service
+/// `agent`.
 pub(crate) fn warnings(
     findings: &[Finding],
     refused: &BTreeMap<ManifestKey, String>,
@@ -34,7 +35,7 @@ pub(crate) fn warnings(
     let invalid = refused.iter().filter(|(key, _)| has_no_status(key));
     let invalid = invalid.map(|(key, why)| Warning { key: key.clone(), reason: "Invalid", note: why.clone() });
     let agent = ManifestKey { kind: Kind::Service, namespace: SYSTEM_NAMESPACE.to_owned(), name: "agent".to_owned() };
-    // Bundles come first, and one that is refused explains all exports of its cluster.
+    // Bundles come first, and one that is rejected explains all exports of its cluster.
     let mut clusters = BTreeSet::new();
     let first = facts.iter().filter(|fact| clusters.insert(fact.refusal.cluster.clone()));
     let first = first.map(|fact| Warning { key: agent.clone(), reason: "FactRefused", note: fact.refusal.to_string() });

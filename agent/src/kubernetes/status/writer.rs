@@ -129,7 +129,7 @@ impl Writer {
                 secondary: None,
             };
             if let Err(error) = self.recorder.publish(&event, object).await {
-                tracing::debug!(error = &error as &dyn std::error::Error, "an event was not recorded");
+                tracing::debug!(error = &error as &dyn std::error::Error, "failed to record an event");
             }
         }
     }

@@ -116,7 +116,7 @@ fn key(object: &impl Resource) -> String {
 
 impl Loss {
     pub(super) fn timed_out() -> Self {
-        Self { error: "the API server does not answer".to_owned(), forbidden: false }
+        Self { error: "the API server is not responding".to_owned(), forbidden: false }
     }
 
     pub(super) fn ended() -> Self {
@@ -139,14 +139,14 @@ impl Loss {
                 while let Some(source) = cause.source() {
                     cause = source;
                 }
-                return Self { error: format!("the API server cannot be read: {cause}"), forbidden: false };
+                return Self { error: format!("cannot read from the API server: {cause}"), forbidden: false };
             }
         };
         let forbidden = status.is_forbidden();
         let hint = match forbidden {
-            true => "\nhint: give the service account of the agent a role with the verbs get, list and watch for them",
+            true => "\nhint: grant the agent's service account the verbs get, list and watch for this resource",
             false => "",
         };
-        Self { error: format!("the API server refuses: {}{hint}", status.message), forbidden }
+        Self { error: format!("the API server rejected the request: {}{hint}", status.message), forbidden }
     }
 }

@@ -72,7 +72,8 @@ impl GatewayPod {
             return match is_host_port(address) {
                 true => Ok(address.clone()),
                 false => Err(format!(
-                    "{ADDRESS_ANNOTATION} of its Service is {address:?}, which is no address\nhint: write host:port"
+                    "{ADDRESS_ANNOTATION} of its Service has the invalid address {address:?}\nhint: use the form \
+                     host:port"
                 )),
             };
         }
@@ -82,17 +83,22 @@ impl GatewayPod {
         if spec.is_some_and(|spec| spec.type_.as_deref() == Some("LoadBalancer")) {
             let address = service.zip(port).and_then(|(service, port)| load_balancer(service, port_number(port.port)?));
             let missing =
-                "its load balancer has no address yet\nhint: look at the events with kubectl describe service";
+                "its load balancer has no address yet\nhint: check the events with `kubectl describe service`";
             return address.ok_or_else(|| missing.to_owned());
         }
         let node_port = port.and_then(|port| port_number(port.node_port?));
         match (self.node, node_port.or(self.host_port)) {
             // Its own node: any other would be one more thing that can fail.
             (Some(node), Some(port)) => Ok(SocketAddr::new(node, port).to_string()),
-            (None, _) => Err("it runs on no node yet\nhint: look at its events with kubectl describe pod".to_owned()),
-            (_, None) => Err("no NodePort or LoadBalancer Service has its name\n\
-                 hint: `hubctl join-cluster … --gateways N` makes one for each gateway"
-                .to_owned()),
+            (None, _) => {
+                Err("its pod is not scheduled on a node yet\nhint: check the events with `kubectl describe pod`"
+                    .to_owned())
+            }
+            (_, None) => Err(
+                "there is no NodePort or LoadBalancer Service with its name\nhint: `hubctl join-cluster … --gateways \
+                 N` creates a Service for each gateway"
+                    .to_owned(),
+            ),
         }
     }
 }
@@ -200,8 +206,8 @@ mod tests {
             (balanced(json!([])), Err("no address yet")),
             (given("east.example.com:443"), Ok("east.example.com:443")),
             (given("east"), Err(ADDRESS_ANNOTATION)),
-            (json!({"metadata": {"name": "gateway-0"}}), Err("Service has its name")),
-            (json!({"metadata": {"namespace": "shop"}}), Err("Service has its name")),
+            (json!({"metadata": {"name": "gateway-0"}}), Err("Service with its name")),
+            (json!({"metadata": {"namespace": "shop"}}), Err("Service with its name")),
         ];
         let pod = pod(&json!({"spec": {"containers": []}}));
         for (changes, expected) in cases {

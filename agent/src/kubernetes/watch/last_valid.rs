@@ -1,6 +1,6 @@
 //! The last valid content of each object, stored with the agent's state.
 //!
-//! The API server has only the newest content. Valid objects are stored as well as refused ones, because the edit that
+//! The API server has only the newest content. Valid objects are stored as well as rejected ones, because the edit that
 //! breaks an object may be made while no agent runs: that is when the webhook cannot reject it.
 
 use std::collections::BTreeMap;
@@ -30,19 +30,20 @@ pub(crate) struct LastValid {
 }
 
 impl LastValid {
-    /// The stored content of an object, unless it is of an earlier object of that name or this build refuses it.
+    /// The stored content of an object, unless it is of an earlier object of that name or this build rejects it.
     pub(super) fn find(&self, key: &ManifestKey, uid: &str) -> Option<Manifest> {
         let json = serde_json::from_str(self.objects.get(&name(key))?).ok()?;
         parse_served(key.kind, json, "").ok().filter(|manifest| manifest.metadata().uid.as_deref() == Some(uid))
     }
 
-    /// What to store next. Beyond the budget, the namespaces with the most bytes lose objects, and refused ones last.
+    /// What to store next. Beyond the budget, the namespaces with the most bytes lose objects, and rejected ones last.
     fn followed_by(&self, inventory: &Inventory, refused: &BTreeMap<ManifestKey, String>, budget: usize) -> Self {
         // Another agent may have stored what this one has not put into force yet.
         let stored = |key: &ManifestKey| Some((key.clone(), self.objects.get(&name(key))?.clone()));
         let mut all: BTreeMap<ManifestKey, String> = refused.keys().filter_map(stored).collect();
         for manifest in &inventory.manifests {
-            // Services are many, and few of their fields can be refused. Endpoints go out of date, and Secrets stay secret.
+            // Services are many, and few of their fields can be rejected. Endpoints go out of date, and Secrets stay
+            // secret.
             let is_wanted = manifest.kind().descriptor().is_configuration()
                 || (manifest.kind() == Kind::Service && refused.contains_key(&manifest.key()));
             let json = is_wanted.then(|| manifest.to_json().ok()).flatten();
@@ -71,9 +72,9 @@ fn name(key: &ManifestKey) -> String {
     format!("{}/{}/{}", key.kind.descriptor().definition_name(), key.namespace, key.name)
 }
 
-/// Reads the file. Without it refused objects are lost, which is no reason not to start.
+/// Reads the file. Without it rejected objects are lost, which is no reason not to start.
 pub(crate) fn load(path: &Path) -> LastValid {
-    let warn = |error: &StateError| tracing::error!(%error, "the last valid content of objects is unknown");
+    let warn = |error: &StateError| tracing::error!(%error, "cannot load the last valid versions of objects");
     state::read(path).inspect_err(warn).ok().flatten().unwrap_or_default()
 }
 
@@ -101,7 +102,10 @@ pub(crate) async fn keep(
                     written = Some(current);
                 }
                 Ok(Err(error)) => {
-                    tracing::warn!(error = &error as &dyn std::error::Error, "valid objects were not stored");
+                    tracing::warn!(
+                        error = &error as &dyn std::error::Error,
+                        "failed to store the last valid versions of objects"
+                    );
                     is_failing = !matches!(error, StateError::Newer { .. });
                 }
                 Err(_) => return,

@@ -1,12 +1,12 @@
-//! Whether a refused object was in force before. Where no earlier content was stored, the condition that an agent
-//! wrote on the object tells. One that was never in force takes nothing away by being refused.
+//! Whether a rejected object was in effect before. Where no earlier content was stored, the condition that an agent
+//! wrote on the object tells. One that was never in effect takes nothing away by being rejected.
 
 use serde_json::Value;
 
 /// Ends the refusal of such an object, and so the message of its condition. Later releases look for these words.
 const WAS_IN_FORCE: &str = "\nthe object was in force before";
 
-/// The refusal of an object that was in force.
+/// Marks a rejection message as belonging to an object that was previously in effect.
 pub(super) fn marked(refusal: String) -> String {
     if is_marked(&refusal) { refusal } else { refusal + WAS_IN_FORCE }
 }

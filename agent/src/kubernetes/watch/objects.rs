@@ -18,16 +18,16 @@ use crate::source::FileStatus;
 /// The cluster as the API server describes it.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Objects {
-    /// What is in force. `None` until every kind was listed once: half a configuration lets in what the other half forbids.
-    /// The same `Arc` as before if nothing in it changed.
+    /// What is in effect. `None` until every kind was listed once: half a configuration lets in what the other half
+    /// forbids. The same `Arc` as before if nothing in it changed.
     pub(crate) inventory: Option<Arc<Inventory>>,
     /// The east-west gateways.
     pub(crate) gateways: Vec<GatewayConfig>,
-    /// Each kind with the number of its objects, and each object that is refused, in the form of `/debug/source`.
+    /// Each kind with the number of its objects, and each object that is rejected, in the form of `/debug/source`.
     pub(crate) status: Vec<FileStatus>,
-    /// Why each refused object is refused. An earlier content of it may be in force.
+    /// The reason for each rejected object. An earlier version of the object may be in effect.
     pub(crate) refused: BTreeMap<ManifestKey, String>,
-    /// Since when the agent has lost sight of the API server or of a part of the cluster. What it last saw stays in force.
+    /// When the agent lost the ability to watch some or all objects. The last known state stays in effect.
     pub(crate) lost_since: Option<SystemTime>,
 }
 
@@ -100,14 +100,14 @@ pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Object
     let unreachable = unreachable.into_iter().map(|(pod, why)| FileStatus {
         file: format!("pods/{}/{pod}", mesh::model::SYSTEM_NAMESPACE),
         objects: 0,
-        error: Some(format!("the gateway is left out: {why}")),
+        error: Some(format!("the gateway is skipped: {why}")),
     });
     let status = observed.watches().flat_map(|(watch, watched)| status(watch, watched));
     let status: Vec<FileStatus> = status.chain(unreachable).collect();
     Objects { inventory: None, gateways, refused: refused(&status), status, lost_since: observed.lost_since() }
 }
 
-/// The refused objects; their lines are `<plural>/<namespace>/<name>`.
+/// The rejected objects; their lines are `<plural>/<namespace>/<name>`.
 fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
     let key = |line: &FileStatus| {
         let (plural, object) = line.file.split_once('/')?;
@@ -118,12 +118,12 @@ fn refused(lines: &[FileStatus]) -> BTreeMap<ManifestKey, String> {
     lines.iter().filter_map(|line| Some((key(line)?, line.error.clone()?))).collect()
 }
 
-/// One line for the watch, and one for each object that is refused.
+/// One line for the watch, and one for each object that is rejected.
 fn status(watch: &Watch, watched: &Watched) -> Vec<FileStatus> {
     let in_force = watched.objects.values().filter(|object| object.in_force.is_some()).count();
     let error = match (&watched.lost, watched.listed) {
         (Some((_, loss)), _) => Some(loss.error.clone()),
-        (None, false) => Some("the API server has not listed them yet".to_owned()),
+        (None, false) => Some("the API server has not listed these objects yet".to_owned()),
         (None, true) => None,
     };
     let mut lines = vec![FileStatus { file: watch.to_string(), objects: in_force, error }];

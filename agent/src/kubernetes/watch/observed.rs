@@ -21,12 +21,12 @@ pub(super) enum Content {
     Definition(Kind, &'static str),
 }
 
-/// What a watch says.
+/// An event reported by a watch.
 #[derive(Debug)]
 pub(super) enum Change {
     /// A list of all objects begins.
     List,
-    /// An object exists, with this content; `None`: the mesh has no use for it. Or it is refused.
+    /// An object exists, with this content; `None`: the mesh has no use for it. Or it is rejected.
     Set(String, Result<Option<Content>, Refusal>),
     /// An object is gone.
     Remove(String),
@@ -36,7 +36,7 @@ pub(super) enum Change {
     Lost(Loss),
 }
 
-/// Why the content of an object is not in force.
+/// Why the content of an object is not in effect.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub(super) struct Refusal {
     pub(super) error: String,
@@ -59,11 +59,12 @@ pub(super) struct Loss {
     pub(super) forbidden: bool,
 }
 
-/// The objects of all watches. An object that is refused keeps its previous content, and a watch that fails keeps its objects.
+/// The objects of all watches. An object that is rejected keeps its previous content, and a watch that fails keeps its
+/// objects.
 #[derive(Debug, Default)]
 pub(super) struct Observed {
     watches: BTreeMap<Watch, Watched>,
-    /// Grows whenever the content in force changes.
+    /// Grows whenever the content in effect changes.
     revision: u64,
 }
 
@@ -88,12 +89,12 @@ pub(super) struct Watched {
 #[derive(Debug, Default)]
 pub(super) struct Object {
     pub(super) in_force: Option<Content>,
-    /// Why the newest content is not in force.
+    /// Why the newest content is not in effect.
     pub(super) refused: Option<Refusal>,
 }
 
 impl Object {
-    /// Its refusal, if it was in force before this agent started and nothing of it is now.
+    /// The rejection, if the object was in effect before this agent started and no version of it is in effect now.
     pub(super) fn lost(&self) -> Option<&Refusal> {
         self.refused.as_ref().filter(|refusal| self.in_force.is_none() && lost::is_marked(&refusal.error))
     }
@@ -122,7 +123,7 @@ impl Observed {
         content || status
     }
 
-    /// Gives refused objects that have no content in force the one that `find` has for their key and UID.
+    /// For rejected objects with no version in effect, restores the version that `find` returns for their key and UID.
     pub(super) fn restore(&mut self, find: impl Fn(&ManifestKey, &str) -> Option<Manifest>) {
         for (watch, watched) in &mut self.watches {
             let Watch::Manifests(kind) = *watch else { continue };
@@ -155,7 +156,7 @@ impl Observed {
         }
     }
 
-    /// The revision of the content in force.
+    /// The revision of the content in effect.
     pub(super) fn revision(&self) -> u64 {
         self.revision
     }
@@ -164,12 +165,12 @@ impl Observed {
         self.watches.iter()
     }
 
-    /// What one watch has in force, by the keys of the objects.
+    /// The content in effect for one watch, by object key.
     pub(super) fn contents(&self, watch: &Watch) -> impl Iterator<Item = (&str, &Content)> + use<'_> {
         self.watches.get(watch).into_iter().flat_map(Watched::contents)
     }
 
-    /// What is in force of one object.
+    /// The content in effect for one object.
     pub(super) fn content(&self, watch: &Watch, key: &str) -> Option<&Content> {
         self.watches.get(watch)?.objects.get(key)?.in_force.as_ref()
     }
@@ -194,12 +195,12 @@ impl Observed {
 }
 
 impl Watched {
-    /// What is in force, by the keys of the objects.
+    /// The content in effect, by object key.
     pub(super) fn contents(&self) -> impl Iterator<Item = (&str, &Content)> {
         self.objects.iter().filter_map(|(key, object)| Some((key.as_str(), object.in_force.as_ref()?)))
     }
 
-    /// Whether the content in force changed, and whether the status did.
+    /// Whether the content in effect changed, and whether the status did.
     fn handle(&mut self, change: Change, now: SystemTime) -> (bool, bool) {
         match change {
             Change::List => self.unconfirmed = self.objects.keys().cloned().collect(),

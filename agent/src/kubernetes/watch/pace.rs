@@ -17,7 +17,7 @@ pub(super) struct Pace {
 }
 
 impl Pace {
-    /// Something changed.
+    /// Records that a change happened at `now`.
     pub(super) fn handle_change(&mut self, now: Instant) {
         let earliest = self.last.map_or(now, |last| last + INTERVAL);
         self.due.get_or_insert((now + SETTLE).max(earliest));

@@ -20,7 +20,7 @@ const HISTORY: [&str; 2] =
 /// The prefix of our own labels.
 const OWN_PREFIX: &str = "isthmus.dev/";
 
-/// The content of an object, or why it is refused.
+/// The content of an object, or why it is rejected.
 pub(super) type Read = Result<Option<Content>, Refusal>;
 
 pub(super) fn service(mut service: Service) -> Read {

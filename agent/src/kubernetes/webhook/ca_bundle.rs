@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use tokio_stream::StreamExt as _;
 
 const FIELD_MANAGER: &str = "isthmus-agent";
-/// Delays after the API server refused a write or did not answer.
+/// Delays after the API server rejected a write or did not answer.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(60));
 
 trait Configuration:
@@ -53,12 +53,16 @@ async fn keep_in<K: Configuration>(client: Client, bundle: &[u8]) {
     let mut changes = std::pin::pin!(changes);
     while let Some(change) = changes.next().await {
         if let Err(error) = change {
-            tracing::warn!(%error, name = K::NAME, "the webhook's configuration cannot be watched");
+            tracing::warn!(%error, name = K::NAME, "cannot watch the webhook configuration");
             continue;
         }
         let mut backoff = BACKOFF;
         while let Err(error) = update(&api, bundle).await {
-            tracing::warn!(%error, name = K::NAME, "the API server cannot call the webhook: it lacks the CA's root");
+            tracing::warn!(
+                %error,
+                name = K::NAME,
+                "the API server cannot call the webhook: the webhook configuration lacks the CA's root"
+            );
             let delay = backoff.next_delay(&mut rand::rng());
             tokio::time::sleep(delay).await;
         }
@@ -70,7 +74,7 @@ async fn update<K: Configuration>(api: &Api<K>, bundle: &[u8]) -> kube::Result<(
     if let Some(changed) = changed(&found, bundle) {
         let parameters = PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), dry_run: false };
         api.replace(K::NAME, &parameters, &changed).await?;
-        tracing::info!(name = K::NAME, "the webhook's configuration has the CA's root");
+        tracing::info!(name = K::NAME, "the webhook configuration contains the CA's root");
     }
     Ok(())
 }

@@ -8,16 +8,17 @@ use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview
 /// The question is none. The API server shows the text to whoever created the pod.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReviewError {
-    /// The body is no review.
+    /// The body is not a review.
     #[error(
-        "the body is no AdmissionReview that can be read: {0}\nhint: the webhook's configuration must send admission.k8s.io/v1"
+        "the request body is not a valid AdmissionReview: {0}\nhint: the webhook configuration must use \
+         admission.k8s.io/v1"
     )]
     Malformed(#[source] serde_json::Error),
     /// The review has no request.
-    #[error("the AdmissionReview has no request\nhint: only API servers call this webhook")]
+    #[error("the AdmissionReview has no request\nhint: this webhook is meant to be called only by the API server")]
     NoRequest,
     /// The patch cannot be written.
-    #[error("the patch cannot be written: {0}")]
+    #[error("cannot encode the patch: {0}")]
     Patch(#[source] kube::core::admission::SerializePatchError),
 }
 
@@ -37,17 +38,17 @@ pub(super) fn review(
     let name = pod.metadata.name.as_deref().or(pod.metadata.generate_name.as_deref()).unwrap_or_default();
     let response = match inject(pod, Namespace { name: namespace, policy }, options) {
         Decision::Inject(injection) => {
-            tracing::info!(namespace, pod = name, "a pod gets a sidecar");
+            tracing::info!(namespace, pod = name, "injecting a sidecar into a pod");
             let mut injected = allowed.with_patch(injection.patch).map_err(ReviewError::Patch)?;
             injected.warnings = (!injection.warnings.is_empty()).then_some(injection.warnings);
             injected
         }
         Decision::Skip(reason) => {
-            tracing::debug!(namespace, pod = name, %reason, "a pod gets no sidecar");
+            tracing::debug!(namespace, pod = name, %reason, "skipping sidecar injection for a pod");
             allowed
         }
         Decision::Refuse(refusal) => {
-            tracing::warn!(namespace, pod = name, %refusal, "a pod is refused");
+            tracing::warn!(namespace, pod = name, %refusal, "rejected a pod");
             allowed.deny(refusal)
         }
     };

@@ -28,16 +28,16 @@ const LIMITS: ConnectionLimits = ConnectionLimits {
     per_source: 256,
     handshakes: HandshakeLimits { cpu_slots: 16, pending: 256, per_source: 128 },
 };
-/// After this time a connection ends with its next response.
+/// Age after which a connection is closed following its next response.
 const CONNECTION_AGE: Duration = Duration::from_secs(300);
-/// After this time it ends at once.
+/// Age after which a connection is closed immediately.
 const CONNECTION_LIFETIME: Duration = Duration::from_secs(330);
 /// How long a request may take to arrive: the API server waits for ten seconds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
 /// The maximum size of a review in bytes. An API server accepts objects of up to 3 MiB.
 const MAX_BODY: usize = 8 * 1024 * 1024;
 
-/// What answers.
+/// The handlers for injection and validation requests.
 #[derive(Debug)]
 pub(super) struct Webhooks {
     pub(super) injection: Options,
@@ -83,14 +83,14 @@ async fn serve_connection(connection: Connection, webhooks: Arc<Webhooks>, shutd
         }
     };
     if let Err(error) = served {
-        tracing::debug!(%error, "a connection to the webhook broke");
+        tracing::debug!(%error, "a connection to the webhook failed");
     }
 }
 
 async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Full<Bytes>> {
     let policy = NamespacePolicy::from_webhook_path(request.uri().path());
     if policy.is_none() && request.uri().path() != VALIDATE_PATH {
-        return text(StatusCode::NOT_FOUND, "there is nothing here");
+        return text(StatusCode::NOT_FOUND, "not found");
     }
     if request.method() != Method::POST {
         let mut response = text(StatusCode::METHOD_NOT_ALLOWED, "only POST is allowed");
@@ -101,7 +101,7 @@ async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Ful
     let body = match tokio::time::timeout(REQUEST_TIMEOUT, body).await {
         Ok(Ok(body)) => body.to_bytes(),
         Ok(Err(error)) => return text(StatusCode::PAYLOAD_TOO_LARGE, &error.to_string()),
-        Err(_) => return text(StatusCode::REQUEST_TIMEOUT, "the body did not arrive in time"),
+        Err(_) => return text(StatusCode::REQUEST_TIMEOUT, "timed out reading the request body"),
     };
     let reviewed = match policy {
         Some(policy) => review(&body, policy, &webhooks.injection),

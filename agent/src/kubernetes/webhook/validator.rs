@@ -19,10 +19,9 @@ use crate::kubernetes::status::InForce;
 const ANALYSIS_TIMEOUT: Duration = Duration::from_secs(1);
 /// Findings that one answer names. The API server cuts warnings beyond 4 KiB.
 const MAX_WARNINGS: usize = 10;
-const NOT_ANALYZED: &str =
-    "the object is valid, and was not analyzed in time; hint: `hubctl analyze --cluster` does that";
+const NOT_ANALYZED: &str = "the object is valid, but its analysis timed out; hint: run `hubctl analyze --cluster`";
 
-/// What answers reviews.
+/// Handles validation reviews.
 #[derive(Debug)]
 pub(super) struct Validator {
     in_force: watch::Receiver<Option<Arc<InForce>>>,

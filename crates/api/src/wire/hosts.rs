@@ -67,7 +67,7 @@ impl TryFrom<&discovery::HostPort> for HostPort {
     fn try_from(port: &discovery::HostPort) -> Result<Self, WireError> {
         let transport = Some(port.transport.as_str()).filter(|transport| !transport.is_empty());
         let transport = PortTransport::of_kubernetes(transport)
-            .ok_or_else(|| error("transport", format!("{:?} is not known", port.transport)))?;
+            .ok_or_else(|| error("transport", format!("unknown value {:?}", port.transport)))?;
         Ok(Self { name: port.name.clone(), number: port_number("number", port.number)?, transport })
     }
 }

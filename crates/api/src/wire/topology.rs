@@ -116,7 +116,7 @@ impl TryFrom<&discovery::Workload> for Workload {
             "" | "permissive" => MtlsMode::Permissive,
             "strict" => MtlsMode::Strict,
             "disable" => MtlsMode::Disable,
-            other => return Err(error("mtls", format!("{other:?} is not known"))),
+            other => return Err(error("mtls", format!("unknown value {other:?}"))),
         };
         Ok(Self {
             namespace: parse("namespace", &workload.namespace)?,

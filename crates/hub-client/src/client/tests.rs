@@ -50,7 +50,7 @@ async fn a_refusal_is_not_retried() {
     let (good_address, _) = good.serve(files.node()).await;
     let error = client(&files, &[&refusing_address, &good_address]).renew_lease().await.unwrap_err();
     assert_eq!(error.code(), Some(Code::PermissionDenied));
-    assert_eq!(error.to_string(), "the hub refused: agents only");
+    assert_eq!(error.to_string(), "the hub rejected the request: agents only");
     assert_eq!((refusing.calls().len(), good.calls().len()), (1, 0));
 }
 

@@ -67,7 +67,7 @@ async fn join_at(
 ) -> Result<JoinResponse, JoinAttemptError> {
     let connection = connect(config, address).await?;
     if connection.hub != *hub {
-        let why = "it has another identity than the node before".to_owned();
+        let why = "its identity differs from that of the node contacted earlier".to_owned();
         return Err(JoinAttemptError::Permanent(JoinError::NotTheHub { address: address.to_owned(), why }));
     }
     match tokio::time::timeout(ATTEMPT_TIMEOUT, send(address, connection, request)).await {
@@ -77,7 +77,7 @@ async fn join_at(
             let message = status.message().to_owned();
             Err(JoinAttemptError::Permanent(JoinError::Refused { code: status.code(), message }))
         }
-        Err(_) => Err(JoinAttemptError::Transient("no answer in time".to_owned())),
+        Err(_) => Err(JoinAttemptError::Transient("timed out".to_owned())),
     }
 }
 
@@ -106,7 +106,7 @@ impl<'a> Nodes<'a> {
             JoinAttemptError::Transient(why) => why,
         };
         let address = self.address();
-        tracing::debug!(%address, %why, "hub node did not answer");
+        tracing::debug!(%address, %why, "hub node did not respond");
         let delay = self.backoff.next_delay(&mut rand::rng());
         if Instant::now() + delay >= self.end {
             return Err(JoinError::Unreachable { address: address.to_owned(), within: DEADLINE, why });

@@ -90,11 +90,11 @@ async fn refusals_and_responses_that_contradict_the_certificate_write_nothing() 
     let good = accept(&files);
     let foreign_roots = crate::testing::files();
     let cases: Vec<(Result<JoinResponse, Status>, &str)> = vec![
-        (Err(Status::permission_denied("the token is used")), "the hub refused: the token is used"),
-        (Ok(JoinResponse { mesh_id: "other".to_owned(), ..good.clone() }), "it names another mesh"),
+        (Err(Status::permission_denied("the token is used")), "the hub rejected the request: the token is used"),
+        (Ok(JoinResponse { mesh_id: "other".to_owned(), ..good.clone() }), "its mesh ID does not match"),
         (Ok(JoinResponse { hub_roots: accept(&foreign_roots).hub_roots, ..good.clone() }), "its roots do not include"),
         (Ok(JoinResponse { hub_addresses: Vec::new(), ..good.clone() }), "no usable API addresses"),
-        (Ok(JoinResponse { version: 9, ..good.clone() }), "the hub speaks protocol version 9"),
+        (Ok(JoinResponse { version: 9, ..good.clone() }), "the hub uses protocol version 9"),
     ];
     for (answer, expected) in cases {
         let node = FakeNode::new(|| Ok(())).joining(move |_| answer.clone());
@@ -113,9 +113,9 @@ async fn arguments_that_cannot_be_right_are_named_before_anything_is_sent() {
     let files = files();
     let good = config(&files, "127.0.0.1:7444");
     let cases = [
-        (JoinConfig { token: "abc".to_owned(), ..good.clone() }, "the token is not <id>.<secret>"),
+        (JoinConfig { token: "abc".to_owned(), ..good.clone() }, "invalid token: expected <id>.<secret>"),
         (JoinConfig { ca_hash: "sha256:12".to_owned(), ..good.clone() }, "the hub's CA hash"),
-        (JoinConfig { hub: Vec::new(), ..good.clone() }, "no address of the hub"),
+        (JoinConfig { hub: Vec::new(), ..good.clone() }, "no hub address"),
         (JoinConfig { hub: vec!["localhost".to_owned()], ..good.clone() }, "\"localhost\" is not host:port"),
     ];
     for (config, expected) in cases {

@@ -16,9 +16,9 @@ use crate::{files, versioned};
 pub struct Credential {
     /// `<namespace>/<name>` of the workload.
     pub workload: String,
-    /// What authenticates it.
+    /// The proof that authenticates the workload.
     pub proof: Proof,
-    /// Its cluster.
+    /// The workload's cluster.
     pub cluster: ClusterName,
     /// The trust domain of its cluster.
     pub trust_domain: TrustDomain,
@@ -53,7 +53,7 @@ pub struct CredentialFile {
     pub token_file: Option<PathBuf>,
     /// The cluster.
     pub cluster: ClusterName,
-    /// Its trust domain.
+    /// The cluster's trust domain.
     pub trust_domain: TrustDomain,
     /// The roots of that trust domain, PEM.
     pub roots_pem: String,
@@ -98,11 +98,11 @@ impl CredentialFile {
             (Some(secret), None) => Proof::Secret(secret),
             (None, Some(path)) => Proof::TokenFile(path),
             (None, None) => {
-                let hint = "write `token_file`, or register the workload with its agent, which writes a new file";
-                return Err(incomplete("secret", "it is missing, and so is `token_file`", hint));
+                let hint = "set `token_file`, or register the workload with its agent, which writes a new file";
+                return Err(incomplete("secret", "either `secret` or `token_file` is required", hint));
             }
             (Some(_), Some(_)) => {
-                return Err(incomplete("token_file", "there is a `secret` too", "keep one of the two"));
+                return Err(incomplete("token_file", "cannot be combined with `secret`", "set only one of the two"));
             }
         };
         let workload = match self.workload {
@@ -125,8 +125,8 @@ impl CredentialFile {
 fn workload_of_pod(variable: impl Fn(&str) -> Option<String>) -> Result<String, IncompleteCredential> {
     let value = |name: &str| {
         let missing = || {
-            let hint = "set POD_NAMESPACE and POD_NAME by the downward API (metadata.namespace, metadata.name)";
-            incomplete("workload", format!("it is missing, and so is the environment variable {name}"), hint)
+            let hint = "set POD_NAMESPACE and POD_NAME using the downward API (metadata.namespace, metadata.name)";
+            incomplete("workload", format!("not set, and the environment variable {name} is not set either"), hint)
         };
         variable(name).filter(|value| !value.is_empty()).ok_or_else(missing)
     };
@@ -164,10 +164,10 @@ mod tests {
         let token = r#""token_file": "/t", "#;
         // The second column is the environment: namespace and name of the pod.
         let cases = [
-            ("", ["a", "b"], "secret: it is missing, and so is `token_file`"),
-            (r#""secret": "s", "token_file": "/t", "#, ["a", "b"], "token_file: there is a `secret` too"),
-            (token, ["", "b"], "workload: it is missing, and so is the environment variable POD_NAMESPACE"),
-            (token, ["a", ""], "workload: it is missing, and so is the environment variable POD_NAME"),
+            ("", ["a", "b"], "secret: either `secret` or `token_file` is required"),
+            (r#""secret": "s", "token_file": "/t", "#, ["a", "b"], "token_file: cannot be combined with `secret`"),
+            (token, ["", "b"], "workload: not set, and the environment variable POD_NAMESPACE"),
+            (token, ["a", ""], "workload: not set, and the environment variable POD_NAME"),
         ];
         for (fields, [namespace, name], expected) in cases {
             let error = complete(fields, &[("POD_NAMESPACE", namespace), ("POD_NAME", name)]).unwrap_err();

@@ -14,13 +14,13 @@ use crate::versioned::{FormatError, VersionedError};
 #[derive(Debug, thiserror::Error)]
 pub enum BootstrapError {
     /// The workload's or the account's name is not valid.
-    #[error("the registration names no valid workload identity")]
+    #[error("the registration does not contain a valid workload identity")]
     Name(#[source] NameError),
     /// Nobody registered the workload.
     #[error("the workload {0} is not registered")]
     NotRegistered(String),
     /// The file is of another form or another workload.
-    #[error("{} is not a valid file of its kind", path.display())]
+    #[error("{} has an invalid format", path.display())]
     Format {
         /// Which file.
         path: PathBuf,
@@ -29,7 +29,7 @@ pub enum BootstrapError {
         source: FormatError,
     },
     /// The file is about another workload than its name says.
-    #[error("{} is about the workload {found}", path.display())]
+    #[error("{} belongs to a different workload, {found}", path.display())]
     WrongWorkload {
         /// Which file.
         path: PathBuf,
@@ -45,7 +45,7 @@ pub enum BootstrapError {
         why: IncompleteCredential,
     },
     /// The token of the pod cannot be read.
-    #[error("the pod's token is not there\nhint: the pod needs a projected token with the audience {TOKEN_AUDIENCE:?}")]
+    #[error("cannot read the pod's token\nhint: the pod needs a projected token with the audience {TOKEN_AUDIENCE:?}")]
     Token(#[source] FileError),
     /// The file of the token is empty.
     #[error(
@@ -57,10 +57,10 @@ pub enum BootstrapError {
     #[error("the roots of the trust domain are not usable")]
     Roots(#[source] BundleError),
     /// A file cannot be read or written.
-    #[error("the bootstrap files are not usable")]
+    #[error("cannot access the bootstrap files")]
     File(#[from] FileError),
     /// No secret could be made.
-    #[error("cannot make a secret")]
+    #[error("cannot generate a secret")]
     Random(#[from] RandomError),
 }
 

@@ -61,7 +61,8 @@ impl ClusterCa {
 }
 
 fn parse(pem: &str) -> Result<ClusterCa, String> {
-    let (key_pem, section) = pem.rsplit_once(&format!("-----BEGIN {LABEL}-----")).ok_or("it has only a key")?;
+    let (key_pem, section) =
+        pem.rsplit_once(&format!("-----BEGIN {LABEL}-----")).ok_or("it contains a key but no CA data")?;
     let section: String = section.split_whitespace().take_while(|line| !line.starts_with('-')).collect();
     let document: Document = versioned::decode(&bytes(&section)?).map_err(|error| error.to_string())?;
     let handover = |it: &StoredHandover| Ok(Handover { root: bytes(&it.root)?, signature: bytes(&it.signature)? });

@@ -15,7 +15,7 @@ pub struct UnfitCa {
     pub file: &'static str,
     /// What is wrong with it.
     pub why: String,
-    /// What to do.
+    /// How to fix the problem.
     pub hint: &'static str,
 }
 
@@ -23,17 +23,17 @@ pub struct UnfitCa {
 #[derive(Debug, thiserror::Error)]
 pub enum CaError {
     /// A file of the CA's directory cannot be read or written.
-    #[error("the CA's files are not usable")]
+    #[error("cannot access the CA's files")]
     File(#[from] FileError),
     /// There is a CA already.
-    #[error("there is a CA in {0} already; hint: load it, or choose another directory")]
+    #[error("a CA already exists in {0}; hint: load it, or choose another directory")]
     Exists(String),
     /// `ca.crt` or `ca.key` is not what it should be.
     #[error("{file} in {directory} is not valid: {why}")]
     Invalid {
         /// Which file.
         file: &'static str,
-        /// Where.
+        /// The CA's directory.
         directory: String,
         /// What is wrong.
         why: String,
@@ -41,9 +41,9 @@ pub enum CaError {
     /// Another trust domain's CA is in the directory.
     #[error("the CA in {directory} belongs to {found}, not to {wanted}")]
     WrongTrustDomain {
-        /// Where.
+        /// The CA's directory.
         directory: String,
-        /// Whose CA it is.
+        /// The trust domain that the CA belongs to.
         found: TrustDomain,
         /// The expected trust domain.
         wanted: TrustDomain,
@@ -52,7 +52,7 @@ pub enum CaError {
     #[error(transparent)]
     Unfit(#[from] UnfitCa),
     /// No key or root certificate could be made.
-    #[error("cannot make a root")]
+    #[error("cannot generate a root certificate")]
     Generation(#[source] rcgen::Error),
 }
 
@@ -70,22 +70,22 @@ pub enum IssueError {
     ForeignTrustDomain {
         /// Who was to be named.
         id: SpiffeId,
-        /// Whose CA this is.
+        /// The trust domain of this CA.
         trust_domain: TrustDomain,
     },
     /// The certificate would end before it begins, or after its root.
-    #[error("a certificate with this validity cannot be issued")]
+    #[error("cannot issue a certificate with this validity period")]
     Validity,
     /// The signed bytes would be ambiguous.
-    #[error("these bytes cannot be signed")]
+    #[error("cannot sign this data")]
     Ambiguous(#[source] SignatureError),
     /// The cryptography library failed.
     #[error("signing failed")]
     Signing(#[source] rcgen::Error),
     /// No key could be made or used.
-    #[error("cannot make an SVID")]
+    #[error("cannot create an SVID")]
     Svid(#[source] SvidError),
     /// No random bytes for a serial number.
-    #[error("cannot choose a serial number")]
+    #[error("cannot generate a serial number")]
     Random(#[source] crypto::RandomError),
 }

@@ -70,25 +70,27 @@ impl ProvidedCa {
         let path = self.path(layout)?;
         let not_after = valid_until(layout.certificate, &path, now)?;
         check_purpose(layout.certificate, &path[0], trust_domain)?;
-        let hint = "give the certificate's key, unencrypted: RSA or ECDSA, as PKCS #1, SEC 1 or PKCS #8";
+        let hint = "provide the certificate's unencrypted RSA or ECDSA key in PKCS #1, SEC 1 or PKCS #8 format";
         let key = self.0.get(layout.key).ok_or_else(|| unfit(layout.key, "it is missing", hint))?;
         let ca =
             ClusterCa::new(trust_domain.clone(), path[0].clone(), key).map_err(|why| unfit(layout.key, why, hint))?;
         let intermediates = path.into_iter().filter(|der| !is_issued_by(der, der)).take(MAX_INTERMEDIATES).collect();
         let ca = ClusterCa { is_provided: true, root_not_after: not_after, intermediates, ..ca };
-        let hint = "it needs an RSA or ECDSA key, and no name constraints on URIs or directory names";
-        try_out(&ca, now)
-            .map_err(|why| unfit(layout.certificate, format!("what it signs would be refused: {why}"), hint))?;
+        let hint = "use a CA with an RSA or ECDSA key and without name constraints on URIs or directory names";
+        try_out(&ca, now).map_err(|why| {
+            unfit(layout.certificate, format!("certificates signed by this CA would be rejected: {why}"), hint)
+        })?;
         Ok(ca)
     }
 
     fn layout(&self) -> Result<&'static Layout, UnfitCa> {
-        let hint = "give ca-cert.pem and ca-key.pem as for Istio, or tls.crt and tls.key as cert-manager writes them";
+        let hint = "provide either ca-cert.pem and ca-key.pem (as for Istio) or tls.crt and tls.key (as written by \
+             cert-manager)";
         let mut found = LAYOUTS.iter().filter(|layout| self.0.contains_key(layout.certificate));
         match (found.next(), found.next()) {
             (Some(layout), None) => Ok(layout),
-            (Some(_), Some(_)) => Err(unfit("ca-cert.pem", "there is a tls.crt too", hint)),
-            (None, _) => Err(unfit("ca-cert.pem", "it is missing, and so is tls.crt", hint)),
+            (Some(_), Some(_)) => Err(unfit("ca-cert.pem", "cannot be combined with tls.crt", hint)),
+            (None, _) => Err(unfit("ca-cert.pem", "either ca-cert.pem or tls.crt is required", hint)),
         }
     }
 
@@ -105,11 +107,11 @@ impl ProvidedCa {
                 Some(issuer) => path.push(issuer.clone()),
                 None if given.is_empty() => break,
                 None => {
-                    let why = "its chain does not lead to the other certificates that are given";
+                    let why = "the certificate does not chain to the other certificates provided";
                     return Err(unfit(
                         layout.certificate,
                         why,
-                        "give every certificate up to its root, or none above it",
+                        "provide the complete chain up to the root, or only the CA's own certificate",
                     ));
                 }
             }
@@ -144,21 +146,25 @@ fn check_purpose(file: &'static str, der: &CertificateDer<'_>, trust_domain: &Tr
         return Err(unfit(
             file,
             "it is not a CA certificate",
-            "it needs basicConstraints CA:TRUE; for cert-manager, `isCA: true`",
+            "issue it with basicConstraints CA:TRUE; for cert-manager, set `isCA: true`",
         ));
     }
     if certificate.key_usage().map_err(|_| malformed(file))?.is_some_and(|usage| !usage.value.key_cert_sign()) {
-        return Err(unfit(file, "it may not sign certificates", "its keyUsage needs keyCertSign"));
+        return Err(unfit(file, "it is not allowed to sign certificates", "issue it with keyCertSign in its keyUsage"));
     }
     if der.len() > MAX_CERTIFICATE {
-        return Err(unfit(file, format!("it has more than {MAX_CERTIFICATE} bytes"), "issue it with fewer extensions"));
+        return Err(unfit(
+            file,
+            format!("it is larger than {MAX_CERTIFICATE} bytes"),
+            "issue it with fewer extensions",
+        ));
     }
     let uris = leaf::uri_names(&certificate).map_err(|_| malformed(file))?;
     match uris.iter().find(|uri| leaf::trust_domain_of(uri) != Some(trust_domain.as_str())) {
         Some(uri) => Err(unfit(
             file,
-            format!("it names {uri}, not spiffe://{trust_domain}"),
-            "each cluster needs a CA of its own, with that URI or none",
+            format!("its URI SAN is {uri}, expected spiffe://{trust_domain}"),
+            "issue a dedicated CA for each cluster, with the expected URI SAN or without one",
         )),
         None => Ok(()),
     }
@@ -175,7 +181,11 @@ fn try_out(ca: &ClusterCa, now: SystemTime) -> Result<(), Box<dyn std::error::Er
 }
 
 fn malformed(file: &'static str) -> UnfitCa {
-    unfit(file, "it has no valid certificate", "give it as PEM, the CA's own certificate first")
+    unfit(
+        file,
+        "it has no valid certificate",
+        "provide the certificates in PEM format, with the CA's own certificate first",
+    )
 }
 
 fn unfit(file: &'static str, why: impl Into<String>, hint: &'static str) -> UnfitCa {

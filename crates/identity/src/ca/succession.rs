@@ -42,7 +42,7 @@ impl ClusterCa {
         Ok(Self { handovers, cross_certificates, ..next })
     }
 
-    /// From the CAs before this one, newest first.
+    /// Handovers from the preceding CAs, newest first.
     pub fn handovers(&self) -> &[Handover] {
         &self.handovers
     }

@@ -7,7 +7,7 @@ use mesh::model::{ClusterName, ServiceName};
 
 use crate::key::Key;
 
-/// Those whom an event concerns.
+/// The set of members that an event concerns.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Audience {
     /// Every member.
@@ -37,9 +37,9 @@ pub(super) enum Event {
 /// The grants and events of one audience.
 #[derive(Debug, Default)]
 pub(super) struct Ledger {
-    /// With the number of reasons for each.
+    /// The grants, each with its reference count.
     pub(super) grants: BTreeMap<Grant, usize>,
-    /// By revision, oldest first.
+    /// The events with their revisions, oldest first.
     events: VecDeque<(u64, Event)>,
     /// Every event after this revision is there.
     pub(super) complete_after: u64,

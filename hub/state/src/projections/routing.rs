@@ -68,7 +68,7 @@ pub(super) fn apply(audiences: &mut Audiences, timeline: &mut Timeline, change: 
     follow_membership(audiences, timeline, &change);
     let (before, after) = (change.before.as_ref().and_then(Offer::of), change.after.as_ref().and_then(Offer::of));
     if before != after {
-        // In this order a grant that both give is never lost.
+        // Grant before revoking, so that a grant present in both offers is never lost.
         after.into_iter().for_each(|offer| offer.adjust(audiences, Audiences::grant));
         before.into_iter().for_each(|offer| offer.adjust(audiences, Audiences::revoke));
     }

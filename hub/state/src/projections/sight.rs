@@ -20,7 +20,7 @@ pub(super) struct Sight<'a> {
 }
 
 impl<'a> Sight<'a> {
-    /// `None` if the cluster is no member.
+    /// `None` if the cluster is not a member.
     pub(super) fn now(audiences: &'a Audiences, member: &'a ClusterName) -> Option<Self> {
         let ledger = |audience| audiences.ledgers.get(&audience);
         let ledgers = [ledger(Audience::Everyone)?, ledger(Audience::Member(member.clone()))?];

@@ -14,7 +14,7 @@ impl State {
         context.end(command, outcome)
     }
 
-    /// Refuses what must not enter the log, because a node of an older release could not read it or would apply it
+    /// Rejects what must not enter the log, because a node of an older release could not read it or would apply it
     /// wrongly. For the leader.
     pub fn check_before_proposing(&self, action: &Action) -> Result<(), Refusal> {
         self.check_feature_level(action)?;

@@ -18,7 +18,7 @@ pub enum Lineage {
     Listed,
     /// A root of the bundle has handed over to it.
     Successor,
-    /// Neither.
+    /// The CA is neither listed in the bundle nor the successor of a listed root.
     Unrelated,
 }
 
@@ -42,7 +42,7 @@ impl State {
         if lineage != Lineage::Unrelated {
             join.key_fingerprint = record.key_fingerprint;
         } else if join.key_fingerprint == record.key_fingerprint {
-            // Any other value will do: to the rules of every level this is now the CA of a stranger.
+            // Any other value works: the rules of every feature level then treat this CA as unrelated.
             join.key_fingerprint = join.key_fingerprint.map(|byte| !byte);
         }
         if lineage == Lineage::Listed && join.bundle.content.statement == last.content.statement {

@@ -44,7 +44,7 @@ pub(super) fn apply(context: &mut ApplyContext<'_>, join: &Join, now_ms: u64) ->
 }
 
 impl State {
-    /// Checks a token before any signature is verified: with `Err` the join would be refused. A used token is accepted
+    /// Checks a token before any signature is verified: with `Err` the join would be rejected. A used token is accepted
     /// for a retry of the same request, even when it has expired meanwhile; whether the key is the same, only the join
     /// itself checks.
     pub fn check_token(&self, presented: &PresentedToken<'_>, now_ms: u64) -> Result<&Token, Refusal> {

@@ -53,7 +53,7 @@ pub(super) fn set(
     )))
 }
 
-/// Refuses usage that exceeds both the limit and `tolerated`, so that a cluster above its quota can shrink.
+/// Rejects usage that exceeds both the limit and `tolerated`, so that a cluster above its quota can shrink.
 pub(super) fn check(state: &State, cluster: &ClusterName, usage: Usage, tolerated: Usage) -> Result<(), Refusal> {
     let quota = state.quota(cluster);
     let within = |what: &str, used: usize, limit: usize, tolerated: usize| match used <= limit.max(tolerated) {

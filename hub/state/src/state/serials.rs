@@ -6,7 +6,7 @@ use crate::record::{Record, RecordKey};
 use crate::refusal::Refusal;
 use crate::state::State;
 
-/// Refuses a serial below the last one of the key. The same one is a fact that is sent or signed again.
+/// Rejects a serial below the last one of the key. The same one is a fact that is sent or signed again.
 pub(super) fn accept(context: &mut ApplyContext<'_>, key: &Key, offered: u64) -> Result<(), Refusal> {
     let withdrawn = RecordKey::WithdrawnSerial(key.clone());
     let stored = match context.state().records.get(&withdrawn) {

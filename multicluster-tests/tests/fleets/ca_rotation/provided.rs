@@ -57,16 +57,16 @@ fn an_unfit_ca_is_refused_with_its_file_and_a_hint() {
     let cases = [
         (P256_SEC1, "basicConstraints=CA:FALSE", "", "ca-cert.pem: it is not a CA"),
         (P256_SEC1, "basicConstraints=CA:TRUE\nkeyUsage=digitalSignature", "", "keyCertSign"),
-        (P256_SEC1, &foreign, "", "it names spiffe://west.demo"),
+        (P256_SEC1, &foreign, "", "its URI SAN is spiffe://west.demo"),
         (P256_SEC1, &constrained, "", "name constraints"),
-        ("openssl genrsa 1024", CA, "", "ca-key.pem: it is neither RSA of 2048"),
+        ("openssl genrsa 1024", CA, "", "ca-key.pem: unsupported key"),
         ("openssl genpkey -algorithm ed25519", CA, "", "no ECDSA or RSA key"),
-        (P256_SEC1, CA, "cp ../root.key ca-key.pem", "ca-key.pem: it is not the key"),
+        (P256_SEC1, CA, "cp ../root.key ca-key.pem", "ca-key.pem: the key does not match"),
         (P256_SEC1, CA, encrypt, "ca-key.pem: it has no unencrypted"),
         (P256_SEC1, CA, "rm ca-key.pem", "ca-key.pem: it is missing"),
-        (P256_SEC1, CA, "rm *", "so is tls.crt"),
+        (P256_SEC1, CA, "rm *", "or tls.crt is required"),
         (P256_SEC1, CA, "echo text > root-cert.pem", "root-cert.pem: it has no valid certificate"),
-        (P256_SEC1, CA, "rm cert-chain.pem; cp ../1/ca-cert.pem root-cert.pem", "its chain does not lead"),
+        (P256_SEC1, CA, "rm cert-chain.pem; cp ../1/ca-cert.pem root-cert.pem", "does not chain to"),
     ];
     for (index, (key, extensions, change, expected)) in cases.into_iter().enumerate() {
         let directory = corporate.intermediate(&index.to_string(), key, extensions);

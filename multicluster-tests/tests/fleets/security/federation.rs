@@ -42,7 +42,7 @@ async fn a_federated_workload_gets_in_only_where_a_policy_names_it() {
     let pem = theirs.ca("example").bundle(1).unwrap().to_pem();
     configure(&ours, json!({"caCertificates": [{"pem": pem, "trustDomains": ["example.org", "hub.demo"]}]})).await;
     until("it is trusted", is_trusted).await;
-    assert!(imported(&ours).await[1]["error"].as_str().unwrap().contains("a name of this mesh"));
+    assert!(imported(&ours).await[1]["error"].as_str().unwrap().contains("belongs to this mesh"));
     assert_eq!(get(near, &client).await.0, 403, "without a policy");
     allow(&ours, json!({"namespaces": ["default"]})).await;
     assert_eq!(get(near, &client).await.0, 403, "its namespace is not ours");

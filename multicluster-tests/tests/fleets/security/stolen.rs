@@ -35,7 +35,7 @@ async fn a_stolen_credential_opens_only_what_its_owner_needs() {
 
     let web = credential(&scenario, "east/web");
     assert_eq!(issue(&web, "").await.unwrap(), "spiffe://east.demo/ns/default/sa/web");
-    assert!(issue(&web, "spiffe://east.demo/ns/default/sa/near").await.unwrap_err().contains("is not issued"));
+    assert!(issue(&web, "spiffe://east.demo/ns/default/sa/near").await.unwrap_err().contains("to this workload"));
     let as_another = Credential { workload: credential(&scenario, "east/near").workload, ..web };
     assert!(issue(&as_another, "").await.unwrap_err().contains("secret is wrong"));
 }
