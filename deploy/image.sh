@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Builds the image of all programs: deploy/image.sh TAG [DIRECTORY]
+# Builds the image with all binaries: deploy/image.sh TAG [DIRECTORY]
 #
-# DIRECTORY has the programs that cargo built, target/release by default. Debug information stays out of the image.
-# BASE names another base image than that of the Dockerfile, such as one for a machine that can pull nothing.
+# DIRECTORY contains the binaries that cargo built, target/release by default. Debug information stays out of the image.
+# BASE overrides the Dockerfile's base image, for example on a machine that cannot pull images.
 set -euo pipefail
 tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY]"}
 here=$(cd "$(dirname "$0")" && pwd)
@@ -14,7 +14,7 @@ mkdir "$context/programs"
 for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus-dns isthmus-cni isthmus-playground; do
   if [ ! -x "$built/$program" ]; then
     echo "error: $built has no $program" >&2
-    echo "hint: cargo build --workspace --release, or name the directory of another build" >&2
+    echo "hint: cargo build --workspace --release, or pass the directory of another build" >&2
     exit 1
   fi
   strip -o "$context/programs/$program" "$built/$program"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes all files of a release (docs/development/release.md). The output directory appears complete, or not at all.
+# Builds all files of a release (docs/development/release.md). The output directory appears only on success.
 set -euo pipefail
 umask 022
 export LC_ALL=C TZ=UTC
@@ -10,12 +10,12 @@ usage() {
   cat <<'END'
 usage: deploy/release.sh [--programs DIR] [--image NAME] [--output DIR] [--fast]
 
-  --programs DIR  take the programs from there; they must be built from this commit [default: cargo build --release]
+  --programs DIR  use the binaries in DIR; they must be built from this commit [default: cargo build --release]
   --image NAME    the image's name and tag [default: isthmus:<version>]
   --output DIR    a new or empty directory [default: target/dist]
   --fast          compress as little as possible, for tests
 
-BASE names another base image (deploy/image.sh), SOURCE_DATE_EPOCH another time than that of the commit.
+Set BASE to use a different base image (see deploy/image.sh), and SOURCE_DATE_EPOCH to override the commit time.
 END
 }
 
@@ -64,21 +64,21 @@ done
 python3 -c 'import tomllib' 2>/dev/null || fail "$(python3 --version) is too old" "install Python 3.11 or newer"
 # Without a tag `docker save` would take every image of that name.
 [[ -z $image || $image =~ ^([A-Za-z0-9.-]+(:[0-9]+)?/)?[a-z0-9]+(([._/]|__|-+)[a-z0-9]+)*:[A-Za-z0-9_][A-Za-z0-9_.-]{0,127}$ ]] ||
-  fail "--image $image is not a name with a tag" "write it as isthmus:1.2.3, the name in lower case"
+  fail "--image $image is not a name with a tag" "use a lower-case name and a tag, such as isthmus:1.2.3"
 if [ -e "$output" ] && ! [[ -d $output && -z $(ls -A "$output") ]]; then
-  fail "$output exists, and a release overwrites nothing" "remove it, or name another directory with --output"
+  fail "$output already exists and will not be overwritten" "remove it, or choose another directory with --output"
 fi
-docker info >/dev/null 2>&1 || fail "the Docker Engine does not answer" "start it; \`docker info\` says what is wrong"
+docker info >/dev/null 2>&1 || fail "the Docker Engine does not respond" "start it; run \`docker info\` for details"
 if [ -z "${SOURCE_DATE_EPOCH:-}" ]; then
   SOURCE_DATE_EPOCH=$(git log -1 --format=%ct 2>/dev/null) || fail "$root has no commit" "release from a clone, or set SOURCE_DATE_EPOCH"
 fi
-[[ $SOURCE_DATE_EPOCH =~ ^[0-9]+$ ]] || fail "SOURCE_DATE_EPOCH is not a number" "give seconds since 1970, or unset it"
+[[ $SOURCE_DATE_EPOCH =~ ^[0-9]+$ ]] || fail "SOURCE_DATE_EPOCH is not a number" "use seconds since 1970, or unset it"
 export SOURCE_DATE_EPOCH
-[ -z "$(git status --porcelain 2>/dev/null)" ] || echo "warning: the working tree has changes that are in no commit" >&2
+[ -z "$(git status --porcelain 2>/dev/null)" ] || echo "warning: the working tree has uncommitted changes" >&2
 
 # Beside the output, so that the last step is a rename.
 { mkdir -p "$(dirname "$output")" && work=$(mktemp -d "$output.partial-XXXXXX"); } 2>/dev/null ||
-  fail "cannot write to $(dirname "$output")" "name another directory with --output"
+  fail "cannot write to $(dirname "$output")" "choose another directory with --output"
 bare_image=isthmus-release-partial:${work##*-}
 doing=''
 finish() {
@@ -123,10 +123,10 @@ fi
 
 step "packing the programs"
 for program in "${programs[@]}"; do
-  [[ -f $built/$program && -x $built/$program ]] || fail "$built has no $program" "build all programs, or leave out --programs"
+  [[ -f $built/$program && -x $built/$program ]] || fail "$built has no $program" "build all binaries, or omit --programs"
 done
 [ "$("$built/hubctl" --version)" = "hubctl $version" ] ||
-  fail "$built/hubctl is not of version $version" "build the programs from this commit, or leave out --programs"
+  fail "$built/hubctl is not of version $version" "build the binaries from this commit, or omit --programs"
 platform=linux-$(dpkg --print-architecture)
 name=isthmus-$version-$platform
 mkdir "$work/$name"

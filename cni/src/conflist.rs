@@ -12,12 +12,13 @@ use crate::install::{PLUGIN, replace};
 /// `binaries` must have the network's own plugin. Else the runtime would not find ours there either, and start no pod.
 pub(crate) fn add(directory: &Path, binaries: &Path) -> Result<Option<PathBuf>> {
     let first = networks(directory)?.into_iter().next();
-    let file = first.context("the node has no CNI configuration\nhint: is values.cni.cniConfDir right?")?;
+    let file = first.context("the node has no CNI configuration\nhint: check values.cni.cniConfDir")?;
     let add = |plugins: &mut Vec<Value>| {
         let main = plugins.first().and_then(|plugin| plugin["type"].as_str()).unwrap_or_default();
         ensure!(
             binaries.join(main).is_file(),
-            "its plugin {main:?} is not beside ours\nhint: is values.cni.cniBinDir right?"
+            "its plugin {main:?} is not in the same directory as the Isthmus plugin\nhint: check \
+             values.cni.cniBinDir"
         );
         // The place in the list does not matter: others may append theirs too.
         if !plugins.iter().any(is_ours) {
@@ -59,9 +60,10 @@ fn edit(file: &Path, change: impl FnOnce(&mut Vec<Value>) -> Result<()>) -> Resu
         let before: Value = serde_json::from_slice(&std::fs::read(file)?)?;
         let mut network = before.clone();
         let plugins = network.get_mut("plugins").and_then(Value::as_array_mut);
-        change(
-            plugins.context("it is no list of plugins\nhint: pods are captured when they wait, some seconds later")?,
-        )?;
+        change(plugins.context(
+            "the file is not a plugin list\nhint: new pods wait until the node agent sets up their capture, a \
+                 few seconds later",
+        )?)?;
         if network != before {
             replace(file, &serde_json::to_vec_pretty(&network)?, std::fs::metadata(file)?.permissions())?;
         }

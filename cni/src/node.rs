@@ -19,33 +19,35 @@ use crate::{capture, conflist, install, repair};
 /// Where the pod has the node's directories of plugins and of networks.
 const BIN_DIR: &str = "/host/bin";
 const CONF_DIR: &str = "/host/net.d";
-/// Between two looks at the CNI configuration: the network's own agent may write it anew at any time.
+/// Interval between checks of the CNI configuration, which the network's own agent may rewrite at any time.
 const INTERVAL: Duration = Duration::from_secs(2);
-/// Bytes of the plugin's line.
+/// Maximum size of the plugin's request line, in bytes.
 const REQUEST_MAX: u64 = 4096;
 
 #[derive(Debug, clap::Parser)]
 #[command(
     name = "isthmus-cni",
     version,
-    about = "Sets up the capture of the pods of one node; `hubctl install` runs it"
+    about = "Set up traffic capture for the pods on one node; deployed by `hubctl install`"
 )]
 pub(crate) struct Arguments {
-    /// The node's name in Kubernetes.
+    /// Name of the Kubernetes node.
     #[arg(long)]
     node: String,
-    /// The directory of CNI plugins, as the node knows it. It must be mounted at /host/bin, that of networks at /host/net.d.
+    /// Path of the CNI plugin directory on the node. Mount it at /host/bin, and the CNI configuration directory at
+    /// /host/net.d.
     #[arg(long, value_name = "DIR")]
     bin_dir: PathBuf,
-    /// `ip:port` of health and metrics.
+    /// `ip:port` for health checks and metrics.
     #[arg(long, default_value = "[::]:15020")]
     admin: SocketAddr,
 }
 
-/// Runs until it is told to end, and then takes the plugin out of the node's configuration.
+/// Runs until it is signalled to stop, then removes the plugin from the node's configuration.
 pub(crate) async fn run(arguments: Arguments) -> Result<()> {
-    let shutdown = Shutdown::on_signals().context("signals cannot be handled")?;
-    let client = apiserver::infer().await.context("the API server is not known\nhint: this runs in a pod")?;
+    let shutdown = Shutdown::on_signals().context("cannot install signal handlers")?;
+    let client =
+        apiserver::infer().await.context("cannot find the Kubernetes API server\nhint: run this binary in a pod")?;
     std::fs::write(capture::CONFIG_FILE, injection::SIDECAR_CONFIG).context(capture::CONFIG_FILE)?;
     copy_plugin(&arguments.bin_dir)?;
     let listener = listen().context(SOCKET)?;
@@ -63,7 +65,7 @@ pub(crate) async fn run(arguments: Arguments) -> Result<()> {
 }
 
 fn listen() -> std::io::Result<UnixListener> {
-    // That of the pod before this one.
+    // Remove the socket left by the previous pod.
     let _ = std::fs::remove_file(SOCKET);
     let listener = UnixListener::bind(SOCKET)?;
     std::fs::set_permissions(SOCKET, Permissions::from_mode(0o600))?;
@@ -89,7 +91,7 @@ async fn keep_configured(bin_dir: &Path) {
     loop {
         match configure(bin_dir).map_err(|error| format!("{error:#}")) {
             Ok(None) => {}
-            Ok(Some(file)) => tracing::info!(file = %file.display(), "the plugin is appended to the network"),
+            Ok(Some(file)) => tracing::info!(file = %file.display(), "added the plugin to the CNI configuration"),
             Err(error) if error == said => {}
             Err(error) => {
                 tracing::warn!(error, "the plugin is not in use");
@@ -109,14 +111,14 @@ async fn serve(listener: UnixListener, client: &Client) {
         let answering = Box::pin(tokio::time::timeout(TIMEOUT, answer(stream, client.clone())));
         tokio::spawn(async move {
             if let Err(error) = answering.await.unwrap_or_else(|late| Err(late.into())) {
-                tracing::warn!(error = format!("{error:#}"), "a new pod is not captured");
+                tracing::warn!(error = format!("{error:#}"), "cannot set up capture for a new pod");
             }
         });
     }
 }
 
 async fn answer(mut stream: UnixStream, client: Client) -> Result<()> {
-    let plugin = stream.peer_cred()?.pid().context("the plugin's process is not known")?;
+    let plugin = stream.peer_cred()?.pid().context("cannot identify the plugin's process")?;
     let mut line = String::new();
     BufReader::new((&mut stream).take(REQUEST_MAX)).read_line(&mut line).await?;
     let NewPod { namespace, name, uid, descriptor } = serde_json::from_str(&line)?;

@@ -21,7 +21,7 @@ const VERSIONS: [&str; 5] = ["0.3.0", "0.3.1", "0.4.0", "1.0.0", "1.1.0"];
 pub(crate) struct NewPod {
     pub(crate) namespace: String,
     pub(crate) name: String,
-    /// Not every runtime says it.
+    /// The pod's UID; not every container runtime provides it.
     pub(crate) uid: Option<String>,
     /// The plugin's file descriptor of the network namespace: the runtime's path means nothing in another pod.
     pub(crate) descriptor: i32,
@@ -56,10 +56,10 @@ fn result(command: &str, mut config: Value) -> Option<Value> {
 fn announce() -> Result<()> {
     let network = File::open(std::env::var("CNI_NETNS")?).context("CNI_NETNS")?;
     let Some(pod) = new_pod(&std::env::var("CNI_ARGS").unwrap_or_default(), network.as_raw_fd()) else { return Ok(()) };
-    let mut stream = UnixStream::connect(SOCKET).context("the node agent does not run")?;
+    let mut stream = UnixStream::connect(SOCKET).context("the node agent is not running")?;
     stream.set_read_timeout(Some(TIMEOUT))?;
     stream.write_all(format!("{}\n", serde_json::to_string(&pod)?).as_bytes())?;
-    stream.read_to_end(&mut Vec::new()).map(drop).context("the node agent does not answer")
+    stream.read_to_end(&mut Vec::new()).map(drop).context("the node agent does not respond")
 }
 
 /// `None` for a container that is no pod, and for pods that never get a sidecar.

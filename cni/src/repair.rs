@@ -64,8 +64,10 @@ async fn repair(pod: &Pod, container: &str) -> bool {
         Err(error) => Err(error),
     };
     match &outcome {
-        Ok(()) => tracing::info!(namespace, pod = name, "captured a pod that waited"),
-        Err(error) => tracing::warn!(namespace, pod = name, error = format!("{error:#}"), "a pod is not captured"),
+        Ok(()) => tracing::info!(namespace, pod = name, "captured a waiting pod"),
+        Err(error) => {
+            tracing::warn!(namespace, pod = name, error = format!("{error:#}"), "cannot set up capture for a pod")
+        }
     }
     outcome.is_ok()
 }

@@ -1,7 +1,7 @@
-# Istio's everyday configuration on two clusters: the ground of docs and tests about routing, policy and gateways.
+# Two clusters for common Istio configuration, used by the docs and tests about routing, policy and gateways.
 #
 # east has an ingress and an egress gateway, and Bookinfo's services with two versions of reviews; west has another
-# reviews v2, exported, and details, which east has not: requests that enter at east's ingress reach it as
+# reviews v2, exported, and details, which east lacks: requests that enter at east's ingress reach details as
 # details.default.svc.clusterset.local.
 name: istio-everyday
 mesh: demo
@@ -9,7 +9,7 @@ hub:
   nodes: 1
 clusters:
   - name: east
-    # Gateways of Istio's names and labels: 80 is bound as 8080, 443 as 8443.
+    # Gateways with Istio's default names and labels. Port 80 maps to 8080, and 443 to 8443.
     ingress:
       - ports:
           # For TCP examples.
@@ -17,7 +17,7 @@ clusters:
     egress:
       - {}
     workloads:
-      # Calls others, serves HTTP itself.
+      # A client that also serves HTTP.
       - name: web
         labels: {app: web, version: v1}
         locality: eu/eu-1/a
@@ -54,7 +54,7 @@ clusters:
         ports:
           - {name: http, port: 8080, protocol: http}
           - {name: tcp, port: 9100, protocol: tcp}
-      # Outside the mesh: what egress gateways and plaintext tests talk to.
+      # Outside the mesh: the destination for egress gateway and plain-text examples.
       - name: outside
         labels: {app: outside}
         mesh: false

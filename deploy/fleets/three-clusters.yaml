@@ -1,4 +1,4 @@
-# Three clusters: exports to everyone, to one member only, a workload with a command, and one outside the mesh.
+# Three clusters: exports to all members and to one member only, a workload with a command, and one outside the mesh.
 name: three-clusters
 mesh: trio
 hub:

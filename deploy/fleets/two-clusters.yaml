@@ -7,12 +7,12 @@ clusters:
   - name: east
     gateways: 2
     workloads:
-      # Calls others; serves HTTP itself, for east only.
+      # A client that also serves HTTP, within east only.
       - name: web
         labels: {app: web, version: v1}
         ports:
           - {name: http, port: 9080, protocol: http}
-      # Exported by both clusters: the nearest one answers, the other one takes over.
+      # Exported by both clusters: the nearest cluster serves requests, and the other is the failover.
       - name: ratings
         labels: {app: ratings, version: v1}
         ports:
@@ -21,7 +21,7 @@ clusters:
   - name: west
     gateways: 2
     workloads:
-      # Exported by west only. Every protocol on a port of its own.
+      # Exported by west only. Each protocol has a dedicated port.
       - name: reviews-v1
         service: reviews
         serviceAccount: reviews

@@ -1,5 +1,5 @@
-# Two clusters and their hub on separate networks with an emulated WAN between them: 80 ms there and back, a little loss,
-# 100 Mbit/s. Change it while it runs: `hubctl fleet wan set east west loss=3%`, `hubctl fleet wan show`.
+# Two clusters and their hub on separate networks with an emulated WAN between them: 80 ms round trip, low
+# loss, 100 Mbit/s. Change it at run time: `hubctl fleet wan set east west loss=3%`, `hubctl fleet wan show`.
 name: wan
 mesh: demo
 ground: netns
@@ -28,6 +28,6 @@ wan:
     delay: 40ms
     loss: 0.1%
     rate: 100mbit
-  # The hub stands somewhere else, and is slow to reach from west.
+  # The hub is at a third site, and is slow to reach from west.
   - between: [hub, west]
     delay: 20ms

@@ -12,7 +12,7 @@ sbom = json.loads(path.read_text(encoding="utf-8"))
 components = {it["bom-ref"]: it for it in sbom["components"]}
 graph = {it["ref"]: it["dependsOn"] for it in sbom["dependencies"]}
 root = sbom["metadata"]["component"]["bom-ref"]
-assert len(components) == len(sbom["components"]), "a bom-ref is there twice"
+assert len(components) == len(sbom["components"]), "duplicate bom-ref"
 
 reached: set[str] = set()
 pending = [root]
@@ -39,7 +39,7 @@ for ref, it in components.items():
         continue
     locked = lock[it["name"], it["version"]]
     allowed = {dependency.split()[0] for dependency in locked.get("dependencies", [])} | {"rust-std"}
-    assert {components[dependency]["name"] for dependency in graph[ref]} <= allowed, f"{ref} has a dependency that Cargo.lock has not"
+    assert {components[dependency]["name"] for dependency in graph[ref]} <= allowed, f"{ref} has a dependency that is not in Cargo.lock"
     if "source" in locked:
         assert it["purl"].startswith(f"pkg:cargo/{it['name']}@"), f"{ref} has a wrong purl"
         assert it["hashes"] == [{"alg": "SHA-256", "content": locked["checksum"]}], f"{ref} has a wrong checksum"
@@ -52,4 +52,4 @@ for title, crate in re.findall(r"^The same text as (.*) of (\S+ \S+)\.$", notice
     assert f"--- {title}\n" in sections[crate], f"{crate} has no {title}"
 for bundled in ["--- aws-lc/LICENSE", "--- mimalloc/LICENSE", "The Rust standard library"]:
     assert bundled in notices, f"the notices lack `{bundled}`"
-print(f"{len(components)} components, {len(others)} of them crates of others with their notices")
+print(f"{len(components)} components, {len(others)} of them third-party crates with their notices")

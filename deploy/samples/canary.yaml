@@ -1,5 +1,5 @@
-# Of all requests to reviews, nine in ten go to version v1 and one to v2; those with the header `end-user: jason` go to v2.
-# Applied in the cluster of the clients: hubctl fleet apply east -f deploy/samples/canary.yaml
+# Sends 90% of requests for reviews to v1 and 10% to v2. Requests with the header `end-user: jason` always go to v2.
+# Apply it in the clients' cluster: hubctl fleet apply east -f deploy/samples/canary.yaml
 apiVersion: networking.istio.io/v1
 kind: DestinationRule
 metadata:

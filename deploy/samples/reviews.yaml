@@ -16,7 +16,7 @@ spec:
       labels: {app: reviews, version: v1}
     spec:
       serviceAccountName: reviews
-      # Any user but 1337, that of the sidecar.
+      # Any user ID except 1337, which the sidecar uses.
       securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true}
       containers:
         - name: reviews
@@ -47,7 +47,7 @@ spec:
   ports:
     - {name: http, port: 9080}
 ---
-# Without this, the service stays in its cluster.
+# Without this ServiceExport, other clusters cannot reach the service.
 apiVersion: multicluster.x-k8s.io/v1beta1
 kind: ServiceExport
 metadata:

@@ -16,7 +16,7 @@ spec:
       labels: {app: web, version: v1}
     spec:
       serviceAccountName: web
-      # Any user but 1337, that of the sidecar.
+      # Any user ID except 1337, which the sidecar uses.
       securityContext: {runAsUser: 1000, runAsGroup: 1000, runAsNonRoot: true}
       containers:
         - name: web

@@ -11,7 +11,7 @@ use crate::output::note;
 
 /// The next command tries again, so a hub that is down must not hold this one up for long.
 const RENEWAL_DEADLINE: Duration = Duration::from_secs(4);
-const REISSUE: &str = "`hubctl hub reissue --dir <directory of hub init>` issues it again";
+const REISSUE: &str = "reissue it with `hubctl hub reissue --dir <directory of hub init>`";
 
 /// Reads a credential that has not expired. The hub would only end the handshake.
 pub(crate) fn load(path: &Path) -> Result<OperatorCredential> {
@@ -41,7 +41,7 @@ pub(crate) async fn maintain(path: &Path) {
         Ok(()) => note(&format!("renewed the operator's credential {}", path.display())),
         Err(error) if expiry >= Expiry::Near => {
             let days = not_after.duration_since(now).unwrap_or_default().as_secs() / 86_400;
-            note(&format!("warning: the operator's credential ends in {days} d and was not renewed: {error}"));
+            note(&format!("warning: the operator's credential expires in {days} d and was not renewed: {error}"));
         }
         Err(_) => {}
     }
@@ -49,12 +49,16 @@ pub(crate) async fn maintain(path: &Path) {
 
 async fn renew(path: &Path, credential: &OperatorCredential) -> Result<()> {
     // First, so that the hub does not count on a certificate that nobody can keep.
-    let unwritable =
-        || format!("{} cannot be replaced\nhint: `hubctl hub reissue --out FILE` makes another", path.display());
+    let unwritable = || {
+        format!(
+            "{} cannot be replaced\nhint: create a new credential with `hubctl hub reissue --out FILE`",
+            path.display()
+        )
+    };
     replace(path, credential).with_context(unwritable)?;
     let renewed = credential.renewed(&credential.client()?.with_deadline(RENEWAL_DEADLINE)).await?;
     let is_longer = renewed.not_after()? > credential.not_after()?;
-    anyhow::ensure!(is_longer, "the hub's root ends then\nhint: run `hubctl hub rotate-root`");
+    anyhow::ensure!(is_longer, "the hub's root expires at the same time\nhint: run `hubctl hub rotate-root`");
     // A rotation may have replaced the file meanwhile.
     let stored = OperatorCredential::load(path)?;
     if stored.cert_pem == credential.cert_pem {

@@ -30,7 +30,7 @@ pub(crate) fn render<'a>(findings: impl IntoIterator<Item = (&'a ClusterName, &'
     findings.into_iter().map(line).collect()
 }
 
-/// The same as a document.
+/// The findings as a JSON document.
 pub(crate) fn document(cluster: &ClusterName, finding: &Finding) -> Value {
     json!({
         "cluster": cluster,

@@ -81,8 +81,8 @@ impl Installation {
     pub(crate) fn why_unknown(&self) -> &'static str {
         match &self.backend {
             Backend::Fleet(_) => "not in the fleet file",
-            Backend::Kubernetes(_) => "no --context leads to it",
-            Backend::Hosts(_) => "not in the file of --installation",
+            Backend::Kubernetes(_) => "no --context refers to it",
+            Backend::Hosts(_) => "not in the --installation file",
         }
     }
 
@@ -118,8 +118,9 @@ impl Installation {
                 let read = |cluster: &Cluster| {
                     let directory = directories.get(&cluster.name).filter(|path| path.is_dir()).ok_or_else(|| {
                         let hint =
-                            "write the directory that its agent reads, or a copy, into the file of --installation";
-                        Hint::error(format!("`manifests` of {} names no directory", cluster.name), hint)
+                            "in the --installation file, set `manifests` to the directory that the cluster's agent \
+                             reads, or to a copy";
+                        Hint::error(format!("`manifests` of {} is not set to a directory", cluster.name), hint)
                     })?;
                     let mesh = kubernetes::mesh_info(cluster)?;
                     let on_top = if of.is_none_or(|name| *name == mesh.cluster) { newer } else { &[] };

@@ -4,23 +4,24 @@ use clap::Command;
 
 use crate::cli::Cli;
 
-/// The page.
+/// Renders the reference page as Markdown.
 pub fn reference() -> String {
     let mut text = String::from(
-        "# hubctl\n\nMade from the command line itself; a test fails when this page is out of date \
-         (`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test hubctl` writes it anew).\n\n\
-         Standard output is data only: tables, or one document with `-o json` and the same with `-o yaml`. Progress, errors \
-         (`error: …`) and hints go to standard error.\nExit code 0: done; 1: failed; 2: wrong usage. \
-         `source <(hubctl completions bash)` completes commands and options in a shell.\n\n\
-         A command that changes something first prints `acting on mesh …` to standard error. If you name no mesh, a running \
-         fleet takes precedence over a mesh on Kubernetes, with a warning; choose one with `--fleet` or `--context`.\n\n\
-         [`check`](check.md), `explain`, `proxy-status` and others ask the processes of the mesh. They find them through the contexts that \
-         `--context` names, one for each cluster, or in the fleet that `--fleet` names; else in a fleet that runs, else through the \
-         contexts with which `join-cluster` was called. On Kubernetes they need no more than the API servers: permission to list \
-         pods and namespaces, and to forward ports of pods. For processes that were started by hand, `--installation` names \
-         [a file](hub.md#a-mesh-that-was-started-by-hand).\n\n\
-         `fleet` and `demo` start the other programs of Isthmus. They are taken from `ISTHMUS_BIN_DIR`, else from the directory of \
-         `hubctl`, `../libexec/isthmus` beside it, or `PATH`.\n",
+        "# hubctl\n\nThis page is generated from the command-line help. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 \
+         cargo test --workspace --test hubctl`.\n\nStandard output contains only data: tables, or a single document \
+         with `-o json` or `-o yaml`. Progress messages, errors (`error: …`) and hints go to standard error. The \
+         exit code is 0 for success, 1 for failure and 2 for invalid usage. To enable shell completion, run `source \
+         <(hubctl completions bash)`.\n\nA command that makes changes first prints `acting on mesh …` to standard \
+         error. If you do not select a mesh, a running fleet takes precedence over a mesh on Kubernetes, and \
+         `hubctl` prints a warning. Select a mesh with `--fleet` or \
+         `--context`.\n\n[`check`](../operations/check.md), `explain`, `proxy-status` and similar commands query \
+         the mesh's processes directly. They find the processes through `--context` (one kubeconfig context per \
+         cluster) or `--fleet`. Without either option, they use the running fleet, or otherwise the contexts that \
+         were passed to `join-cluster`. On Kubernetes, they need access only to the API servers, with permission to \
+         list pods and namespaces and to forward pod ports. For manually started processes, pass an [installation \
+         file](../operations/hub.md) with `--installation`.\n\n`fleet` and `demo` start the other Isthmus binaries. \
+         They use the binaries in `ISTHMUS_BIN_DIR` if it is set. Otherwise they search the directory of `hubctl`, \
+         `../libexec/isthmus` relative to that directory, and `PATH`.\n",
     );
     add(&mut text, &Cli::with_help(), "hubctl");
     text

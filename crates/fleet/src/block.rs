@@ -54,7 +54,7 @@ pub fn claim(registry: &Path, directory: &Path, instance: &str) -> Result<Claim>
             return Ok(claim);
         }
     }
-    Err(Hint::error("no address block is free", "end a fleet with `hubctl fleet down`"))
+    Err(Hint::error("no address block is free", "stop a fleet with `hubctl fleet down`"))
 }
 
 /// Claims a given block, for a fleet whose addresses are fixed, such as one that an earlier build created. `None`:
@@ -128,8 +128,8 @@ fn lock(registry: &Path) -> Result<File> {
     created.with_context(|| format!("cannot create {}", registry.display()))?;
     let owner = std::fs::symlink_metadata(registry)?;
     if !owner.is_dir() || owner.uid() != rustix::process::getuid().as_raw() {
-        let message = format!("{} belongs to somebody else", registry.display());
-        return Err(Hint::error(message, "set TMPDIR to a directory of your own"));
+        let message = format!("{} belongs to another user", registry.display());
+        return Err(Hint::error(message, "set TMPDIR to a directory that you own"));
     }
     let file = OpenOptions::new().create(true).truncate(false).write(true).open(registry.join("lock"))?;
     file.lock().context("cannot lock the claims")?;

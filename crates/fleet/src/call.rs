@@ -100,7 +100,7 @@ impl Call {
 
     /// Adds a header given as `name: value`.
     pub fn header(&mut self, text: &str) -> Result<()> {
-        let malformed = || Hint::error(format!("{text:?} is no header"), "write `name: value`");
+        let malformed = || Hint::error(format!("invalid header {text:?}"), "use the format `name: value`");
         let (name, value) = text.split_once(':').ok_or_else(malformed)?;
         let name = HeaderName::from_str(name.trim()).map_err(|_| malformed())?;
         self.headers.append(name, HeaderValue::from_bytes(value.trim().as_bytes()).map_err(|_| malformed())?);
@@ -150,8 +150,8 @@ pub fn parse_url(text: &str) -> Result<Uri> {
     let full = if text.contains("://") { text.to_owned() } else { format!("http://{text}") };
     let parsed = full.parse::<Uri>().ok().filter(|uri| uri.host().is_some());
     parsed.ok_or_else(|| {
-        let hint = "write for example http://reviews.default.svc.clusterset.local:9080/x";
-        Hint::error(format!("{text:?} is no URL"), hint)
+        let hint = "use a URL such as http://reviews.default.svc.clusterset.local:9080/x";
+        Hint::error(format!("invalid URL {text:?}"), hint)
     })
 }
 

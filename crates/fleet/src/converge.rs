@@ -46,7 +46,7 @@ pub async fn wait_converged(fleet: &Fleet, deadline: Instant) -> Result<()> {
             let Err(lacking) = is_visible(import).await else { break };
             if Instant::now() >= deadline {
                 let message = format!(
-                    "{}/{} of cluster {} is not usable in cluster {} in time: {lacking}",
+                    "timed out waiting for {}/{} of cluster {} to become usable in cluster {}: {lacking}",
                     import.service.namespace, import.service.name, import.from.name, import.to.name
                 );
                 let hint = format!("look at the agents' logs: {}", fleet.layout.root().join("logs").display());

@@ -32,7 +32,7 @@ pub struct DnsAnswer {
 #[derive(Debug, thiserror::Error)]
 pub enum QueryError {
     /// The name is not a valid domain name.
-    #[error("{0:?} is no domain name")]
+    #[error("invalid domain name {0:?}")]
     Name(String),
     /// The socket failed.
     #[error("cannot query the DNS server {server}")]
@@ -86,7 +86,7 @@ pub async fn query_over(
 ) -> Result<DnsAnswer> {
     // The connection has no other query.
     const ID: u16 = 1;
-    let question = question(ID, name, kind).with_context(|| format!("{name:?} is no domain name"))?;
+    let question = question(ID, name, kind).with_context(|| format!("invalid domain name {name:?}"))?;
     stream.write_u16(u16::try_from(question.len())?).await?;
     stream.write_all(&question).await?;
     let mut answer = vec![0; stream.read_u16().await?.into()];

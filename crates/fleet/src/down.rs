@@ -26,7 +26,7 @@ pub struct DownSummary {
     pub directory: PathBuf,
     /// Processes that were ended.
     pub ended: usize,
-    /// Those of them that had to be killed.
+    /// How many of the processes had to be killed.
     pub killed: usize,
     /// Clusters of kind that were deleted.
     pub clusters: usize,
@@ -93,8 +93,8 @@ async fn end_all(directory: &Path, instance: &str, grace: Duration) -> Result<(u
         }
         if Instant::now() >= deadline {
             let pids: Vec<_> = left.iter().map(|record| record.pid.to_string()).collect();
-            let message = format!("processes {} do not end", pids.join(", "));
-            return Err(Hint::error(message, "look at them with `ps`; then run `hubctl fleet down` again"));
+            let message = format!("processes {} did not exit", pids.join(", "));
+            return Err(Hint::error(message, "inspect them with `ps`; then run `hubctl fleet down` again"));
         }
         for record in &left {
             processes.insert((record.pid, record.start_time), *record);

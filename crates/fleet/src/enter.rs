@@ -37,7 +37,7 @@ impl Fleet {
 
     /// The same, in the working directory of the caller.
     pub fn enter_here(&self, namespace: &str) -> Result<Vec<String>> {
-        let here = std::env::current_dir().context("the working directory is gone")?;
+        let here = std::env::current_dir().context("the working directory does not exist")?;
         self.nsenter(namespace, &["--net", "--mount", &format!("--wdns={}", here.display())])
     }
 
@@ -56,7 +56,8 @@ impl Fleet {
     pub(crate) fn holder(&self, namespace: &str) -> Result<PidRecord> {
         let pause = network::pause_process(namespace);
         self.record(&pause).filter(PidRecord::is_alive).ok_or_else(|| {
-            let hint = format!("`hubctl fleet start {pause}` makes it anew; then start what ran in it");
+            let hint =
+                format!("recreate it with `hubctl fleet start {pause}`; then start the processes that ran in it");
             Hint::error(format!("the namespace {namespace} does not exist"), hint)
         })
     }

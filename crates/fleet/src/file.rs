@@ -184,13 +184,13 @@ pub enum FileError {
     #[error("the fleet file is not valid YAML: {0}")]
     Yaml(String),
     /// Fields are invalid.
-    #[error("the fleet file has {} mistake{}:{}", .0.len(), if .0.len() == 1 { "" } else { "s" }, list(.0))]
+    #[error("the fleet file has {} error{}:{}", .0.len(), if .0.len() == 1 { "" } else { "s" }, list(.0))]
     Fields(Vec<Problem>),
 }
 
 /// The parser's message, without its advice to programmers.
 fn simplify_yaml_error(message: &str) -> String {
-    let plain = "a fleet file is one document: remove `---` and what follows";
+    let plain = "a fleet file must be a single YAML document: remove `---` and everything after it";
     message.replace("multiple YAML documents detected; use from_str_multiple or from_str_multiple_with_options", plain)
 }
 

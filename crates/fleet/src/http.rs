@@ -63,7 +63,7 @@ pub async fn get(address: SocketAddr, path: &str, within: Duration) -> Result<(S
     }
 }
 
-/// The same for JSON with a success status.
+/// Like `get`, but requires a success status and parses the body as JSON.
 pub async fn get_json(address: SocketAddr, path: &str, within: Duration) -> Result<serde_json::Value, GetError> {
     parse_json(address, path, get(address, path, within).await?)
 }

@@ -86,7 +86,7 @@ pub async fn run(fleet: &Fleet, cluster: &str, warn: impl Fn(&str)) -> Result<()
             Err(error) => {
                 let why = format!("{error:#}");
                 if why != last_warning {
-                    warn(&format!("the rules of pods stay as they are: {why}"));
+                    warn(&format!("cannot update the pods' nftables rules: {why}"));
                     last_warning = why;
                 }
             }

@@ -67,7 +67,7 @@ impl Layout {
         self.cluster(cluster).join(name)
     }
 
-    /// The same for the sidecar of a pod.
+    /// The directory of a pod's sidecar.
     pub fn pod(&self, cluster: &str, pod: &str) -> PathBuf {
         self.cluster(cluster).join("workloads").join(pod)
     }

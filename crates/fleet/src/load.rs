@@ -66,6 +66,6 @@ impl LoadProcess {
 }
 
 async fn next_document<T: DeserializeOwned>(output: &mut Lines<BufReader<ChildStdout>>) -> Result<T> {
-    let line = output.next_line().await?.context("the load generator ended without a report")?;
+    let line = output.next_line().await?.context("the load generator exited without a report")?;
     serde_json::from_str(&line).context("the report of the load generator is malformed")
 }

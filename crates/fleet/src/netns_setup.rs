@@ -15,13 +15,13 @@ use crate::wait::until_all_ready;
 pub async fn create_namespaces(fleet: &Fleet, deadline: Instant) -> Result<()> {
     let all = network::namespaces(fleet.plan());
     all.iter().try_for_each(|namespace| write(fleet, namespace))?;
-    // Each needs its parent's process.
+    // Each namespace needs its parent's process, so they start in rank order.
     for rank in 0..3 {
         let same_rank: Vec<_> = all.iter().filter(|namespace| self::rank(namespace) == rank).collect();
         let mut processes = Vec::new();
         for namespace in same_rank {
             let process = fleet.process(&namespace.pause_process())?;
-            fleet.spawn(&process).with_context(|| format!("{} cannot be made", namespace.name))?;
+            fleet.spawn(&process).with_context(|| format!("{} cannot be created", namespace.name))?;
             processes.push(process);
         }
         until_all_ready(&fleet.layout, &processes, deadline).await?;
@@ -34,7 +34,7 @@ pub async fn create_namespaces(fleet: &Fleet, deadline: Instant) -> Result<()> {
     let planned = fleet.plan().processes();
     let links: Vec<_> = planned.into_iter().filter(|process| process.kind == ProcessKind::Wan).collect();
     for link in &links {
-        fleet.spawn(link).with_context(|| format!("{} cannot be made", link.name))?;
+        fleet.spawn(link).with_context(|| format!("{} cannot be created", link.name))?;
     }
     until_all_ready(&fleet.layout, &links, deadline).await
 }
@@ -112,6 +112,10 @@ async fn batch(fleet: &Fleet, namespace: &Namespace, lines: &str) -> Result<()> 
         return Ok(());
     }
     let stderr = String::from_utf8_lossy(&output.stderr);
-    let message = format!("the namespace {} cannot be wired: {}", namespace.name, stderr.trim().replace('\n', "; "));
-    Err(Hint::error(message, "is another program changing the fleet's namespaces? take it down and up again"))
+    let message =
+        format!("cannot configure the network of namespace {}: {}", namespace.name, stderr.trim().replace('\n', "; "));
+    Err(Hint::error(
+        message,
+        "check whether another program changes the fleet's namespaces, then take the fleet down and up again",
+    ))
 }

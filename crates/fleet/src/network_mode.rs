@@ -93,7 +93,7 @@ fn check_netns() -> Result<()> {
     for (tool, package) in TOOLS {
         let found = Command::new(tool).env("PATH", path_with_sbin()).arg("--version").output();
         if found.is_err() {
-            let hint = format!("install it (Debian: {package}), or use the ground loopback");
+            let hint = format!("install it (Debian: {package}), or use --ground loopback");
             return Err(Hint::error(format!("`ground: netns` needs `{tool}`, which is not installed"), hint));
         }
     }
@@ -106,9 +106,12 @@ fn check_netns() -> Result<()> {
     }
     let stderr = String::from_utf8_lossy(&tried.stderr);
     let who = if is_root() { "root" } else { "this user" };
-    let message = format!("{who} may not make network namespaces here: {}", stderr.trim().replace('\n', "; "));
-    let hint = "run as root with CAP_SYS_ADMIN and CAP_NET_ADMIN, allow unprivileged user namespaces, \
-                or use the ground loopback";
+    let message = format!(
+        "{who} is not allowed to create network namespaces on this machine: {}",
+        stderr.trim().replace('\n', "; ")
+    );
+    let hint = "run as root with CAP_SYS_ADMIN and CAP_NET_ADMIN, allow unprivileged user namespaces, or use --ground \
+         loopback";
     Err(Hint::error(message, hint))
 }
 

@@ -42,7 +42,7 @@ pub struct UpRequest {
     pub step_timeout: Duration,
     /// Leave processes and files for inspection when a step fails.
     pub keep_on_failure: bool,
-    /// How clusters are made on the ground `kind`.
+    /// How clusters are created in kind mode.
     pub kind: KindOptions,
 }
 
@@ -103,10 +103,11 @@ async fn clear_leftovers(request: &UpRequest, progress: Progress<'_>) -> Result<
         }
         if claim.claimant.is_alive() || !other.layout.starting().exists() {
             let second = if both_on_kind { "name" } else { "--dir" };
-            let hint = format!("`hubctl fleet down {place}` ends it; a second one needs another {second}");
-            return Err(Hint::error(format!("the fleet {name} is up already, in {place}"), hint));
+            let hint =
+                format!("stop it with `hubctl fleet down {place}`, or give the second fleet a different {second}");
+            return Err(Hint::error(format!("the fleet {name} is already running in {place}"), hint));
         }
-        progress(&format!("taking down what an earlier start left in {place}"));
+        progress(&format!("cleaning up after a previous start in {place}"));
         down(&claim.directory, &request.registry, GRACE).await?;
     }
     Ok(())
@@ -119,7 +120,7 @@ fn create(request: &UpRequest) -> Result<Fleet> {
     if occupied {
         let hint = match Fleet::open(&directory) {
             Ok(_) => format!("remove the fleet there with `hubctl fleet down {}`", directory.display()),
-            Err(_) => "name a new or empty directory with --dir".to_owned(),
+            Err(_) => "pass a new or empty directory with --dir".to_owned(),
         };
         return Err(Hint::error(format!("{} is not empty", directory.display()), hint));
     }
@@ -171,13 +172,13 @@ fn check_wan(request: &UpRequest) -> Result<()> {
     }
     if request.file.ground == NetworkMode::Kind && !is_root() {
         return Err(Hint::error(
-            "wan: only root can put a link between nodes of kind",
+            "wan: emulating a link between kind nodes requires root",
             "run it as root, or remove the section",
         ));
     }
     let binary = request.binaries.join(ProcessKind::Wan.binary());
     if !binary.is_file() {
-        let message = format!("wan: {} is not there", binary.display());
+        let message = format!("wan: {} does not exist", binary.display());
         return Err(Hint::error(message, "build it with `cargo build --bins`"));
     }
     Ok(())
@@ -260,7 +261,7 @@ async fn start_hub(fleet: &Fleet, step_timeout: Duration, progress: Progress<'_>
         dir: fleet.layout.root().to_owned(),
         members: plan.hub.iter().map(member).collect(),
     };
-    hub_client::init(&request).context("the hub's files cannot be made")?;
+    hub_client::init(&request).context("cannot create the hub's files")?;
     config::write_hub(&fleet.layout, plan)?;
     progress(&format!("starting {}", counted(plan.hub.len(), "hub node")));
     start_kinds(fleet, &[ProcessKind::Hub], step_timeout).await
@@ -302,7 +303,7 @@ async fn start_kinds(fleet: &Fleet, kinds: &[ProcessKind], step_timeout: Duratio
     let all = fleet.plan().processes();
     let selected: Vec<ProcessPlan> = all.into_iter().filter(|process| kinds.contains(&process.kind)).collect();
     for process in &selected {
-        fleet.spawn(process).with_context(|| format!("{} does not start", process.name))?;
+        fleet.spawn(process).with_context(|| format!("{} failed to start", process.name))?;
     }
     until_all_ready(&fleet.layout, &selected, Instant::now() + step_timeout).await
 }

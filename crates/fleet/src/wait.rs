@@ -32,7 +32,7 @@ pub async fn is_ready(layout: &Layout, process: &ProcessPlan) -> Result<(), Stri
         },
         ReadyCheck::ControlSocket => match std::os::unix::net::UnixStream::connect(layout.control(&process.name)) {
             Ok(_) => Ok(()),
-            Err(error) => Err(format!("its control socket does not accept: {error}")),
+            Err(error) => Err(format!("its control socket does not accept connections: {error}")),
         },
         ReadyCheck::ListeningPorts(ports) => {
             let listening = PidRecord::load(&layout.pid(&process.name)).map(|record| record.listening());
@@ -45,7 +45,7 @@ pub async fn is_ready(layout: &Layout, process: &ProcessPlan) -> Result<(), Stri
             for address in addresses {
                 let connected = tokio::time::timeout(PROBE_TIMEOUT, TcpStream::connect(address)).await;
                 if !matches!(connected, Ok(Ok(_))) {
-                    return Err(format!("nothing accepts on {address}"));
+                    return Err(format!("nothing accepts connections on {address}"));
                 }
             }
             Ok(())
@@ -71,11 +71,11 @@ pub async fn until_ready(layout: &Layout, process: &ProcessPlan, deadline: Insta
         let alive = PidRecord::load(&layout.pid(&process.name)).is_some_and(|record| record.is_alive());
         let log = layout.log(&process.name);
         if !alive {
-            let message = format!("{} ended during its start{}", process.name, tail(&log));
+            let message = format!("{} exited during startup{}", process.name, tail(&log));
             return Err(Hint::error(message, format!("its log is {}", log.display())));
         }
         if Instant::now() >= deadline {
-            let message = format!("{} is not ready in time: {lacking}{}", process.name, tail(&log));
+            let message = format!("timed out waiting for {} to become ready: {lacking}{}", process.name, tail(&log));
             return Err(Hint::error(message, format!("its log is {}", log.display())));
         }
         tokio::time::sleep(POLL_INTERVAL).await;

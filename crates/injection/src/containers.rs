@@ -14,7 +14,7 @@ const CONFIG_VOLUME: &str = "isthmus-proxy";
 const TOKEN_VOLUME: &str = "isthmus-token";
 /// The last configuration that the agent sent.
 const STATE_VOLUME: &str = "isthmus-state";
-/// All of them.
+/// The names of all injected volumes.
 pub(crate) const VOLUMES: [&str; 3] = [CONFIG_VOLUME, TOKEN_VOLUME, STATE_VOLUME];
 
 const CONFIG_FILE: &str = "/etc/isthmus/sidecar.yaml";
@@ -149,7 +149,7 @@ pub(crate) fn hold_application(kind: SidecarKind, container: &mut Value) {
     }
 }
 
-/// Has UDP captured, too.
+/// Enables UDP capture.
 pub(crate) fn capture_udp(capture: &mut Value, sidecar: &mut Value) {
     add_arguments(capture, &["--capture-udp"]);
     add_arguments(sidecar, &["--capture-udp"]);

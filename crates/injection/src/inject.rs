@@ -35,7 +35,7 @@ pub enum Decision {
 pub struct Injection {
     /// For the pod as JSON. It must have `metadata`.
     pub patch: Patch,
-    /// What its owner should know.
+    /// Warnings for the pod's owner.
     pub warnings: Vec<String>,
 }
 
@@ -135,7 +135,7 @@ fn is_tproxy(annotations: &BTreeMap<String, String>) -> Result<bool, Refusal> {
     }
 }
 
-/// As Go parses it, and so Istio.
+/// Parses a boolean annotation the way Go, and therefore Istio, does.
 fn boolean(annotations: &BTreeMap<String, String>, annotation: &'static str) -> Result<Option<bool>, Refusal> {
     match annotations.get(annotation).map(String::as_str) {
         None => Ok(None),
@@ -167,8 +167,8 @@ fn new_annotations(
 
 fn endless_job(spec: &PodSpec, kind: SidecarKind) -> Option<String> {
     let ends = spec.restart_policy.as_deref().is_some_and(|policy| policy != "Always");
-    let stays =
-        "the pod does not end with its application: its sidecar goes on running, because it is no native sidecar";
+    let stays = "the pod will not terminate when its application exits: the sidecar keeps running because it is not a \
+         native sidecar";
     (ends && kind == SidecarKind::Ordinary).then(|| stays.to_owned())
 }
 

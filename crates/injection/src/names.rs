@@ -34,7 +34,7 @@ pub(crate) const ISTIO_REWRITE_PROBES: &str = "sidecar.istio.io/rewriteAppHTTPPr
 pub(crate) const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
 /// Istio's annotation that lets the application see the addresses of its clients.
 pub(crate) const ISTIO_INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
-/// The annotation that has UDP captured, too.
+/// The annotation that enables UDP capture.
 pub(crate) const CAPTURE_UDP: &str = "isthmus.dev/capture-udp";
 /// Port of the sidecar's admin listener, also in Istio.
 pub(crate) const ADMIN_PORT: u16 = 15020;

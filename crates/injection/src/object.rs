@@ -12,21 +12,21 @@ use crate::policy::{Namespace, NamespacePolicy, SkipReason};
 pub enum ObjectOutcome {
     /// Its pods get a sidecar.
     Injected {
-        /// Which one.
+        /// The object's kind and name.
         object: String,
-        /// What its owner should know.
+        /// Warnings for the object's owner.
         warnings: Vec<String>,
     },
     /// It stays as it is.
     Skipped {
-        /// Which one.
+        /// The object's kind and name.
         object: String,
-        /// Why.
+        /// Why the object was skipped.
         reason: SkipReason,
     },
     /// It should get a sidecar, but cannot as it is written.
     Refused {
-        /// Which one.
+        /// The object's kind and name.
         object: String,
         /// The field, what is wrong with it, and a hint.
         why: String,
@@ -73,7 +73,9 @@ fn inject_template(
         Ok(pod) => pod,
         Err(error) => {
             let at = prefix.strip_suffix('.').unwrap_or("spec");
-            let why = format!("{at}: is no pod: {error}\nhint: `kubectl apply --dry-run=server` names the field");
+            let why = format!(
+                "{at}: invalid pod: {error}\nhint: run `kubectl apply --dry-run=server` to find the invalid field"
+            );
             return ObjectOutcome::Refused { object, why };
         }
     };

@@ -1,4 +1,4 @@
-//! What the injector is told.
+//! The injector's options.
 
 use crate::resources::Resources;
 use crate::revision::Revision;
@@ -15,7 +15,7 @@ pub struct Options {
     pub image_pull_policy: Option<String>,
     /// Whether the cluster has native sidecars: Kubernetes 1.29 and later. A pod's annotation can choose otherwise.
     pub native_sidecar: bool,
-    /// For pods whose annotations name none.
+    /// Default resources, for pods without resource annotations.
     pub resources: Resources,
     /// Who sets up the capture.
     pub capture: Capture,

@@ -28,9 +28,9 @@ pub struct Namespace<'a> {
 pub enum NamespacePolicy {
     /// All of them get a sidecar, except those that decline.
     Enabled,
-    /// None of them does.
+    /// No pod gets a sidecar.
     Disabled,
-    /// Only those that ask for it.
+    /// Only pods that request a sidecar get one.
     OnRequest,
 }
 
@@ -52,7 +52,7 @@ impl NamespacePolicy {
 /// Why a pod gets no sidecar.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum SkipReason {
-    /// It has one.
+    /// The pod already has a sidecar.
     AlreadyInjected,
     /// It has one of Istio, and only one can capture its connections.
     IstioSidecar,
@@ -64,9 +64,9 @@ pub enum SkipReason {
     MirrorPod,
     /// Its namespace never gets sidecars.
     SystemNamespace,
-    /// Its namespace is labelled against it.
+    /// A namespace label disables injection.
     NamespaceDisabled,
-    /// Its label or annotation declines.
+    /// A pod label or annotation disables injection.
     Declined,
     /// Neither the namespace nor the pod asks for a sidecar.
     NotRequested,
@@ -75,15 +75,15 @@ pub enum SkipReason {
 impl fmt::Display for SkipReason {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::AlreadyInjected => "it has a sidecar already",
-            Self::IstioSidecar => "it has a sidecar of Istio",
+            Self::AlreadyInjected => "it already has a sidecar",
+            Self::IstioSidecar => "it has an Istio sidecar",
             Self::HostNetwork => "it uses the host's network",
             Self::Windows => "it runs on Windows",
             Self::MirrorPod => "it is the mirror of a static pod",
-            Self::SystemNamespace => "pods of its namespace never get a sidecar",
-            Self::NamespaceDisabled => "its namespace is labelled against sidecars",
-            Self::Declined => "sidecar.istio.io/inject declines",
-            Self::NotRequested => "neither its namespace nor the pod asks for a sidecar",
+            Self::SystemNamespace => "pods in its namespace never get a sidecar",
+            Self::NamespaceDisabled => "a label on its namespace disables injection",
+            Self::Declined => "sidecar.istio.io/inject disables injection",
+            Self::NotRequested => "injection is not enabled on the pod or its namespace",
         })
     }
 }
@@ -139,7 +139,7 @@ enum Request {
 /// What the label of a pod must say for a sidecar.
 pub(crate) const AFFIRMATIONS: [&str; 4] = ["true", "yes", "y", "on"];
 
-/// As in Istio, the label goes before the annotation, and what is neither empty nor an affirmation declines.
+/// As in Istio, the label overrides the annotation, and any value that is not empty or affirmative disables injection.
 fn request(pod: &Pod) -> Request {
     let value = |members: &Option<BTreeMap<String, String>>| members.as_ref()?.get(ISTIO_INJECT).cloned();
     match value(&pod.metadata.labels).or_else(|| value(&pod.metadata.annotations)).as_deref() {

@@ -33,7 +33,7 @@ pub(crate) fn take_over(spec: &PodSpec, patch: &mut PatchBuilder) -> Map<String,
 
 /// A request that the kubelet makes to a container.
 struct KubeletRequest {
-    /// Where it stands in the container.
+    /// Path of the field within the container.
     member: &'static [&'static str],
     /// How the kubelet asks: `httpGet`, `tcpSocket` or `grpc`.
     handler: &'static str,

@@ -24,7 +24,8 @@ impl ProxyConfig {
             .map_err(|error| Refusal::ProxyConfig { why: error.without_snippet().to_string() })?;
         for (name, value) in members.into_iter().flatten().filter(|(_, value)| !value.is_null()) {
             if matches!(name.as_str(), "holdApplicationUntilProxyStarts" | "hold_application_until_proxy_starts") {
-                let no_boolean = || Refusal::ProxyConfig { why: format!("{name}: {value} is no boolean") };
+                let no_boolean =
+                    || Refusal::ProxyConfig { why: format!("{name}: invalid value {value}: expected true or false") };
                 config.hold_application = value.as_bool().ok_or_else(no_boolean)?;
             } else {
                 config.warnings.push(format!("metadata.annotations[{ISTIO_PROXY_CONFIG}]: {name} has no effect"));

@@ -11,7 +11,7 @@ pub enum Refusal {
         "{field}: {PROXY_USER} is the sidecar's user, and connections of that user bypass the mesh\nhint: run the application as another user, or label the pod sidecar.istio.io/inject: \"false\""
     )]
     ProxyUser {
-        /// Where the user stands.
+        /// The field that sets the user.
         field: String,
     },
     /// The application has the sidecar's group, by which the kernel knows a sidecar that runs as root.
@@ -19,40 +19,46 @@ pub enum Refusal {
         "{field}: {PROXY_USER} is the sidecar's group, and with {annotation} connections of that group bypass the mesh\nhint: run the application with another group"
     )]
     ProxyGroup {
-        /// Where the group stands.
+        /// The field that sets the group.
         field: String,
         /// The annotation for which the sidecar runs as root.
         annotation: &'static str,
     },
     /// The interception mode is not supported.
     #[error(
-        "metadata.annotations[{ISTIO_INTERCEPTION_MODE}]: invalid value {0:?}: expected REDIRECT or TPROXY\nhint: remove the annotation, or write TPROXY if the application needs the addresses of its clients"
+        "metadata.annotations[{ISTIO_INTERCEPTION_MODE}]: invalid value {0:?}: expected REDIRECT or TPROXY\nhint: \
+         remove the annotation, or use TPROXY if the application needs the addresses of its clients"
     )]
     InterceptionMode(String),
     /// Istio's ProxyConfig cannot be read.
     #[error(
-        "metadata.annotations[{ISTIO_PROXY_CONFIG}]: {why}\nhint: write for example 'holdApplicationUntilProxyStarts: true'"
+        "metadata.annotations[{ISTIO_PROXY_CONFIG}]: {why}\nhint: use a value such as \
+         'holdApplicationUntilProxyStarts: true'"
     )]
     ProxyConfig {
         /// What is wrong with it.
         why: String,
     },
-    /// An annotation is no quantity.
+    /// An annotation is not a valid quantity.
     #[error(
-        "metadata.annotations[{annotation}]: {value:?} is no quantity\nhint: write for example 100m for CPU or 64Mi for memory"
+        "metadata.annotations[{annotation}]: invalid value {value:?}: expected a quantity\nhint: use a value such \
+         as 100m for CPU or 64Mi for memory"
     )]
     Quantity {
-        /// Its name.
+        /// The annotation's name.
         annotation: &'static str,
-        /// Its value.
+        /// The annotation's value.
         value: String,
     },
     /// An annotation is neither true nor false.
-    #[error("metadata.annotations[{annotation}]: {value:?} is no boolean\nhint: write \"true\" or \"false\"")]
+    #[error(
+        "metadata.annotations[{annotation}]: invalid value {value:?}: expected a boolean\nhint: use \"true\" or \
+         \"false\""
+    )]
     Boolean {
-        /// Its name.
+        /// The annotation's name.
         annotation: &'static str,
-        /// Its value.
+        /// The annotation's value.
         value: String,
     },
 }

@@ -32,19 +32,19 @@ impl Default for Resources {
 /// Why the API server would refuse every pod with these resources.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ResourcesError {
-    /// A value is no quantity.
-    #[error("{0:?} is no quantity")]
+    /// A value is not a valid quantity.
+    #[error("invalid quantity {0:?}")]
     Quantity(String),
     /// A request is above its limit.
-    #[error("the request of {0} is above its limit")]
+    #[error("the {0} request exceeds its limit")]
     AboveLimit(String),
 }
 
 impl Resources {
     /// What to write instead of resources that [`Self::check`] refuses.
-    pub const HINT: &str = "write quantities such as 100m or 128Mi, and limits that are at least the requests";
+    pub const HINT: &str = "use quantities such as 100m or 128Mi, and limits that are at least as high as the requests";
 
-    /// Whether a container can have them.
+    /// Checks that the resources are valid for a container.
     pub fn check(&self) -> Result<(), ResourcesError> {
         if let Some(value) = self.requests.values().chain(self.limits.values()).find(|it| quantity(it).is_none()) {
             return Err(ResourcesError::Quantity(value.clone()));

@@ -15,15 +15,15 @@ const LENGTH_MAX: usize = 32;
 #[serde(try_from = "String")]
 pub struct Revision(String);
 
-/// A text that names no revision.
+/// An invalid revision name.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} cannot be the name of a revision")]
+#[error("invalid revision name {0:?}")]
 pub struct RevisionError(String);
 
 impl Revision {
-    /// What a name may be.
+    /// The hint that describes valid names.
     pub const HINT: &str =
-        "write up to 32 lower-case letters, digits and dashes, such as canary or 0-2-0, but not default";
+        "use up to 32 lower-case letters, digits and dashes, such as canary or 0-2-0; the name default is reserved";
 
     /// The name.
     pub fn as_str(&self) -> &str {

@@ -26,7 +26,7 @@ const HAS_MESH_METADATA: &str = "(has(object.metadata.labels) && object.metadata
 pub struct Resource<'a> {
     /// Its API group.
     pub group: &'a str,
-    /// As in roles.
+    /// The plural resource name, as used in RBAC roles.
     pub plural: &'a str,
     /// Whether Istio reads it too.
     pub is_of_istio: bool,

@@ -14,12 +14,12 @@ use crate::revision::{DEFAULT_REVISION, Revision, agent_name};
 /// The name of the MutatingWebhookConfiguration.
 pub const WEBHOOK_CONFIGURATION: &str = "isthmus-sidecar-injector";
 
-/// Which namespaces are ours.
+/// Selects the namespaces that Isthmus injects.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Scope {
     /// Istio's injector is installed and keeps its labels: only namespaces with ours get our sidecars.
     pub beside_istio: bool,
-    /// Those beside the default one.
+    /// The non-default revisions.
     pub revisions: Vec<Revision>,
 }
 

@@ -39,7 +39,7 @@ pub struct EchoPort {
 
 /// Why a text is not a valid [`EchoPort`].
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{0:?} is not name=protocol:address, such as http=http:127.0.0.1:8080")]
+#[error("invalid port {0:?}: expected name=protocol:address, such as http=http:127.0.0.1:8080")]
 pub struct EchoPortError(String);
 
 impl FromStr for EchoPort {

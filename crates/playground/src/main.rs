@@ -14,30 +14,31 @@ use tokio::signal::unix::{SignalKind, signal};
 
 /// How long one request of a load may take.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(10);
-/// A load that nobody stops sends no longer.
+/// Maximum duration of a load that is never stopped.
 const LOAD_DURATION_MAX: Duration = Duration::from_secs(3600);
 
 #[derive(Debug, Parser)]
-#[command(name = "isthmus-playground", version, about = "Applications for trying a mesh out")]
+#[command(name = "isthmus-playground", version, about = "Sample applications for trying out a mesh")]
 enum Command {
     /// Answer each request with the serving pod and the identity of the client
     Echo {
-        /// `name=protocol:address`, such as http=http:0.0.0.0:8080
+        /// Ports to serve, as `name=protocol:address`, such as http=http:0.0.0.0:8080
         #[arg(long = "port")]
         ports: Vec<EchoPort>,
     },
-    /// Send requests until standard input ends, for an hour at most. Prints two lines of JSON: the start time, then all requests
+    /// Send requests until standard input closes, for at most an hour. Prints two lines of JSON: the start time, then
+    /// all requests
     Load {
-        /// What to request
+        /// URL to request
         #[arg(value_parser = fleet::call::parse_url)]
         url: http::Uri,
         /// Requests per second
         #[arg(long, default_value_t = 100)]
         rate: u32,
-        /// The explicit proxy of a sidecar
+        /// Address of a sidecar's explicit proxy
         #[arg(long)]
         proxy: Option<SocketAddr>,
-        /// Resolve the name and connect for each request
+        /// Resolve the name and open a new connection for each request
         #[arg(long, conflicts_with = "proxy")]
         no_keep_alive: bool,
     },

@@ -82,7 +82,7 @@ pub fn parse<R: DeserializeOwned, C>(
 
 /// An address to listen on or to connect to.
 pub fn address(field: impl Into<String>, text: &str) -> Result<SocketAddr, InvalidField> {
-    let hint = "write ip:port, such as 127.0.0.1:15020 or [::1]:15020";
+    let hint = "use ip:port, such as 127.0.0.1:15020 or [::1]:15020";
     text.parse().map_err(|_| InvalidField::new(field, format!("{text:?} is not an address"), hint))
 }
 
@@ -107,7 +107,7 @@ mod tests {
         let file = tempfile::NamedTempFile::new().unwrap();
         let path = file.path().display().to_string();
         for (text, expected) in [
-            ("listen: here", format!("{path}: listen: \"here\" is not an address\nhint: write ip:port")),
+            ("listen: here", format!("{path}: listen: \"here\" is not an address\nhint: use ip:port")),
             ("listens: '[::1]:1'", format!("{path}: ")),
             ("listens: '[::1]:1'", "listens".to_owned()),
             ("listens: '[::1]:1'", "line 1".to_owned()),

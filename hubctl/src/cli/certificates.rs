@@ -8,9 +8,9 @@ use super::duration::parse_duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum CertificateCommand {
-    /// When the certificates of root, nodes, agents and this operator end, and who trusts which root
+    /// Show when the root, node, agent and operator certificates expire, and who trusts which root
     Certificates,
-    /// Give the nodes the key of the hub's root, so that they renew certificates by themselves
+    /// Enable automatic certificate renewal by giving the hub nodes the root key
     EnableRenewal {
         #[command(flatten)]
         root: RootOptions,
@@ -18,22 +18,23 @@ pub(crate) enum CertificateCommand {
         #[arg(long, default_value = "1m", value_parser = parse_duration)]
         timeout: u64,
     },
-    /// Replace the hub's root while it runs, which ends all other operators' credentials. Resumes if it was interrupted
+    /// Rotate the root CA of a running hub, invalidating all other operators' credentials. Run it again to resume after
+    /// an interruption
     RotateRoot {
         #[command(flatten)]
         root: RootOptions,
         /// How long each step waits for nodes, clusters and unused join tokens
         #[arg(long, default_value = "1m", value_parser = parse_duration)]
         timeout: u64,
-        /// After the timeout, go on without them: they lose the hub
+        /// After the timeout, continue without the remaining nodes, clusters and tokens, which lose access to the hub
         #[arg(long)]
         force: bool,
     },
-    /// Issue the operator's credential, or the files of a node, again from the root. The hub need not run
+    /// Reissue the operator's credential or a node's certificate from the root CA. The hub does not need to be running
     Reissue {
         #[command(flatten)]
         root: RootOptions,
-        /// Write `hub-<ID>/tls/` in the directory instead
+        /// Reissue this node's files into `hub-<ID>/tls/` instead of the operator's credential
         #[arg(long, value_name = "ID", conflicts_with = "out", value_parser = clap::value_parser!(u64).range(1..))]
         node: Option<u64>,
         /// Write the credential to this new file, for another operator
@@ -44,7 +45,7 @@ pub(crate) enum CertificateCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct RootOptions {
-    /// The directory with the hub's root, as `hub init` made it [default: that of the operator's credential]
+    /// Directory with the hub's root CA, as created by `hub init` [default: the directory of the operator's credential]
     #[arg(long)]
     pub(crate) dir: Option<PathBuf>,
 }

@@ -4,9 +4,11 @@
 pub(super) fn parse_duration(text: &str) -> Result<u64, String> {
     let seconds = match text.parse() {
         Ok(seconds) => seconds,
-        Err(_) => humantime::parse_duration(text).map_err(|error| format!("{error}; write for example 15m"))?.as_secs(),
+        Err(_) => {
+            humantime::parse_duration(text).map_err(|error| format!("{error}; use a duration such as 15m"))?.as_secs()
+        }
     };
-    if seconds == 0 { Err("it must be a second at least; write for example 15m".to_owned()) } else { Ok(seconds) }
+    if seconds == 0 { Err("the duration must be at least one second, such as 15m".to_owned()) } else { Ok(seconds) }
 }
 
 #[cfg(test)]

@@ -8,40 +8,41 @@ use super::hub_nodes::{AddNode, IssueNode, NamedNode, ReplaceNode, Restore, Take
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum HubCommand {
-    /// Make the files of a new hub: its root, a directory for each node, the first operator's credential
+    /// Create the files for a new hub: the root CA, a directory for each node, and the first operator's credential
     Init {
-        /// The mesh
+        /// Mesh ID
         #[arg(long)]
         mesh_id: String,
-        /// Where the files go
+        /// Directory to write the files to
         #[arg(long)]
         dir: PathBuf,
-        /// `<id>=<api host:port>,<join host:port>`
+        /// Hub node, as `<id>=<api host:port>,<join host:port>`
         #[arg(long = "member", required = true)]
         members: Vec<String>,
     },
-    /// Every node: role, revision, digest of its state, version
+    /// Show each node's role, revision, state digest and version
     Status,
-    /// Write the directory of one more node, with its certificate and hub.yaml
+    /// Create the directory for an additional node, with its certificate and hub.yaml
     Issue(IssueNode),
-    /// Add a node; it votes once it has caught up
+    /// Add a node, which becomes a voter once it has caught up
     Add(AddNode),
-    /// Make a learner a voter
+    /// Promote a learner to a voter
     Promote(NamedNode),
-    /// Take a node out for good; refused if the quorum would be lost
+    /// Remove a node permanently; fails if the hub would lose quorum
     Remove(NamedNode),
-    /// Put a new, empty node in the place of one that is lost; after an interruption, run it again
+    /// Replace a lost node with a new, empty node. Run it again to resume after an interruption
     Replace(ReplaceNode),
-    /// Save the hub's state in a file
+    /// Back up the hub's state to a file
     Backup(TakeBackup),
-    /// Make a new hub from a backup, with the same root
+    /// Restore a hub from a backup, keeping the same root CA
     ///
-    /// Stop every node of the old hub first. Before that, `hub backup --stale` saves what is left of a hub without a quorum.
-    /// The directory ca/ must lie beside the operator's credential. Agents return by themselves if one address stays.
+    /// Stop every node of the old hub first. If the old hub has lost quorum, run `hub backup --stale` before you stop
+    /// it to save its remaining state. The ca/ directory must be next to the operator's credential. Agents reconnect
+    /// automatically if at least one hub address stays the same.
     Restore(Restore),
-    /// Check a backup and show what is in it; without a file, compare the states of the running nodes
+    /// Verify a backup and show its contents; without a file, compare the state of the running nodes
     Verify(Verify),
-    /// The formats and rules that the nodes have agreed on, and those that they support
+    /// Show the hub's feature level (its data formats and rules) and the levels that each node supports
     FeatureLevel {
         /// Migrate to the highest level; older releases cannot open the data afterwards
         #[arg(long)]

@@ -22,10 +22,10 @@ pub(crate) struct IssueNode {
 
 #[derive(Debug, Args)]
 pub(crate) struct AddNode {
-    /// A node that `hub issue` wrote, or whose addition was interrupted [default: a new one]
+    /// ID of a node created by `hub issue`, or of a node whose addition was interrupted [default: a new node]
     #[arg(conflicts_with_all = ["address", "advertise"], value_parser = value_parser!(u64).range(1..))]
     pub(crate) id: Option<u64>,
-    /// It gets a copy of the state and no vote, so it may be far away
+    /// Add the node as a learner, which replicates the state but does not vote, so it can be far away
     #[arg(long)]
     pub(crate) learner: bool,
     #[command(flatten)]
@@ -38,7 +38,7 @@ pub(crate) struct AddNode {
 
 #[derive(Debug, Args)]
 pub(crate) struct NamedNode {
-    /// The node, as `hub status` shows it
+    /// Node ID, as shown by `hub status`
     #[arg(value_parser = value_parser!(u64).range(1..))]
     pub(crate) id: u64,
     #[command(flatten)]
@@ -57,21 +57,21 @@ pub(crate) struct ReplaceNode {
 
 #[derive(Debug, Args)]
 pub(crate) struct TakeBackup {
-    /// The file to write
+    /// Backup file to write
     pub(crate) file: PathBuf,
-    /// Without a quorum: what the most advanced node has, which may lack the last writes
+    /// Back up the most up-to-date node without requiring quorum; the latest writes may be missing
     #[arg(long)]
     pub(crate) stale: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Restore {
-    /// What `hub backup` wrote
+    /// Backup file written by `hub backup`
     pub(crate) file: PathBuf,
-    /// How many voters the new hub has [default: as before]
+    /// Number of voters in the restored hub [default: as in the backup]
     #[arg(long, value_name = "N", value_parser = value_parser!(u8).range(1..=7))]
     pub(crate) voters: Option<u8>,
-    /// On machines: `<id>=<api host:port>,<join host:port>` [default: the voters of the backup]
+    /// Node of a manually started hub, as `<id>=<api host:port>,<join host:port>` [default: the voters in the backup]
     #[arg(long = "member", conflicts_with = "voters")]
     pub(crate) members: Vec<Member>,
     #[command(flatten)]
@@ -82,29 +82,30 @@ pub(crate) struct Restore {
 
 #[derive(Debug, Args)]
 pub(crate) struct Verify {
-    /// What `hub backup` wrote
+    /// Backup file written by `hub backup`
     pub(crate) file: Option<PathBuf>,
-    /// How long to wait for a node that lags
+    /// How long to wait for a lagging node
     #[arg(long, default_value = "30s", value_parser = parse_timeout, conflicts_with = "file")]
     pub(crate) timeout: Duration,
 }
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct NodeAddress {
-    /// On machines: where the other nodes reach the new one's API (port 7443) and join listener (the next port)
+    /// For a manually started hub: address at which the other nodes reach the new node's API (port 7443) and join
+    /// listener (the next port)
     #[arg(long, value_name = ADDRESS, value_parser = parse_addresses)]
     pub(crate) address: Option<Addresses>,
-    /// Where agents and operators reach it, if not there
+    /// Address at which agents and operators reach the node, if it differs from --address
     #[arg(long, value_name = ADDRESS, value_parser = parse_addresses)]
     pub(crate) advertise: Option<Addresses>,
 }
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct NodeDirectories {
-    /// On machines: where the directory `hub-<id>` is written [default: beside the operator's credential]
+    /// For a manually started hub: where to write the `hub-<id>` directory [default: next to the operator's credential]
     #[arg(long)]
     pub(crate) dir: Option<PathBuf>,
-    /// On machines: the path that this directory will have on the node's machine [default: the same]
+    /// For a manually started hub: path of the `hub-<id>` directory on the node's machine [default: the same path]
     #[arg(long, value_name = "DIR")]
     pub(crate) data_dir: Option<PathBuf>,
 }
@@ -125,7 +126,7 @@ impl Timeout {
 }
 
 fn parse_timeout(text: &str) -> Result<Duration, String> {
-    // More would overflow a deadline.
+    // A longer duration would overflow a deadline.
     parse_duration(text).map(|seconds| Duration::from_secs(seconds.min(u32::MAX.into())))
 }
 
@@ -140,7 +141,10 @@ fn parse_addresses(text: &str) -> Result<Addresses, &'static str> {
         None => with_next_port(format!("{text}:{API_PORT}")),
     };
     let valid = parsed.filter(|Addresses { api, join }| is_host_port(api) && is_host_port(join) && api != join);
-    valid.ok_or("write HOST, HOST:PORT, or two different HOST:PORT for the API and the join listener; IPv6 in brackets")
+    valid.ok_or(
+        "expected HOST, HOST:PORT, or two different HOST:PORT values for the API and the join listener; put IPv6 \
+         addresses in brackets",
+    )
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use injection::Revision;
 use super::duration::parse_duration;
 use crate::kubernetes::manifests::{Gateways, ServiceType};
 
-/// The image that holds all programs of this version.
+/// The default container image, which has all binaries of this version.
 pub(crate) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
 
 #[derive(Debug, Args)]
@@ -20,23 +20,26 @@ pub(crate) struct Install {
 
 #[derive(Debug, Args)]
 pub(crate) struct InstallProfile {
-    /// A file with Istio's IstioOperator; `-` is standard input. Later files lie over earlier ones
+    /// Istio IstioOperator file; `-` reads standard input. Later files override earlier files
     #[arg(short = 'f', long = "filename", value_name = "FILE")]
     pub(crate) files: Vec<std::path::PathBuf>,
-    /// One field of its spec, over the files, such as profile=demo. The profiles are minimal, default and demo
+    /// Set one IstioOperator spec field, overriding the files, such as profile=demo. The profiles are minimal, default
+    /// and demo
     #[arg(short = 's', long = "set", value_name = "PATH=VALUE", value_parser = parse_pair)]
     pub(crate) settings: Vec<(String, String)>,
-    /// The image with all programs. Without -f and --set, a member keeps its profile [default: the one that is installed, else that of this version]
+    /// Isthmus container image. Without -f and --set, a member cluster keeps its profile [default: the installed image,
+    /// otherwise the image of this version]
     #[arg(long)]
     pub(crate) image: Option<String>,
-    /// Only add or replace agents with --image beside the others, for the sidecars of namespaces with this istio.io/rev
+    /// Only install or update the agents of this revision, using --image. They run alongside the other agents and serve
+    /// namespaces with this istio.io/rev label
     #[arg(short, long, value_name = "NAME", value_parser = parse_revision)]
     #[arg(requires = "image", conflicts_with_all = ["files", "settings"])]
     pub(crate) revision: Option<Revision>,
-    /// Show what differs, and change nothing
+    /// Show the diff without changing anything
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// Do not ask on a terminal
+    /// Do not prompt for confirmation
     #[arg(short = 'y', long)]
     pub(crate) skip_confirmation: bool,
     /// How long to wait until everything is ready, such as 5m
@@ -48,39 +51,39 @@ pub(crate) struct InstallProfile {
 pub(crate) enum InstallCommand {
     /// Install the hub of a new mesh
     Hub(InstallHub),
-    /// Let the cluster's DNS forward clusterset.local to the DNS shim: the last step after Helm
+    /// Configure the cluster's DNS to forward clusterset.local to the DNS shim; the last step of a Helm installation
     Dns(InstallDns),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct InstallDns {
-    /// The context of the cluster
+    /// Kubeconfig context of the cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
-    /// How long to wait until its DNS answers, such as 5m
+    /// How long to wait for the cluster's DNS to answer, such as 5m
     #[arg(long, default_value = "5m", value_parser = parse_duration)]
     pub(crate) timeout: u64,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct InstallHub {
-    /// The context of the cluster, as `kubectl config get-contexts` lists it
+    /// Kubeconfig context of the cluster, as listed by `kubectl config get-contexts`
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
-    /// Id of the mesh
+    /// Mesh ID
     #[arg(long, default_value = InstallHub::MESH_ID)]
     pub(crate) mesh_id: String,
-    /// Nodes of the hub: with 3, one may be lost, with 5 two [default: 1, or as many as are installed]
+    /// Number of voting hub nodes: 3 tolerate one failure, 5 tolerate two [default: 1, or the number already installed]
     #[arg(long, value_parser = ["1", "3", "5"])]
     pub(crate) voters: Option<String>,
-    /// Where other clusters and operators reach the hub, once or once for each voter [default: a load balancer of the cloud, or
-    /// ports 30443 and up of the nodes]
+    /// Address at which other clusters and operators reach the hub; give it once, or once per voter [default: a cloud
+    /// load balancer, or node ports from 30443]
     #[arg(long = "address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
-    /// The kind of Service that leads to each voter [default: load-balancer on known clouds, else node-port]
+    /// Type of each voter's Service [default: load-balancer on known clouds, otherwise node-port]
     #[arg(long, value_enum)]
     pub(crate) service_type: Option<ServiceType>,
-    /// The StorageClass of the voters' volumes [default: the cluster's]
+    /// StorageClass for the voters' volumes [default: the cluster's default]
     #[arg(long, value_name = "NAME")]
     pub(crate) storage_class: Option<String>,
     #[command(flatten)]
@@ -88,23 +91,25 @@ pub(crate) struct InstallHub {
 }
 
 impl InstallHub {
-    /// Unless the operator names one.
+    /// The default mesh ID.
     pub(crate) const MESH_ID: &str = "mesh";
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct GatewayOptions {
-    /// East-west gateways, each with an address of its own
+    /// Number of east-west gateways; each has a dedicated address
     #[arg(long = "gateways", value_name = "N", default_value_t = GatewayOptions::default().replicas)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=64))]
     pub(crate) replicas: u16,
-    /// The kind of Service that leads to each gateway [default: load-balancer on known clouds, else node-port, from 31443 on]
+    /// Type of each gateway's Service [default: load-balancer on known clouds, otherwise node-port with ports from
+    /// 31443]
     #[arg(long = "gateway-service-type", value_name = "TYPE", value_enum)]
     pub(crate) service_type: Option<ServiceType>,
-    /// Where other clusters reach the gateways, once or once for each [default: the addresses of their Services]
+    /// Address at which other clusters reach the gateways; give it once, or once per gateway [default: the addresses of
+    /// the gateways' Services]
     #[arg(long = "gateway-address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
-    /// An annotation for the Services of the gateways, such as one that chooses the kind of load balancer
+    /// Annotation for the gateways' Services, for example to select the type of load balancer
     #[arg(long = "gateway-annotation", value_name = "KEY=VALUE", value_parser = parse_pair)]
     pub(crate) annotations: Vec<(String, String)>,
 }
@@ -131,13 +136,13 @@ pub(super) fn parse_pair(text: &str) -> Result<(String, String), &'static str> {
 
 #[derive(Debug, Args)]
 pub(crate) struct InstallOptions {
-    /// The image with all programs
+    /// Isthmus container image
     #[arg(long, default_value = IMAGE)]
     pub(crate) image: String,
-    /// Print the manifests instead of applying them; `kubectl apply -f -` takes them
+    /// Print the manifests for `kubectl apply -f -` instead of applying them
     #[arg(long)]
     pub(crate) dry_run: bool,
-    /// Print the values of the Helm chart instead of installing. Of a hub, only the namespace and the keys are applied
+    /// Print Helm chart values instead of installing. For a hub, the namespace and the keys are still applied
     #[arg(long, conflicts_with = "dry_run")]
     pub(crate) helm_values: bool,
     /// How long to wait until everything is ready, such as 5m
@@ -146,7 +151,7 @@ pub(crate) struct InstallOptions {
 }
 
 impl InstallOptions {
-    /// Whether the image is that of this version.
+    /// Whether `image` is the default image of this version.
     pub(crate) fn is_default_image(image: &str) -> bool {
         image == IMAGE
     }
@@ -154,33 +159,33 @@ impl InstallOptions {
 
 #[derive(Debug, Args)]
 pub(crate) struct Uninstall {
-    /// The context of the cluster
+    /// Kubeconfig context of the cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
-    /// Also the hub with all its data, if it runs on this cluster
+    /// Also remove the hub and all its data, if the hub runs on this cluster
     #[arg(long)]
     pub(crate) hub: bool,
-    /// Also the CRDs that were installed, and with them every object of these kinds
+    /// Also remove the CRDs that Isthmus installed, which deletes every object of those kinds
     #[arg(long)]
     pub(crate) crds: bool,
-    /// Only the agents of this revision, once no namespace and no pod uses them
+    /// Remove only the agents of this revision; no namespace or pod may still use it
     #[arg(short, long, value_name = "NAME", value_parser = parse_revision, conflicts_with_all = ["hub", "crds"])]
     pub(crate) revision: Option<Revision>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct VerifyInstall {
-    /// The context of the cluster
+    /// Kubeconfig context of the cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct BugReport {
-    /// The context of the cluster
+    /// Kubeconfig context of the cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: String,
-    /// The archive [default: isthmus-<context>.tar.gz]
+    /// Archive to write [default: isthmus-<context>.tar.gz]
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<std::path::PathBuf>,
 }

@@ -6,18 +6,18 @@ use clap::{Args, Subcommand};
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum PeerTrustCommand {
-    /// Cut off a cluster or a workload, on open connections too
+    /// Revoke trust in a cluster or workload, which also closes its open connections
     Revoke(Revoke),
-    /// Trust a revoked cluster or workload again
+    /// Restore trust in a revoked cluster or workload
     Unrevoke(RevocationTarget),
-    /// List who is revoked, in each cluster
+    /// List the revocations in each cluster
     Revocations(DataDirectories),
-    /// Print a cluster's roots in the SPIFFE bundle format
+    /// Print a cluster's root certificates in the SPIFFE bundle format
     Bundle {
-        /// The cluster
+        /// Cluster name
         cluster: String,
     },
-    /// List the trust domains outside the mesh that clusters trust, and the clusters' own bundle endpoints
+    /// List the external trust domains that clusters trust, and the clusters' own bundle endpoints
     Federation,
 }
 
@@ -25,17 +25,19 @@ pub(crate) enum PeerTrustCommand {
 pub(crate) struct Revoke {
     #[command(flatten)]
     pub(crate) target: RevocationTarget,
-    /// A note for `trust revocations`
+    /// Reason to show in `trust revocations`
     #[arg(long, value_name = "TEXT")]
     pub(crate) reason: Option<String>,
-    /// Also remove the cluster from the hub at once, which reaches every member. To return it must join again
+    /// Also remove the cluster from the hub immediately, which affects every member. The cluster must join again to
+    /// return
     #[arg(long)]
     pub(crate) evict: bool,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct RevocationTarget {
-    /// A cluster (`west`), a workload (`west/web`, with all that have its service account) or a SPIFFE id
+    /// A cluster (`west`), a workload (`west/web`, including all workloads with the same service account) or a SPIFFE
+    /// ID
     pub(crate) subject: String,
     #[command(flatten)]
     pub(crate) directories: DataDirectories,
@@ -43,7 +45,7 @@ pub(crate) struct RevocationTarget {
 
 #[derive(Debug, Args)]
 pub(crate) struct DataDirectories {
-    /// The data directory of an agent, without Kubernetes; may be repeated [default: every cluster of the installation]
+    /// Agent data directory, outside Kubernetes; may be repeated [default: every cluster of the installation]
     #[arg(long, value_name = "DIR")]
     pub(crate) data: Vec<PathBuf>,
 }

@@ -5,18 +5,18 @@ use mesh::model::ClusterName;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum QuotaCommand {
-    /// What each cluster uses, and its limits
+    /// List each cluster's usage and limits
     List,
-    /// Change limits of a cluster. Nothing is deleted if it uses more already
+    /// Set a cluster's limits. Nothing is deleted if the cluster already exceeds them
     Set {
-        /// The cluster's name
+        /// Cluster name
         cluster: ClusterName,
         #[command(flatten)]
         limits: QuotaLimits,
     },
-    /// Give a cluster the default limits again
+    /// Reset a cluster to the default limits
     Reset {
-        /// The cluster's name
+        /// Cluster name
         cluster: ClusterName,
     },
 }
@@ -24,13 +24,13 @@ pub(crate) enum QuotaCommand {
 #[derive(Debug, Args)]
 #[group(required = true, multiple = true)]
 pub(crate) struct QuotaLimits {
-    /// Exports at one time
+    /// Maximum number of exports
     #[arg(long, value_name = "COUNT")]
     pub(crate) exports: Option<u64>,
-    /// The size of all that it publishes, such as 32Mi
+    /// Maximum total size of the data that the cluster publishes, such as 32Mi
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
     pub(crate) bytes: Option<u64>,
-    /// Clusterset addresses that were allocated for it and are not released yet
+    /// Maximum number of clusterset addresses allocated for the cluster and not yet released
     #[arg(long, value_name = "COUNT")]
     pub(crate) addresses: Option<u64>,
 }
@@ -39,7 +39,7 @@ fn parse_size(text: &str) -> Result<u64, String> {
     let text = text.strip_suffix('B').unwrap_or(text);
     let mut units = [("Ki", 1 << 10), ("Mi", 1 << 20), ("Gi", 1 << 30), ("", 1)].into_iter();
     let size = units.find_map(|(unit, bytes)| text.strip_suffix(unit)?.trim().parse::<u64>().ok()?.checked_mul(bytes));
-    size.ok_or_else(|| "write a whole number of bytes, Ki, Mi or Gi, for example 32Mi".to_owned())
+    size.ok_or_else(|| "expected a whole number of bytes, Ki, Mi or Gi, such as 32Mi".to_owned())
 }
 
 #[cfg(test)]

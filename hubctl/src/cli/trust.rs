@@ -8,17 +8,17 @@ use super::duration::parse_duration;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TrustCommand {
-    /// Show a cluster's own CA, when it ends, and whom its rotation waits for
+    /// Show a cluster's CA, its expiry, and what a rotation in progress is waiting for
     Status(OwnCluster),
-    /// Replace a cluster's own CA without an interruption, or follow the rotation that is under way
+    /// Rotate a cluster's CA without downtime, or follow a rotation in progress
     Rotate(RotateCa),
-    /// Print the fingerprint of a cluster's own CA, for the operators of the others
+    /// Print the fingerprint of a cluster's CA, for the operators of other clusters
     Fingerprint(OwnCluster),
-    /// Trust the CA of another cluster, in place of the one that is known under its name
+    /// Trust another cluster's CA, replacing the CA currently known for that cluster name
     Accept {
-        /// The other cluster
+        /// Name of the other cluster
         name: String,
-        /// What `trust fingerprint` prints there, `sha256:…`
+        /// Output of `trust fingerprint` in the other cluster, `sha256:…`
         #[arg(long)]
         fingerprint: String,
         #[command(flatten)]
@@ -30,29 +30,29 @@ pub(crate) enum TrustCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct OwnCluster {
-    /// The context of your cluster
+    /// Kubeconfig context of your cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: Option<String>,
-    /// The data directory of your cluster's agent, without Kubernetes
+    /// Data directory of your cluster's agent, outside Kubernetes
     #[arg(long, value_name = "DIR", conflicts_with = "context")]
     pub(crate) data: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct RotateCa {
-    /// Your own CA instead of a generated one: a directory with ca-cert.pem and ca-key.pem, or tls.crt and tls.key
+    /// Use your own CA instead of a generated one: a directory with ca-cert.pem and ca-key.pem, or tls.crt and tls.key
     #[arg(long, value_name = "DIR")]
     pub(crate) ca: Option<PathBuf>,
-    /// How long the new root is known before it is used, and the old one afterwards, at least [default: 5m]
+    /// Minimum time that the new root is trusted before the switch, and the old root after it [default: 5m]
     #[arg(long, value_name = "DURATION", value_parser = parse_duration)]
     pub(crate) overlap: Option<u64>,
     /// Do not wait for clusters that do not acknowledge the new root
     #[arg(long)]
     pub(crate) force: bool,
-    /// Return as soon as the agent has begun
+    /// Return as soon as the agent has started the rotation
     #[arg(long)]
     pub(crate) no_wait: bool,
-    /// How long to wait; the rotation goes on afterwards
+    /// How long to wait; the rotation continues after the timeout
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = parse_duration)]
     pub(crate) timeout: u64,
     #[command(flatten)]

@@ -20,9 +20,9 @@ pub(super) async fn run(context: &Context, options: &Analyze) -> Result<u8> {
         return Err(manifests::refusal(&refused));
     }
     if read.manifests.is_empty() && read.others.is_empty() && !options.files.is_empty() {
-        let hint =
-            "a manifest begins with apiVersion: and kind:; if a command printed the input, see whether it failed";
-        return Err(Hint::error("there is nothing to analyze: the input has no object", hint));
+        let hint = "a manifest needs apiVersion: and kind:; if the input came from a command, check whether that \
+                    command failed";
+        return Err(Hint::error("there is nothing to analyze: the input contains no objects", hint));
     }
     let (clusters, only) = clusters(context, options, read).await?;
     let found = findings::of_clusters(&clusters);
@@ -52,12 +52,13 @@ async fn clusters(
 ) -> Result<(Vec<ClusterManifests>, Option<ClusterName>)> {
     if options.cluster.is_none() && !options.all_clusters {
         if options.files.is_empty() {
-            let hint = "name files, or a cluster of the mesh with --cluster, or all of them with --all-clusters";
+            let hint = "pass files, select a cluster with --cluster, or select all clusters with --all-clusters";
             return Err(Hint::error("there is nothing to analyze", hint));
         }
         if context.has_installation() {
             note(
-                "these files are analyzed alone; with --cluster <NAME> they are analyzed on top of what a cluster has",
+                "these files are analyzed on their own; use --cluster <NAME> to analyze them on top of a cluster's \
+                 configuration",
             );
         }
         let alone = manifests::single_cluster(read.manifests, &read.others)?;

@@ -18,7 +18,7 @@ pub(super) async fn run(context: &Context, options: &Audit) -> Result<u8> {
     let now = SystemTime::now();
     entries.retain(|entry| matches(options, entry, now));
     if (1..entries.len()).contains(&options.limit) {
-        note(&format!("the newest {} of {} entries; --limit 0 shows all", options.limit, entries.len()));
+        note(&format!("showing the newest {} of {} entries; use --limit 0 to show all", options.limit, entries.len()));
         entries.truncate(options.limit);
     }
     let mut table = Table::new(&["TIME", "REVISION", "ACTOR", "ACTION"]);

@@ -23,7 +23,7 @@ use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::manifests::{CNI_NAMESPACE, HUB_NAMESPACE, all_crds};
 use crate::output::note;
 
-/// The end of each log.
+/// Number of lines collected from the end of each log.
 const LOG_LINES: i64 = 20_000;
 /// Pages of every program, and those of the agent. Its snapshot has keys of gateways and is not among them.
 const PAGES: [&str; 2] = ["readyz", "metrics"];

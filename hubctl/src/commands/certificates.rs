@@ -43,7 +43,7 @@ pub(super) async fn run(context: &Context, command: CertificateCommand) -> Resul
 pub(super) async fn enable_renewal(directory: &Path) {
     let shared = async { share_key(&Authority::open(directory, None)?, Duration::from_secs(60)).await };
     if let Err(error) = shared.await {
-        note(&format!("warning: `hubctl hub enable-renewal` is still to be run: {error}"));
+        note(&format!("warning: certificate renewal is not enabled yet, run `hubctl hub enable-renewal`: {error}"));
     }
 }
 
@@ -51,10 +51,10 @@ async fn share_key(authority: &Authority, timeout: Duration) -> Result<()> {
     let (hub, root) = (authority.client()?, authority.directory.issuer()?);
     if !progress::unknown_roots(&rollout::observe(&hub).await?, &[root.der()]).is_empty() {
         let hint = "finish it with `hubctl hub rotate-root`, which enables renewal too";
-        return Err(Hint::error("a rotation of the hub's root is under way", hint));
+        return Err(Hint::error("a rotation of the hub's root is in progress", hint));
     }
     Rollout::new(timeout, OnTimeout::Fail).reach(authority, &Step::ShareKey(&root)).await?;
-    note("all nodes of the hub renew certificates by themselves");
+    note("all hub nodes renew certificates automatically");
     Ok(())
 }
 
@@ -68,7 +68,10 @@ fn reissue_node(authority: &Authority, id: u64) -> Result<()> {
 fn reissue_operator(authority: &Authority, out: Option<&Path>) -> Result<()> {
     match out {
         Some(out) if out.exists() => {
-            return Err(Hint::error(format!("--out: {} exists", out.display()), "name a new file"));
+            return Err(Hint::error(
+                format!("--out: {} exists", out.display()),
+                "choose a file that does not exist yet",
+            ));
         }
         Some(out) => authority.credential()?.save(out)?,
         None => authority.replace_credentials()?,

@@ -21,7 +21,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     let installation = match context.find_installation().await? {
         Some(installation) => installation,
         None if context.operator().is_ok() => {
-            note("only the hub is checked; name the clusters with --context or --installation");
+            note("only the hub is checked; select the clusters with --context or --installation");
             Installation::of_contexts(&[]).await?
         }
         None => context.installation().await?,
@@ -42,7 +42,10 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
         None => Ok(0),
         Some(first) => {
             note(&format!("error: {} of {} hops fail; first: {}", failed.len(), findings.len(), first.hop));
-            note("hint: hops are listed from the inside out; fix the first one that fails and check again");
+            note(
+                "hint: hops are listed from the innermost to the outermost; fix the first failing hop and check \
+                 again",
+            );
             Ok(1)
         }
     }

@@ -22,8 +22,12 @@ pub(super) async fn drain(context: &Context, options: Drain) -> Result<u8> {
     let client = client(context, &options.credential, &cluster).await?;
     let request = DrainClusterRequest { cluster: cluster.to_string(), over_ms: options.over.saturating_mul(1000) };
     let revision = client.drain_cluster(request).await?.revision;
-    note(&format!("{cluster} gets less and less for {} s, then only what nobody else can serve", options.over));
-    note(&format!("`hubctl clusters` shows it; `hubctl undrain {cluster}` ends it"));
+    note(&format!(
+        "traffic to {cluster} decreases over {} s; after that it receives only requests that no other cluster can \
+         serve",
+        options.over
+    ));
+    note(&format!("run `hubctl clusters` to see the progress, or `hubctl undrain {cluster}` to stop draining"));
     print_result(context, &cluster, "draining", revision)
 }
 
@@ -31,7 +35,7 @@ pub(super) async fn undrain(context: &Context, options: Undrain) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
     let revision =
         client(context, &options.credential, &cluster).await?.undrain_cluster(cluster.as_str()).await?.revision;
-    note(&format!("{cluster} gets its share again"));
+    note(&format!("{cluster} receives its normal share of traffic again"));
     print_result(context, &cluster, "undrained", revision)
 }
 
@@ -46,7 +50,7 @@ pub(super) async fn leave(context: &Context, options: Leave) -> Result<u8> {
         }
         return Err(error.into());
     }
-    note(&format!("{cluster}'s exports are withdrawn and its tokens void"));
+    note(&format!("{cluster}'s exports are withdrawn and its tokens are invalid"));
     tokio::time::sleep(PROPAGATION_DELAY).await;
     let revision = match client.leave_cluster(step(true)).await {
         Ok(change) => change.revision,
@@ -56,7 +60,8 @@ pub(super) async fn leave(context: &Context, options: Leave) -> Result<u8> {
         Err(error) => return Err(error.into()),
     };
     note(&format!(
-        "{cluster} has left; connections with it end within 5 s. Another CA can take its name with `hubctl token create --reuse-name`"
+        "{cluster} has left; its connections close within 5 s. To let another CA use its name, run `hubctl token \
+         create --reuse-name`"
     ));
     print_result(context, &cluster, "left", revision)
 }
@@ -75,8 +80,9 @@ async fn drain_first(client: &HubClient, cluster: &ClusterName) -> Result<bool> 
 /// A client of the hub for a request about a member.
 async fn client(context: &Context, credential: &CredentialArgs, cluster: &ClusterName) -> Result<HubClient> {
     if let Some(directory) = &credential.data {
-        return member_client(directory)
-            .with_context(|| format!("{} is no data directory of an agent that has joined", directory.display()));
+        return member_client(directory).with_context(|| {
+            format!("{} is not the data directory of an agent that has joined a mesh", directory.display())
+        });
     }
     let client = context.hub()?;
     // None if the hub does not answer, which the request itself reports.

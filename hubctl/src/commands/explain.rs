@@ -30,12 +30,12 @@ pub(super) async fn run(context: &Context, options: Explain) -> Result<u8> {
         return name::run(context, &installation, name, &options).await;
     }
     let (Some(caller), Some(to)) = (options.from.clone(), options.to.clone()) else {
-        return Err(Hint::error("nothing to explain", "give --from and --to, or --name"));
+        return Err(Hint::error("nothing to explain", "pass --from and --to, or --name"));
     };
     let from = installation.proxy(&caller)?;
     let destination = RequestDestination::parse(&installation, from.edge, &to)?;
     if from.edge && destination.udp {
-        return Err(Hint::error("ingress and egress gateways do not forward UDP", "explain from a workload"));
+        return Err(Hint::error("ingress and egress gateways do not forward UDP", "pass a workload to --from"));
     }
     let options = Explain { path: options.path.clone().or_else(|| destination.path.clone()), ..options };
     let host = &destination.host;
@@ -46,7 +46,7 @@ pub(super) async fn run(context: &Context, options: Explain) -> Result<u8> {
         .admin
         .get_json(&path, ADMIN_TIMEOUT)
         .await
-        .with_context(|| format!("the proxy of {caller} does not explain"))?;
+        .with_context(|| format!("the proxy of {caller} returned no explanation"))?;
     if let Some(error) = decision["error"].as_str() {
         let hint = decision["hint"].as_str().filter(|_| from.edge).unwrap_or("see hubctl explain --help");
         return Err(Hint::error(error, hint));

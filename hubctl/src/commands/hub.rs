@@ -46,7 +46,7 @@ fn init(request: InitRequest) -> Result<u8> {
         machines.write_config(*id, &nodes)?;
     }
     note(&format!("wrote the hub's root, its nodes' directories and {}/operator.json", request.dir.display()));
-    note("keep all of it private; copy each hub-<id>/ to its node, and check data_dir in its hub.yaml");
+    note("keep these files private; copy each hub-<id>/ directory to its node, and check data_dir in its hub.yaml");
     if let Some(warning) = even_voters(&nodes) {
         note(&warning);
     }

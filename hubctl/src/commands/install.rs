@@ -63,14 +63,15 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
         output::document(context.output, &installation)?;
     }
     note(&format!(
-        "the hub of the mesh {:?} runs; hubctl finds its operator's credential here:",
+        "the hub of mesh {:?} is running; hubctl reads the operator's credential from:",
         installation.mesh_id.as_str()
     ));
     note(&format!("  {}", home.operator().display()));
     note(
-        "beside it, ca/ has the hub's root: whoever has that key is the hub, so keep a copy where only you can read it",
+        "the ca/ directory next to it has the hub's root key. Anyone with that key can impersonate the hub, so keep \
+         a backup that only you can read",
     );
-    note("`hubctl token create --cluster <name>` prints the line with which a cluster joins");
+    note("run `hubctl token create --cluster <name>` to get the command that joins a cluster");
     Ok(0)
 }
 
@@ -86,7 +87,7 @@ async fn earlier(
     if earlier.cluster_uid != cluster_uid {
         let retired = home.retire(&earlier.cluster_uid)?;
         note(&format!(
-            "{} was another cluster before; the files of its hub are in {}",
+            "{} previously referred to a different cluster; the files of that cluster's hub are in {}",
             options.context,
             retired.display()
         ));
@@ -102,25 +103,28 @@ async fn earlier(
     Ok(Some(earlier))
 }
 
-/// What cannot change by installing again.
+/// Finds a setting that a repeated installation cannot change.
 fn contradiction(earlier: &HubInstallation, options: &InstallHub) -> Result<()> {
     let voters = earlier.voters.len() as u64;
     let differs = |what: String| Err(Hint::error(what, "`hubctl uninstall --hub` removes the hub with all its data"));
     if earlier.mesh_id.as_str() != options.mesh_id {
-        return differs(format!("the hub of mesh {} runs there, not that of {}", earlier.mesh_id, options.mesh_id));
+        return differs(format!(
+            "the cluster runs the hub of mesh {}, not of mesh {}",
+            earlier.mesh_id, options.mesh_id
+        ));
     }
     if let Some(wanted) = voter_count(options)?.filter(|wanted| *wanted != voters) {
-        let hint = "leave --voters out; `hubctl hub add` and `hubctl hub remove` change the number";
+        let hint = "omit --voters; use `hubctl hub add` and `hubctl hub remove` to change the number of voters";
         return Err(Hint::error(format!("the hub has {voters} voters, not {wanted}"), hint));
     }
     if !options.addresses.is_empty() && hub_address::given(&options.addresses, voters)? != earlier.voters {
-        return differs("the hub was installed with other addresses".to_owned());
+        return differs("the hub was installed with different addresses".to_owned());
     }
     if options.service_type.is_some_and(|wanted| wanted != earlier.service_type) {
-        return differs("the hub was installed with another --service-type".to_owned());
+        return differs("the hub was installed with a different --service-type".to_owned());
     }
     if options.storage_class.is_some() && options.storage_class != earlier.storage_class {
-        return differs("the hub was installed with another --storage-class".to_owned());
+        return differs("the hub was installed with a different --storage-class".to_owned());
     }
     Ok(())
 }
@@ -142,10 +146,11 @@ async fn create(
     let key = Api::<Secret>::namespaced(client.clone(), HUB_NAMESPACE).get_metadata_opt(&hub_secret_name(1)).await;
     if key.map_err(explain)?.is_some() || sets.get_opt("hub").await.map_err(explain)?.is_some() {
         let hint = format!(
-            "copy the directory {} from the machine that installed it, or remove it with `hubctl uninstall --hub`",
+            "copy the directory {} from the machine that installed the hub, or remove the hub with `hubctl \
+             uninstall --hub`",
             home.path().display()
         );
-        return Err(Hint::error("the cluster has a hub already, which was not installed from here", hint));
+        return Err(Hint::error("the cluster already has a hub, which was not installed from this machine", hint));
     }
     let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
     let nodes = hub_plan::machines(client).await?;
@@ -176,8 +181,8 @@ async fn create(
 async fn load_balancers(client: &Client, options: &InstallHub, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
     if options.install.dry_run || options.install.helm_values {
         return Err(Hint::error(
-            "the addresses of load balancers are not known before they exist",
-            "name them with --address, or use --service-type node-port",
+            "load balancer addresses are not known until the load balancers exist",
+            "pass the addresses with --address, or use --service-type node-port",
         ));
     }
     hub_plan::load_balancers(client, voters, deadline).await
@@ -221,8 +226,8 @@ async fn until_it_answers(home: &Home, deadline: Instant) -> Result<()> {
         match hub.status().await {
             Ok(_) => return Ok(()),
             Err(error) if Instant::now() >= deadline => {
-                let what = format!("the hub runs, but does not answer at {}", operator.api_addresses.join(", "));
-                let hint = "do firewalls let these ports through? --address names other addresses";
+                let what = format!("the hub is running, but does not respond at {}", operator.api_addresses.join(", "));
+                let hint = "check that firewalls allow these ports, or pass different addresses with --address";
                 return Err(anyhow::Error::new(error).context(Hint { message: what, hint: hint.to_owned() }));
             }
             Err(_) => {}

@@ -37,12 +37,12 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     let files = if options.files.is_empty() { Vec::new() } else { manifests::read(&options.files)? };
     let request = profile::read(&files, &options.settings)?;
     for (path, hint) in &request.without_effect {
-        note(&format!("warning: {path} has no effect here\n  hint: {hint}"));
+        note(&format!("warning: {path} has no effect in Isthmus\n  hint: {hint}"));
     }
     let name = match context.contexts.as_slice() {
         [] => current_context()?,
         [one] => one.clone(),
-        _ => return Err(Hint::error("--context names several clusters", "install one at a time")),
+        _ => return Err(Hint::error("--context names several clusters", "install on one cluster at a time")),
     };
     let client = connect(&name).await?;
     neighbours::refuse_helm(&client, "agent", "change it with `helm upgrade`").await?;
@@ -51,7 +51,10 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     let mut member = match recorded {
         Some(member) => member,
         None if options.revision.is_some() => {
-            return Err(Hint::error("--revision: the cluster is in no mesh", "install it without a revision first"));
+            return Err(Hint::error(
+                "--revision: the cluster is not a member of a mesh",
+                "install it without a revision first",
+            ));
         }
         None => new_member(&client, &name, &request).await?,
     };
@@ -74,31 +77,31 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         return Ok(0);
     }
     if (is_new || plan.shown().next().is_some()) && !options.skip_confirmation && !is_confirmed(&name)? {
-        return Err(Hint::error("nothing was applied", "answer y, or give --skip-confirmation"));
+        return Err(Hint::error("nothing was applied", "answer y, or pass --skip-confirmation"));
     }
     if is_new {
         Box::pin(start_mesh(context, (&client, &name), &member, &request, options.timeout)).await?;
         plan = Plan::of(&client, &member, false).await?;
     }
     plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
-    note(&format!("{} is as described", member.cluster));
+    note(&format!("{} is up to date", member.cluster));
     Ok(0)
 }
 
 /// What differs, in the order in which it is changed.
 struct Plan {
     crds: Vec<Change>,
-    /// Before agents make pods that wait for it.
+    /// Applied first, because agents inject pods that wait for the CNI plugin.
     cni: Vec<Change>,
     control_plane: Vec<Change>,
-    /// Whose agents that is.
+    /// The revision that the agents belong to.
     revision: Option<Revision>,
-    /// They need an agent that is ready.
+    /// Applied last, because proxies need a ready agent.
     proxies: Vec<Change>,
 }
 
 impl Plan {
-    /// Of a cluster that `is_new`, only what the profile adds.
+    /// Plans the changes. For a cluster that `is_new`, plans only what the profile adds.
     async fn of(client: &Client, member: &Member, is_new: bool) -> Result<Self> {
         let mut plan =
             Self { crds: Vec::new(), cni: Vec::new(), control_plane: Vec::new(), revision: None, proxies: Vec::new() };
@@ -132,7 +135,7 @@ impl Plan {
         })
     }
 
-    /// The record only repeats the others.
+    /// The changes to display. The installation record is omitted because it repeats the other objects.
     fn shown(&self) -> impl Iterator<Item = &Change> {
         let control_plane = self.control_plane.iter().filter(|change| change.object.name != Member::RECORD.0);
         self.crds.iter().chain(&self.cni).chain(control_plane).chain(&self.proxies)
@@ -142,7 +145,8 @@ impl Plan {
         if let Some(context) = new_in {
             let cluster = &member.cluster;
             note(&format!(
-                "{context} is in no mesh: it joins as {cluster} a hub on itself, which is installed if need be"
+                "{context} is not in a mesh: it joins as {cluster}, using a hub on the same cluster that is \
+                 installed if necessary"
             ));
         }
         if format.is_document() {
@@ -194,11 +198,12 @@ fn is_confirmed(context: &str) -> Result<bool> {
 
 fn refuse_other_names(member: &Member, request: &Request, is_new: bool) -> Result<()> {
     if let Some(wanted) = request.cluster.as_ref().filter(|wanted| **wanted != member.cluster) {
-        let what = format!("spec.values.global.multiCluster.clusterName: this is {}, not {wanted}", member.cluster);
-        return Err(Hint::error(what, "a member keeps its name; is --context the right one?"));
+        let what =
+            format!("spec.values.global.multiCluster.clusterName: this cluster is {}, not {wanted}", member.cluster);
+        return Err(Hint::error(what, "a member cluster cannot be renamed; check that --context is correct"));
     }
     if request.mesh_id.is_some() && !is_new {
-        note("warning: spec.values.global.meshID has no effect on a member\n  hint: the mesh has the id of its hub");
+        note("warning: spec.values.global.meshID has no effect on a member\n  hint: the mesh ID is set by the hub");
     }
     Ok(())
 }
@@ -211,20 +216,21 @@ async fn new_member(client: &Client, context: &str, request: &Request) -> Result
         .map_err(explain)?
         .is_some()
     {
-        let hint = "run its `hubctl join-cluster` command once more, with the same options";
+        let hint = "run the cluster's `hubctl join-cluster` command again, with the same options";
         return Err(Hint::error("the cluster has an agent, but no record of how it was installed", hint));
     }
     let of_context = || ClusterName::new(context.strip_prefix("kind-").unwrap_or(context)).ok();
     let cluster = request.cluster.clone().or_else(of_context).ok_or_else(|| {
-        let hint = "give it one: --set values.global.multiCluster.clusterName=NAME";
-        Hint::error(format!("the cluster cannot have the name of its context, {context:?}"), hint)
+        let hint = "set a name with --set values.global.multiCluster.clusterName=NAME";
+        Hint::error(format!("the context name {context:?} is not a valid cluster name"), hint)
     })?;
     // Whether a cluster joins a mesh or begins one is not for a default to decide.
     if Home::of_context(context)?.installation()?.is_none() && !matches!(home::operator(), Ok(None)) {
         let hint = format!(
-            "first join it with `hubctl token create --cluster {cluster} | sh`, or begin another mesh with `hubctl install hub`"
+            "join the cluster first with `hubctl token create --cluster {cluster} | sh`, or create another mesh \
+             with `hubctl install hub`"
         );
-        return Err(Hint::error("the cluster is in no mesh, and a hub runs on another one", hint));
+        return Err(Hint::error("the cluster is not in a mesh, and a hub is running on another cluster", hint));
     }
     let gateways = join::gateways(client, GatewayOptions::default()).await?;
     Ok(Member {

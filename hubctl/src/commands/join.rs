@@ -32,7 +32,7 @@ pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
             let client = connect(cluster).await?;
             on_kubernetes(&client, cluster.clone(), options).await
         }
-        (None, None) => Err(Hint::error("no place to join from", "give --context or --data")),
+        (None, None) => Err(Hint::error("no cluster to join was specified", "pass --context or --data")),
     }
 }
 
@@ -52,7 +52,10 @@ async fn with_directory(context: &Context, options: JoinCluster, directory: Path
         output::document(context.output, member)?;
     }
     note(&format!("{} is a member of mesh {} (trust domain {})", member.cluster, member.mesh_id, member.trust_domain));
-    note(&format!("its own CA and hub.json are in {}: give that directory to the agent", directory.display()));
+    note(&format!(
+        "its CA and hub.json are in {}: use that directory as the agent's data directory",
+        directory.display()
+    ));
     Ok(0)
 }
 
@@ -74,7 +77,10 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
     let grants = Grants { secrets_in: options.secrets_in, join };
     if options.install.helm_values {
         output::text(&charts::to_yaml(&ClusterValues::new(member, Some(grants)))?)?;
-        note("nothing was applied; the values have the token, so keep them to yourself until the cluster has joined");
+        note(
+            "nothing was applied; the values contain the join token, so keep them secret until the cluster has \
+             joined",
+        );
         return Ok(0);
     }
     neighbours::refuse_helm(client, "agent", "change it with `helm upgrade`; --helm-values prints values").await?;
@@ -87,7 +93,9 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
         output::text(&to_yaml(&[crds, control_plane, proxies].concat())?)?;
         note("nothing was applied");
         if !options.no_dns {
-            note(&format!("not among it: the cluster's DNS has to forward {CLUSTERSET_ZONE} to the Service dns"));
+            note(&format!(
+                "not included: you must configure the cluster's DNS to forward {CLUSTERSET_ZONE} to the Service dns"
+            ));
         }
         return Ok(0);
     }
@@ -113,7 +121,7 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
         true => {
             "Istio keeps its namespaces; to move one, label it isthmus.dev/injection=enabled istio-injection=disabled"
         }
-        false => "pods get sidecars in namespaces with the label istio-injection=enabled, once they start anew",
+        false => "pods in namespaces labelled istio-injection=enabled get a sidecar when they are next created",
     });
     Ok(0)
 }
@@ -122,7 +130,7 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
 pub(super) async fn dns(options: InstallDns) -> Result<u8> {
     let client = connect(&options.context).await?;
     let cluster = member_name(&client).await?;
-    let cluster = cluster.ok_or_else(|| Hint::error("the cluster has no agent", "install the chart isthmus first"))?;
+    let cluster = cluster.ok_or_else(|| Hint::error("the cluster has no agent", "install the isthmus chart first"))?;
     cluster_dns::point_at_shim(&client).await?;
     cluster_dns::until_loaded(&client, Instant::now() + Duration::from_secs(options.timeout)).await?;
     recorded::add(&cluster, &options.context)?;
@@ -151,7 +159,8 @@ pub(super) async fn recorded_member(client: &Client) -> Result<Option<Member>> {
     let member = record.and_then(|record| record.data?.remove(key)).map(|text| serde_json::from_str(&text));
     member.transpose().map_err(|error| {
         let hint =
-            "use the hubctl that wrote it, or delete it and run `hubctl join-cluster` and `hubctl install` again";
+            "use the hubctl version that wrote it, or delete it and run `hubctl join-cluster` and `hubctl install` \
+             again";
         Hint::error(format!("the ConfigMap {SYSTEM_NAMESPACE}/{name} cannot be read: {error}"), hint)
     })
 }
@@ -177,9 +186,13 @@ async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()>
         None => Ok(()),
         Some(present) => {
             let hint = format!(
-                "make a token for {present}, or take the cluster out first: `hubctl cluster leave {present}`, `hubctl uninstall`"
+                "create a token for {present}, or remove the cluster first with `hubctl cluster leave {present}` \
+                 and `hubctl uninstall`"
             );
-            Err(Hint::error(format!("the cluster of this context is {present} already, not {cluster}"), hint))
+            Err(Hint::error(
+                format!("the cluster of this context has already joined as {present}, not {cluster}"),
+                hint,
+            ))
         }
     }
 }

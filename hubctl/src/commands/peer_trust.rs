@@ -25,7 +25,10 @@ pub(super) async fn run(context: &Context, command: PeerTrustCommand) -> Result<
 
 async fn bundle(context: &Context, cluster: &str) -> Result<u8> {
     let status = ask(context.installation().await?.cluster(cluster)?).await?;
-    ensure!(status["bundle"].is_object(), "a root of {cluster} has a key that no SPIFFE bundle can hold");
+    ensure!(
+        status["bundle"].is_object(),
+        "a root certificate of {cluster} has a key type that SPIFFE bundles do not support"
+    );
     output::document(context.output, &status["bundle"])?;
     Ok(0)
 }
@@ -66,5 +69,5 @@ fn own_row(cluster: &Cluster, status: &Value) -> Value {
 
 async fn ask(cluster: &Cluster) -> Result<Value> {
     let status = cluster.agent.get_json("/debug/federation", REQUEST_TIMEOUT).await;
-    status.with_context(|| format!("the agent of {} is down, or older than SPIFFE federation", cluster.name))
+    status.with_context(|| format!("the agent of {} is down, or too old to support SPIFFE federation", cluster.name))
 }

@@ -14,7 +14,7 @@ use crate::context::Context;
 use crate::installation::Listener;
 use crate::output::{self, Table, note};
 
-/// Sidecars that are asked at a time.
+/// Number of sidecars queried concurrently.
 const CONCURRENCY: usize = 16;
 
 /// What a sidecar says.
@@ -38,7 +38,7 @@ struct Client {
 struct Row {
     cluster: String,
     server: String,
-    /// Who has the address now.
+    /// The pod that currently has the client's address.
     client: Option<String>,
     #[serde(flatten)]
     seen: Client,
@@ -74,15 +74,16 @@ pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
     }
     output::print(context.output, &table(&rows), &rows)?;
     match observed.iter().min() {
-        None => note("error: no sidecar was asked\nhint: has the namespace pods with a sidecar?"),
+        None => note("error: no sidecar was queried\nhint: check that the namespace has pods with a sidecar"),
         Some(least) if options.since.is_none_or(|since| *least < since) => {
-            note(&format!("the youngest sidecar knows only the last {}", duration(*least)));
+            note(&format!("the most recently started sidecar has data only for the last {}", duration(*least)));
         }
         Some(_) => {}
     }
     if !rows.is_empty() {
         note(
-            "STRICT would refuse these clients\nhint: give them a sidecar, or leave the port PERMISSIVE with portLevelMtls",
+            "STRICT would reject these clients\nhint: give them a sidecar, or keep the port PERMISSIVE with \
+             portLevelMtls",
         );
     }
     Ok(u8::from(!rows.is_empty() || silent > 0 || observed.is_empty()))
@@ -90,7 +91,9 @@ pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
 
 async fn ask(admin: &Listener) -> Result<Report> {
     let answer = admin.get_json("/debug/plain-text", ADMIN_TIMEOUT).await.map_err(anyhow::Error::msg);
-    Ok(serde_json::from_value(answer.context("its sidecar does not say; is it of an older release?")?)?)
+    Ok(serde_json::from_value(
+        answer.context("its sidecar does not report plain-text clients; it may be an older version")?,
+    )?)
 }
 
 fn table(rows: &[Row]) -> Table {

@@ -20,7 +20,7 @@ async fn view(context: &Context, name: &str) -> Result<(Listener, Value)> {
     let installation = context.installation().await?;
     let proxy = installation.proxy(name)?;
     let answer = proxy.admin.get_json("/debug/view", ADMIN_TIMEOUT).await;
-    let answer = answer.with_context(|| format!("the proxy of {name} does not show its view"))?;
+    let answer = answer.with_context(|| format!("cannot get the configuration of the proxy of {name}"))?;
     Ok((proxy.admin.clone(), answer["view"].clone()))
 }
 
@@ -130,7 +130,7 @@ fn state(load: &[&Value]) -> String {
     let is = |name: &str| load.iter().any(|row| row[name] == true);
     match (is("ejected"), is("aside"), times) {
         (true, _, _) => format!("ejected, {times} times so far"),
-        (false, true, _) => "aside: it could not be connected to".to_owned(),
+        (false, true, _) => "aside: the last connection attempt failed".to_owned(),
         (false, false, 1..) => format!("was ejected {times} times"),
         _ => String::new(),
     }
@@ -162,7 +162,7 @@ mod tests {
         assert_eq!(rows[0]["state"], "ejected, 2 times so far");
         assert_eq!((&rows[0]["active"], &rows[0]["address"]), (&json!(3), &json!("10.0.0.1:9080")));
         assert_eq!(rows[1]["endpoint"], "west/reviews (version=v2)");
-        assert_eq!(rows[1]["state"], "aside: it could not be connected to");
+        assert_eq!(rows[1]["state"], "aside: the last connection attempt failed");
         let others = other_endpoints(&view, &loads);
         assert_eq!(others.len(), 1);
         assert_eq!(others[0]["endpoint"], "192.0.2.1:443");

@@ -20,7 +20,7 @@ struct ProxyRow {
     connected: bool,
     /// The revision that it has acknowledged; the lowest of all kinds.
     acked: Option<u64>,
-    /// That of the agent that it is connected to.
+    /// The current revision of the agent that the proxy is connected to.
     current: Option<u64>,
     /// Milliseconds since its last contact with the agent; absent while it is connected.
     age_ms: Option<u64>,
@@ -57,7 +57,7 @@ pub(super) async fn run(context: &Context, only: Option<&str>) -> Result<u8> {
     if wrong > 0 {
         note(&format!("error: {wrong} of {} proxies are not connected, or reject their configuration", rows.len()));
         let logs = installation.agent_logs();
-        note(&format!("hint: a proxy that is not connected goes on with its last view; see {logs}"));
+        note(&format!("hint: a disconnected proxy continues with its last configuration; see {logs}"));
     }
     Ok(u8::from(wrong > 0))
 }
@@ -125,7 +125,7 @@ fn row(clients: &Value, node: &str, current: Option<u64>) -> ProxyRow {
 /// One proxy of a cluster.
 pub(super) struct Proxy<'a> {
     pub(super) name: &'a str,
-    /// Its name for the agent.
+    /// The proxy's node name, as the agent knows it.
     pub(super) node: String,
     pub(super) role: &'static str,
     pub(super) admin: &'a Listener,

@@ -31,7 +31,7 @@ fn print(context: &Context, quotas: Vec<ClusterQuota>) -> Result<()> {
     for ClusterQuota { cluster, used, limit, custom } in quotas {
         let (used, limit) = (used.unwrap_or_default(), limit.unwrap_or_default());
         if used.exports > limit.exports || used.bytes > limit.bytes || used.addresses > limit.addresses {
-            note(&format!("{cluster} is above its quota: it keeps what it has, and cannot add to it"));
+            note(&format!("{cluster} exceeds its quota: its existing data is kept, but it cannot add more"));
         }
         rows.push(json!({"cluster": cluster, "used": document(used), "limit": document(limit), "custom": custom}));
         table.row([

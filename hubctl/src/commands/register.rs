@@ -14,15 +14,15 @@ use crate::output::{self, note};
 pub(super) fn run(options: Register) -> Result<u8> {
     let Some((host, None)) = hub_address::split(&options.agent) else {
         return Err(Hint::error(
-            format!("--agent: {:?} is no host", options.agent),
-            "give a name or an address, without a port",
+            format!("--agent: invalid host {:?}", options.agent),
+            "use a host name or an IP address, without a port",
         ));
     };
     let member = MemberFile::load(&options.data)?;
     if std::fs::metadata(&options.data)?.uid() != std::fs::metadata("/proc/self")?.uid() {
-        let hint = "run this as that user, such as with `runuser -u isthmus-agent --`";
+        let hint = "run this command as the directory's owner, for example with `runuser -u isthmus-agent --`";
         return Err(Hint::error(
-            "--data: it belongs to another user, whose agent could not read the registration",
+            "--data: the directory belongs to another user, whose agent would be unable to read the registration",
             hint,
         ));
     }
@@ -41,7 +41,7 @@ pub(super) fn run(options: Register) -> Result<u8> {
     let credential = register_with_agent(&options.data, &registration)?;
     output::text(&format!("{}\n", serde_json::to_string_pretty(&credential)?))?;
     note(&format!(
-        "{} is registered in {}; an earlier credential of it is invalid",
+        "{} is registered in {}; any previous credential for it is now invalid",
         registration.workload, registration.cluster
     ));
     Ok(0)

@@ -13,12 +13,12 @@ use crate::kubernetes::changes::{self, Action, Change};
 use crate::kubernetes::client::explain;
 use crate::output::note;
 
-/// Users that an error names.
+/// Maximum number of users of the revision listed in an error.
 const NAMED: usize = 5;
 
 pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8> {
     let member = recorded_member(client).await?.filter(|member| member.revisions.contains_key(revision));
-    let hint = "`kubectl -n isthmus-system get deployments` shows each as agent-<revision>";
+    let hint = "`kubectl -n isthmus-system get deployments` lists each revision as agent-<revision>";
     let mut member = member.ok_or_else(|| Hint::error(format!("--revision: there is no revision {revision}"), hint))?;
     let users = users(client, revision).await?;
     if !users.is_empty() {
@@ -26,7 +26,7 @@ pub(super) async fn uninstall(client: &Client, revision: &Revision) -> Result<u8
         let what = format!("the revision {revision} is in use: {}{more}", users[..users.len().min(NAMED)].join(", "));
         return Err(Hint::error(
             what,
-            "give the namespaces another istio.io/rev, such as default, and restart their pods",
+            "change the namespaces' istio.io/rev label, for example to default, and restart their pods",
         ));
     }
     let agents = member.agents_of(revision)?.into_iter().rev().map(|object| Change::new(Action::Delete, object));

@@ -47,7 +47,11 @@ pub(super) async fn revoke(context: &Context, options: Revoke) -> Result<u8> {
     for name in at_hub.iter().flatten().filter(|name| **name != subject.to_string()) {
         if outcomes.iter().all(|outcome| outcome.cluster != *name) {
             let state = if is_relayed { State::ThroughHub } else { State::NotReached };
-            let detail = if is_relayed { "" } else { "name it with --context; for a cluster, --evict reaches all" };
+            let detail = if is_relayed {
+                ""
+            } else {
+                "add it to --context; when revoking a cluster, --evict reaches all members"
+            };
             outcomes.push(Outcome { cluster: name.clone(), state, detail: detail.into() });
         }
     }
@@ -61,7 +65,9 @@ pub(super) async fn unrevoke(context: &Context, target: RevocationTarget) -> Res
     let subject = subject::parse(&target.subject, &members)?;
     let removed = join_all(members.open.iter().map(|member| in_time(member.store.remove(&subject)))).await;
     if removed.iter().all(|removed| *removed == Ok(false)) {
-        note(&format!("{subject} was not revoked in these clusters; `hubctl trust revocations` lists who is"));
+        note(&format!(
+            "{subject} was not revoked in these clusters; run `hubctl trust revocations` to list the revocations"
+        ));
     }
     let confirmed = members.open.iter().zip(removed);
     let confirmed =
@@ -97,7 +103,7 @@ async fn check(context: &Context, options: &Revoke, subject: &Subject, members: 
         members.require_some()?;
     }
     match subject {
-        Subject::Workload(_) if options.evict => Err(Hint::error("--evict is for clusters", "leave it out")),
+        Subject::Workload(_) if options.evict => Err(Hint::error("--evict applies only to clusters", "omit --evict")),
         Subject::Workload(_) => Ok(()),
         // There the hub, or the context that cannot be opened, gives the error.
         Subject::Cluster(_) if members.open.is_empty() => Ok(()),
@@ -105,7 +111,7 @@ async fn check(context: &Context, options: &Revoke, subject: &Subject, members: 
             if subject::is_known(name, members).await || hub_members(context).await.contains(&name.to_string()) {
                 return Ok(());
             }
-            let hint = "`hubctl clusters` lists them; a workload is <cluster>/<workload>";
+            let hint = "run `hubctl clusters` to list the clusters; specify a workload as <cluster>/<workload>";
             Err(Hint::error(format!("there is no cluster {name}"), hint))
         }
     }
@@ -129,7 +135,7 @@ fn announces(member: &Member, outcome: &Outcome, subject: &Subject) -> bool {
 async fn hub_members(context: &Context) -> Vec<String> {
     let members = super::mesh::members(context.hub().map_err(|error| error.to_string())).await;
     if members.is_empty() {
-        note("the hub was not reached, so it is unknown whether the mesh has more clusters");
+        note("the hub is unreachable, so it is unknown whether the mesh has more clusters");
     }
     members
 }

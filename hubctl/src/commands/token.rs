@@ -62,7 +62,7 @@ async fn create(
         )?;
         return Ok(0);
     }
-    note(&format!("single use, within {}; run this {}:", lifetime(ttl), target.description));
+    note(&format!("single use, valid for {}; run this {}:", lifetime(ttl), target.description));
     output::text(&format!("{line}\n"))?;
     Ok(0)
 }
@@ -83,7 +83,7 @@ fn join_target(context: &Context, cluster: &ClusterName) -> JoinTarget {
     let (name, description) = match context_of_cluster(cluster.as_str(), &contexts) {
         Some(found) => (found, format!("to install Isthmus on the cluster of context {found}")),
         // The shell takes it, and `join-cluster` lists the contexts that there are.
-        None => (cluster.as_str(), "with the kubeconfig's context of the cluster behind --context".to_owned()),
+        None => (cluster.as_str(), "with --context set to the cluster's kubeconfig context".to_owned()),
     };
     let mut arguments = format!(" --context {name}");
     if !InstallOptions::is_default_image(&hub.image) {

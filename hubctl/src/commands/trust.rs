@@ -72,8 +72,8 @@ fn parse_fingerprint(text: &str) -> Result<String> {
     if hex.len() == 64 && hex.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(fingerprint);
     }
-    let hint = "`hubctl trust fingerprint` prints it for the other cluster's operator";
-    Err(Hint::error(format!("--fingerprint: {text:?} is not sha256:<64 hex digits>"), hint))
+    let hint = "ask the other cluster's operator to run `hubctl trust fingerprint`";
+    Err(Hint::error(format!("--fingerprint: invalid value {text:?}: expected sha256:<64 hex digits>"), hint))
 }
 
 async fn member(own: OwnCluster) -> Result<Member> {
@@ -90,8 +90,8 @@ async fn member(own: OwnCluster) -> Result<Member> {
             let map = maps.get_opt("isthmus-proxy").await.map_err(explain)?;
             let text = map.and_then(|map| map.data?.remove("credential.json")).ok_or_else(|| {
                 Hint::error(
-                    format!("the cluster of context {context} is no member"),
-                    "`hubctl join-cluster` makes it one",
+                    format!("the cluster of context {context} is not a member of a mesh"),
+                    "join it with `hubctl join-cluster`",
                 )
             })?;
             let credential: CredentialFile = serde_json::from_str(&text).context("the ConfigMap isthmus-proxy")?;
@@ -101,13 +101,13 @@ async fn member(own: OwnCluster) -> Result<Member> {
                 place: StateLocation::Kubernetes(client),
             })
         }
-        (None, None) => Err(Hint::error("your cluster is not named", "give --context or --data")),
+        (None, None) => Err(Hint::error("your cluster was not specified", "pass --context or --data")),
     }
 }
 
 async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result<()> {
     if own.name == *cluster {
-        let hint = format!("--context or --data names the cluster that should trust {cluster}");
+        let hint = format!("set --context or --data to the cluster that should trust {cluster}");
         return Err(Hint::error(format!("this cluster is {cluster} itself"), hint));
     }
     match own.place {
@@ -129,6 +129,9 @@ async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result
             secrets.patch(ACCEPTED, &parameters, &Patch::Apply(secret)).await.map_err(explain)?;
         }
     }
-    note(&format!("{} trusts this CA once {cluster} presents it; `hubctl check` shows what is refused", own.name));
+    note(&format!(
+        "{} trusts this CA once {cluster} presents it; run `hubctl check` to see what is rejected",
+        own.name
+    ));
     Ok(())
 }

@@ -31,14 +31,14 @@ use crate::kubernetes::manifests::{HUB_NAMESPACE, MANAGED_BY, PART_OF};
 use crate::kubernetes::{changes, cluster_dns, neighbours, wait};
 use crate::output::note;
 
-/// What the agent wrote.
+/// Label selector for the objects that the agent created.
 const OF_AGENT: &str = "app.kubernetes.io/managed-by=isthmus-agent";
 /// The end of a namespace waits for its pods, which drain.
 const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(180);
 
 pub(super) async fn run(options: Uninstall) -> Result<u8> {
     let client = connect(&options.context).await?;
-    let helm_first = "`helm uninstall` it first; this command then removes what is left";
+    let helm_first = "run `helm uninstall` first; this command then removes what is left";
     neighbours::refuse_helm(&client, "agent", helm_first).await?;
     if let Some(revision) = &options.revision {
         return super::revision::uninstall(&client, revision).await;
@@ -52,7 +52,7 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     delete_all::<MutatingWebhookConfiguration>(&client, &ours).await?;
     delete_all::<ValidatingWebhookConfiguration>(&client, &ours).await?;
     if cluster_dns::restore(&client).await? {
-        note("the cluster's DNS is as it was");
+        note("the cluster's DNS configuration is restored");
     }
     changes::execute(&client, &changes::of_pruning(&client, &[]).await?).await?;
     Box::pin(remove_member(&client)).await?;
@@ -71,7 +71,7 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     // After Helm, only the hub's volumes and keys are left, and they are its data too.
     let has_hub = Api::<Namespace>::all(client.clone()).get_opt(HUB_NAMESPACE).await.map_err(explain)?.is_some();
     if has_hub && !options.hub {
-        note("the hub of the mesh stays; --hub removes it, too, with all its data");
+        note("the hub is kept; use --hub to remove it with all its data");
     } else {
         remove_namespace(&client, HUB_NAMESPACE).await?;
         if options.hub {
@@ -80,16 +80,17 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
     }
     if options.crds {
         delete_all::<CustomResourceDefinition>(&client, &ListParams::default().labels(&managed_by_us())).await?;
-        note("the CRDs are gone, and all objects of their kinds");
+        note("the CRDs and all objects of their kinds are deleted");
     }
     recorded::remove(&options.context)?;
     if let Some(member) = member {
         if !(has_hub && options.hub) {
             note(&format!(
-                "{member} is still a member of the mesh for the others: `hubctl cluster leave {member}` ends that"
+                "{member} is still registered as a member of the mesh: run `hubctl cluster leave {member}` to \
+                 remove it"
             ));
         }
-        note("pods that have a sidecar keep it until they start anew");
+        note("pods keep their sidecar until they are recreated");
     }
     Ok(0)
 }
@@ -145,14 +146,14 @@ async fn remove_namespace(client: &Client, name: &str) -> Result<()> {
         return Ok(());
     };
     deleted(namespaces.delete(name, &DeleteParams::default()).await)?;
-    note(&format!("waits until the namespace {name} is gone"));
+    note(&format!("waiting for namespace {name} to be deleted"));
     let uid = namespace.uid().unwrap_or_default();
     let gone = await_condition(namespaces, name, conditions::is_deleted(&uid));
     match tokio::time::timeout(NAMESPACE_TIMEOUT, gone).await {
-        Ok(gone) => gone.map(|_| ()).context("the end of the namespace cannot be watched"),
+        Ok(gone) => gone.map(|_| ()).context("cannot watch the deletion of the namespace"),
         Err(_) => Err(Hint::error(
-            format!("the namespace {name} does not end"),
-            format!("`kubectl get namespace {name} -o yaml` names what it waits for"),
+            format!("timed out waiting for namespace {name} to be deleted"),
+            format!("run `kubectl get namespace {name} -o yaml` to see what blocks the deletion"),
         )),
     }
 }
@@ -162,7 +163,7 @@ fn retire_files(context: &str) -> Result<()> {
     let home = Home::of_context(context)?;
     if let Some(installation) = home.installation()? {
         let retired = home.retire(&installation.cluster_uid)?;
-        note(&format!("the files of its hub are in {}; nothing needs them any more", retired.display()));
+        note(&format!("the hub's local files are in {}; you can delete them", retired.display()));
     }
     Ok(())
 }
@@ -174,7 +175,7 @@ where
     Api::namespaced(client.clone(), SYSTEM_NAMESPACE)
 }
 
-/// Kinds of the cluster.
+/// Deletes objects of a cluster-scoped kind.
 async fn delete_all<K>(client: &Client, which: &ListParams) -> Result<()>
 where
     K: Resource<DynamicType = ()> + Clone + std::fmt::Debug + DeserializeOwned,

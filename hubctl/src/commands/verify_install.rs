@@ -18,7 +18,7 @@ use crate::kubernetes::manifests::HUB_NAMESPACE;
 use crate::kubernetes::{crds, gateway_address, wait};
 use crate::output::{self, Table};
 
-/// One thing that was looked at.
+/// The result of one check.
 #[derive(Debug, Serialize)]
 struct Finding {
     what: String,

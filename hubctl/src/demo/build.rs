@@ -24,7 +24,7 @@ pub(super) async fn binaries(clock: Clock) -> Result<f64> {
     command.kill_on_drop(true);
     let status = command.status().await.context("cannot run cargo")?;
     if !status.success() {
-        return Err(Hint::error("the executables do not build", "see cargo's messages above"));
+        return Err(Hint::error("building the executables failed", "see cargo's messages above"));
     }
     let took = clock.seconds();
     clock.print("built");

@@ -16,7 +16,7 @@ use crate::output::{self, Table};
 
 /// Load before the kill, so that pools are warm.
 const WARMUP: Duration = Duration::from_millis(1500);
-/// Load after it.
+/// Duration of the load after the kill.
 const OBSERVATION_TIME: Duration = Duration::from_secs(4);
 /// A request that takes longer was disturbed.
 const SLOW_REQUEST: Duration = Duration::from_millis(250);
@@ -87,8 +87,9 @@ fn too_busy(baseline: &FailureReport) -> Option<String> {
     let FailureReport { failed, longest_wait_ms, .. } = baseline;
     (*failed > 0 || baseline.recovery_ms > 0.0).then(|| {
         format!(
-            "This machine is too busy to judge the kills: with nothing killed, {failed} requests failed and one waited \
-         {longest_wait_ms:.0} ms. Try a lower --rate, or again when it is idle.\n"
+            "This machine is too busy to measure the effect of the kills: with nothing killed, {failed} requests \
+             failed and one waited {longest_wait_ms:.0} ms. Use a lower --rate, or try again when the machine is \
+             idle.\n"
         )
     })
 }
@@ -104,7 +105,7 @@ async fn kill(fleet: &Fleet, rate: u32, what: &str, processes: &[String], clock:
     let running = fleet.start_load(FROM, &format!("http://{HOST}/load"), rate).await?;
     tokio::time::sleep(WARMUP).await;
     match processes {
-        [] => clock.print("first with nothing killed, to see what the machine alone does"),
+        [] => clock.print("measuring a baseline with nothing killed"),
         _ => clock.print(&format!("killing {what} (SIGKILL)")),
     }
     let event = running.elapsed();

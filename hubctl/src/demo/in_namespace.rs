@@ -37,7 +37,7 @@ pub(super) async fn run_in_namespace(
     let mut command = tokio::process::Command::from(reexec::reexec_command(fleet, arguments)?);
     let status = command.kill_on_drop(true).status().await.context("cannot run nsenter")?;
     if !status.success() {
-        bail!("the demo did not end well inside the fleet's network");
+        bail!("the demo failed inside the fleet's network");
     }
     let path = report_path(fleet);
     let text = std::fs::read(&path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -48,7 +48,7 @@ pub(super) async fn run_in_namespace(
 /// The inner process.
 pub(super) async fn resume(options: &Demo, so_far: &str) -> Result<u8> {
     let HandoverState { fleet, seconds, mut figures } =
-        serde_json::from_str(so_far).context("--inside is for hubctl itself")?;
+        serde_json::from_str(so_far).context("--inside is for internal use by hubctl")?;
     let now = Instant::now();
     let clock = Clock(now.checked_sub(Duration::from_secs_f64(seconds)).unwrap_or(now));
     let fleet = Fleet::open(&fleet)?;

@@ -53,7 +53,7 @@ pub(super) async fn run(fleet: &Fleet, clock: Clock, figures: &mut DemoReport) -
             return Err(Hint::error(message, "run `hubctl demo --keep`, then `hubctl check`"));
         }
         let answer: EchoAnswer =
-            serde_json::from_slice(&reply.body).context("the response is not the echo server's")?;
+            serde_json::from_slice(&reply.body).context("the response did not come from the echo server")?;
         figures.answers.push(RequestTrace {
             served_by: format!("{}/{}", answer.whoami.cluster, answer.whoami.pod),
             through: gateways(&log, &path).await,
@@ -67,7 +67,10 @@ pub(super) async fn run(fleet: &Fleet, clock: Clock, figures: &mut DemoReport) -
         table.row(cells.into_iter().chain([format!("{:.1}", trace.ms)]));
     }
     output::text(&table.render())?;
-    clock.print("the gateways forwarded mTLS that they cannot read: the identity went from sidecar to sidecar");
+    clock.print(
+        "the gateways forwarded the mTLS traffic without decrypting it: the identity is verified from sidecar to \
+         sidecar",
+    );
     Ok(())
 }
 

@@ -104,8 +104,8 @@ impl Admin {
         match self.hub.clone().with_deadline(within).add_member(request(id, node)).await {
             Err(HubError::Unreachable { .. }) => {
                 let hint = format!(
-                    "check that it runs and that the others reach it at {}; `hubctl hub promote {id}` goes on waiting, \
-                     `hubctl hub remove {id}` gives up",
+                    "check that the node is running and that the other nodes can reach it at {}; run `hubctl hub \
+                     promote {id}` to keep waiting, or `hubctl hub remove {id}` to cancel",
                     node.addresses.api
                 );
                 Err(Hint::error(format!("node {id} has not become a voter within {} s", within.as_secs()), hint))
@@ -114,7 +114,7 @@ impl Admin {
         }
     }
 
-    /// Takes a member out.
+    /// Removes a member.
     pub(crate) async fn remove(&self, id: u64, membership: &Membership) -> Result<()> {
         // The node that goes may never learn the outcome, so the others are asked.
         let mut others = membership.nodes.clone();
@@ -149,7 +149,11 @@ impl Admin {
         }
         let known = self.hub.set_addresses(api_addresses(nodes)).map_err(anyhow::Error::from);
         if let Err(error) = known.and_then(|()| save_addresses(&self.credential, nodes)) {
-            note(&format!("warning: {} keeps its old addresses: {}", self.credential.display(), error.root_cause()));
+            note(&format!(
+                "warning: cannot update the hub addresses in {}: {}",
+                self.credential.display(),
+                error.root_cause()
+            ));
         }
     }
 }

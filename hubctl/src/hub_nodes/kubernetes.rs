@@ -19,7 +19,7 @@ use crate::kubernetes::{apply, hub_address, hub_plan, hub_pods, hub_restore, wai
 pub(crate) struct Kubernetes {
     client: Client,
     installation: HubInstallation,
-    /// Here `hub-<n>` is the directory of a pod.
+    /// The hub's local files; `hub-<n>` is the directory for pod `n`.
     pub(crate) files: Machines,
     timeout: Duration,
 }
@@ -31,7 +31,7 @@ impl Kubernetes {
         // A cluster that was made anew may get the hub by a restore, unless it has another.
         if cluster_uid != installation.cluster_uid && hub_pods::replicas(&client).await?.is_some() {
             let message = format!("{} is not the cluster on which this hub was installed", installation.context);
-            return Err(Hint::error(message, "check KUBECONFIG, or name the other hub's credential with --operator"));
+            return Err(Hint::error(message, "check KUBECONFIG, or pass the other hub's credential with --operator"));
         }
         installation.cluster_uid = cluster_uid;
         hub_plan::adopt_running(&client, &mut installation).await?;
@@ -41,11 +41,11 @@ impl Kubernetes {
     /// Fails unless the StatefulSet is there.
     pub(crate) async fn check_installed(&self) -> Result<()> {
         let message = format!("{} has no StatefulSet hub", self.installation.context);
-        let hint = "check KUBECONFIG; `hubctl hub restore` makes a lost hub anew";
+        let hint = "check KUBECONFIG; use `hubctl hub restore` to recreate a lost hub";
         hub_pods::replicas(&self.client).await?.map(drop).ok_or_else(|| Hint::error(message, hint))
     }
 
-    /// A voter in the first pod that is no member.
+    /// Places a new voter in the first pod that is not a member.
     pub(crate) async fn place(&self, membership: &Membership, advertised: Option<Addresses>) -> Result<Node> {
         let pod = (1..=HUB_PODS_MAX).find(|pod| membership.at(&addresses(*pod)).is_none()).ok_or_else(|| {
             Hint::error(
@@ -86,7 +86,9 @@ impl Kubernetes {
     pub(crate) fn check_removal(&self, id: u64) -> Result<()> {
         let Some(pod) = (1..self.pods()).find(|pod| self.installation.node_id(*pod) == id) else { return Ok(()) };
         let last = self.installation.node_id(self.pods());
-        let hint = format!("`hubctl hub remove {last}` shrinks the hub, `hubctl hub replace {id}` renews this pod");
+        let hint = format!(
+            "run `hubctl hub remove {last}` to shrink the hub, or `hubctl hub replace {id}` to replace this pod"
+        );
         Err(Hint::error(format!("node {id} is the pod hub-{pod}, and only the last pod can be removed"), hint))
     }
 
@@ -106,8 +108,8 @@ impl Kubernetes {
         }
         let context = &self.installation.context;
         let hint =
-            format!("`kubectl --context {context} -n {HUB_NAMESPACE} scale statefulset hub --replicas=0` stops it");
-        Err(Hint::error("the hub still runs", hint))
+            format!("stop it with `kubectl --context {context} -n {HUB_NAMESPACE} scale statefulset hub --replicas=0`");
+        Err(Hint::error("the hub is still running", hint))
     }
 
     /// Starts these nodes from a restore file, and makes whatever objects are missing.
@@ -129,7 +131,7 @@ impl Kubernetes {
                 hub_address::continued(&self.installation.voters, &hub_plan::machines(&self.client).await?, pod)
             }
         };
-        let message = format!("the address of the pod hub-{pod} does not follow from those of the others");
+        let message = format!("cannot derive the address of pod hub-{pod} from the addresses of the other pods");
         found.ok_or_else(|| Hint::error(message, "add the node with `hubctl hub add --advertise HOST:PORT`"))
     }
 

@@ -55,7 +55,10 @@ impl LocalFleet {
     pub(crate) fn check_stopped(&self) -> Result<()> {
         let mut names = self.planned().into_keys().map(hub_nodes::name);
         let Some(name) = names.find(|name| hub_nodes::runs(&self.fleet, name)) else { return Ok(()) };
-        Err(Hint::error(format!("{name} still runs"), format!("end every node first: `hubctl fleet kill {name}`")))
+        Err(Hint::error(
+            format!("{name} is still running"),
+            format!("stop every node first: `hubctl fleet kill {name}`"),
+        ))
     }
 
     fn set_aside(&self, id: u64) -> Result<()> {

@@ -65,7 +65,7 @@ impl Machines {
     /// Fails unless certificates can be issued, so that a command stops before its first change.
     pub(crate) fn check_root(&self) -> Result<()> {
         let message = format!("{} does not have the hub's root", self.home.display());
-        let hint = "name with --operator the operator.json that lies beside the directory ca/ of this hub".to_owned();
+        let hint = "pass --operator with the operator.json that is next to this hub's ca/ directory".to_owned();
         identity::ClusterCa::load(&self.home.join("ca")).map(drop).context(Hint { message, hint })
     }
 
@@ -90,8 +90,8 @@ impl Machines {
     /// Writes the directories of a restored hub.
     pub(crate) fn restore(&self, nodes: &Nodes, file: &[u8]) -> Result<()> {
         if let Some(id) = nodes.keys().find(|id| self.has_data(**id)) {
-            let message = format!("{} has data, which a restore never overwrites", self.directory(*id).display());
-            return Err(Hint::error(message, "name a new directory with --dir, or move this one away"));
+            let message = format!("{} contains data, which a restore never overwrites", self.directory(*id).display());
+            return Err(Hint::error(message, "pass a new directory with --dir, or move the existing directory"));
         }
         for id in nodes.keys().copied() {
             self.write_restore_file(id, file)?;

@@ -27,7 +27,7 @@ impl From<&pb::StatusResponse> for Membership {
 }
 
 impl Membership {
-    /// A member.
+    /// The member with this ID.
     pub(crate) fn get(&self, id: u64) -> Result<&Node> {
         self.nodes.get(&id).ok_or_else(|| {
             let ids: Vec<String> = self.nodes.keys().map(u64::to_string).collect();
@@ -42,11 +42,11 @@ impl Membership {
         nodes.find(|(_, node)| is_wanted(&node.addresses.api) || is_wanted(&node.addresses.join)).map(|(id, _)| *id)
     }
 
-    /// Refuses the addresses of a member.
+    /// Rejects addresses that a member already uses.
     pub(crate) fn check_free(&self, addresses: &Addresses) -> Result<()> {
         let Some(id) = self.at(addresses) else { return Ok(()) };
         let hint = format!("use another address; if node {id} is lost, run `hubctl hub replace {id}`");
-        Err(Hint::error(format!("--address: node {id} listens there"), hint))
+        Err(Hint::error(format!("--address: node {id} already uses this address"), hint))
     }
 
     /// The members and one more node.
@@ -71,7 +71,7 @@ pub(crate) fn role(node: &Node) -> &'static str {
 pub(crate) fn even_voters(nodes: &Nodes) -> Option<String> {
     let voters = nodes.values().filter(|node| node.voter).count();
     (voters > 0 && voters.is_multiple_of(2))
-        .then(|| format!("warning: {voters} voters survive no more failures than {}; add or remove one", voters - 1))
+        .then(|| format!("warning: {voters} voters tolerate no more failures than {}; add or remove one", voters - 1))
 }
 
 /// Voters as `--member` names them.
@@ -100,7 +100,7 @@ mod tests {
     #[test]
     fn only_voters_count_for_the_warning() {
         let mut nodes = voters((1..=4).map(|id| format!("{id}=n{id}:1,n{id}:2").parse().unwrap()).collect());
-        assert!(even_voters(&nodes).unwrap().contains("4 voters survive no more failures than 3"));
+        assert!(even_voters(&nodes).unwrap().contains("4 voters tolerate no more failures than 3"));
         nodes.get_mut(&4).unwrap().voter = false;
         assert_eq!(even_voters(&nodes), None);
     }

@@ -24,7 +24,7 @@ pub(crate) enum Platform {
 }
 
 impl Platform {
-    /// That of a hub which runs.
+    /// The platform of a running hub.
     pub(crate) async fn running(context: &Context, directories: NodeDirectories, timeout: Duration) -> Result<Self> {
         let platform = Self::find(context, directories, timeout).await?;
         if let Self::Kubernetes(kubernetes) = &platform {
@@ -33,10 +33,11 @@ impl Platform {
         Ok(platform)
     }
 
-    /// That of a hub which may be gone.
+    /// The platform of a hub that may not be running.
     pub(crate) async fn find(context: &Context, directories: NodeDirectories, timeout: Duration) -> Result<Self> {
         let credential = std::path::absolute(context.operator_file()?)?;
-        let home = Home::at(credential.parent().context("the credential is in no directory")?.to_owned()).original()?;
+        let home = Home::at(credential.parent().context("the credential's path has no parent directory")?.to_owned())
+            .original()?;
         let files = Machines::at(home.path(), context.operator()?.mesh_id);
         let NodeDirectories { dir, data_dir } = directories;
         let installation = home.installation()?;
@@ -71,16 +72,17 @@ impl Platform {
         }
     }
 
-    /// One more voter.
+    /// Chooses where an additional voter runs.
     pub(crate) async fn place(&self, membership: &Membership, wanted: NodeAddress) -> Result<Node> {
         self.check_address(&wanted)?;
         match (self, wanted.address) {
             (Self::Fleet(local), _) => local.place(membership),
             (Self::Kubernetes(kubernetes), _) => kubernetes.place(membership, wanted.advertise).await,
             (Self::Machines(_), Some(addresses)) => Ok(Node { voter: true, addresses, advertised: wanted.advertise }),
-            (Self::Machines(_), None) => {
-                Err(Hint::error("--address is missing", "say where the other nodes will reach the new one"))
-            }
+            (Self::Machines(_), None) => Err(Hint::error(
+                "--address is missing",
+                "pass the address at which the other nodes will reach the new node",
+            )),
         }
     }
 
@@ -103,7 +105,7 @@ impl Platform {
         }
     }
 
-    /// Starts a node that was prepared, or says how.
+    /// Starts a prepared node, or tells the operator how to start it.
     pub(crate) async fn start(&self, id: u64) -> Result<()> {
         match self {
             Self::Machines(machines) if machines.directory(id).exists() && !machines.has_data(id) => {
@@ -115,11 +117,11 @@ impl Platform {
         }
     }
 
-    /// Ends a node that was removed, or says so.
+    /// Stops a removed node, or tells the operator to stop it.
     pub(crate) async fn retire(&mut self, id: u64) -> Result<()> {
         match self {
             Self::Machines(_) => {
-                note(&format!("stop node {id} and delete its directory, which has a key of the hub"));
+                note(&format!("stop node {id} and delete its directory, which contains a private key of the hub"));
                 Ok(())
             }
             Self::Fleet(local) => hub_nodes::remove(&mut local.fleet, id).await,
@@ -139,6 +141,6 @@ impl Platform {
 
 /// The error for options that fleets and Kubernetes have no use for.
 pub(crate) fn only_for_machines(options: &str) -> anyhow::Error {
-    let message = format!("{options}: only for a hub whose nodes are started by hand");
-    Hint::error(message, "leave it out; in a fleet and on Kubernetes, hubctl places the nodes")
+    let message = format!("{options}: supported only for a hub whose nodes are started manually");
+    Hint::error(message, "omit the option; in a fleet and on Kubernetes, hubctl places the nodes")
 }

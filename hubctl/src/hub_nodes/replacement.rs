@@ -35,7 +35,7 @@ pub(crate) enum Step {
 }
 
 impl Replacement {
-    /// The one that was last begun for a node.
+    /// The most recently started replacement of a node.
     pub(crate) fn load(home: &Path, old_id: u64) -> Result<Option<Self>> {
         match versioned::read(&path(home, old_id)) {
             Err(error) if error.is_not_found() => Ok(None),

@@ -49,7 +49,7 @@ impl Installation {
         }
     }
 
-    /// An error that lists what there is.
+    /// An error that lists the available workloads.
     fn unknown(&self, reference: &str) -> anyhow::Error {
         let of = |cluster: &Cluster| {
             let names = cluster.pods.iter().map(|pod| format!("{}/{}", cluster.name, pod.workload));
@@ -74,7 +74,7 @@ impl Installation {
         }
         Hint::error(
             format!("there is no ingress or egress gateway {reference:?}"),
-            format!("there are {}; for those between clusters see hubctl gateways", gateways.join(", ")),
+            format!("there are {}; for east-west gateways, see `hubctl gateways`", gateways.join(", ")),
         )
     }
 
@@ -83,7 +83,7 @@ impl Installation {
         match &self.backend {
             Backend::Fleet(_) => "choose a workload with `mesh: true` in the fleet file",
             Backend::Kubernetes(_) => "label its namespace `istio-injection=enabled` and restart it",
-            Backend::Hosts(_) => "start a sidecar beside it",
+            Backend::Hosts(_) => "start a sidecar for it",
         }
     }
 }
@@ -100,7 +100,7 @@ fn pod<'a>(cluster: &'a Cluster, reference: &str) -> Result<Option<&'a Pod>> {
     let namespaces: BTreeSet<&str> = found.iter().map(|pod| pod.namespace.as_str()).collect();
     if namespaces.len() > 1 {
         let names = namespaces.iter().map(|namespace| format!("{}/{namespace}/{name}", cluster.name));
-        let hint = format!("write one of {}", names.collect::<Vec<_>>().join(", "));
+        let hint = format!("use one of {}", names.collect::<Vec<_>>().join(", "));
         return Err(Hint::error(format!("several namespaces of {} have {name:?}", cluster.name), hint));
     }
     Ok(found.first().copied())
@@ -149,7 +149,7 @@ mod tests {
         }
         assert_eq!(
             describe(&identity("east/web").unwrap_err()),
-            "error: several namespaces of east have \"web\"\nhint: write one of east/shop/web, east/test/web"
+            "error: several namespaces of east have \"web\"\nhint: use one of east/shop/web, east/test/web"
         );
         for reference in ["east/api", "west/web", "web", "east/test/db"] {
             let error = describe(&identity(reference).unwrap_err());

@@ -116,7 +116,7 @@ pub(super) async fn imports(clusters: &[Cluster]) -> Vec<Import> {
     imports::imports(&join_all(agents).await)
 }
 
-/// Of all pods, also those without a sidecar.
+/// The pod names by IP address, including pods without a sidecar.
 pub(super) async fn names_of_addresses(clients: &Clients, cluster: &str) -> Result<BTreeMap<IpAddr, String>> {
     let Some(client) = clients.0.get(cluster) else { return Ok(BTreeMap::new()) };
     let all = Api::<Pod>::all(client.clone()).list(&ListParams::default()).await.map_err(client::explain)?;

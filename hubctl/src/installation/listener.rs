@@ -20,7 +20,7 @@ pub(crate) enum Listener {
     Socket(SocketAddr),
     /// One of a pod, through the API server of its cluster.
     Forwarded(ForwardedPort),
-    /// None; the text says why.
+    /// No listener; the text gives the reason.
     Absent(String),
 }
 
@@ -46,7 +46,7 @@ impl Listener {
         }
     }
 
-    /// The same for JSON with a success status.
+    /// Like `get`, but requires a success status and parses the body as JSON.
     pub(crate) async fn get_json(&self, path: &str, within: Duration) -> Result<Value> {
         Ok(http::parse_json(self.address(), path, self.get(path, within).await?)?)
     }

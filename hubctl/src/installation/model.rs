@@ -32,7 +32,7 @@ pub(crate) struct Cluster {
 #[derive(Debug, Clone)]
 pub(crate) struct Process {
     pub(crate) name: String,
-    /// Its name for the agent, `<role>~<namespace>/<name>`.
+    /// The node name by which the agent knows the process, `<role>~<namespace>/<name>`.
     pub(crate) node: String,
     pub(crate) admin: Listener,
 }

@@ -49,8 +49,9 @@ fn change(directory: &Path, edit: impl FnOnce(&mut Contexts)) -> Result<()> {
 fn read(directory: &Path) -> Result<Contexts> {
     let path = directory.join(FILE);
     match fs::read(&path) {
-        Ok(text) => serde_json::from_slice(&text)
-            .with_context(|| format!("{} is malformed; hint: `hubctl --context …` does without it", path.display())),
+        Ok(text) => serde_json::from_slice(&text).with_context(|| {
+            format!("{} is malformed; hint: `hubctl --context …` does not need this file", path.display())
+        }),
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(Contexts::new()),
         Err(error) => Err(error).with_context(|| format!("{} cannot be read", path.display())),
     }

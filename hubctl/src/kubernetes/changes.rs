@@ -20,7 +20,7 @@ use super::client::explain;
 use super::manifests::{MANAGED_BY, OF_PROFILE};
 use super::object::Object;
 
-/// What the API server keeps for itself.
+/// Fields that the API server maintains.
 const BOOKKEEPING: [&str; 4] = ["status", "metadata.managedFields", "metadata.generation", "metadata.resourceVersion"];
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -37,7 +37,7 @@ pub(crate) struct Change {
     pub(crate) action: Action,
     #[serde(serialize_with = "by_name")]
     pub(crate) object: Object,
-    /// Of an update: one line for each field.
+    /// For an update, one line for each changed field.
     pub(crate) differences: Vec<String>,
 }
 
@@ -82,14 +82,15 @@ async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
     let is_of_profile = object.content["metadata"]["labels"][OF_PROFILE.0] == OF_PROFILE.1;
     if is_of_profile && live.as_ref().is_some_and(|live| !is_ours(live)) {
         let hint = format!(
-            "give a gateway another name or namespace, or leave meshConfig out; the label {}={} hands the object over",
+            "give the gateway a different name or namespace, or omit meshConfig; to let hubctl take over the \
+             object, label it {}={}",
             MANAGED_BY.0, MANAGED_BY.1
         );
-        return Err(Hint::error("it exists, and was not installed by hubctl", hint));
+        return Err(Hint::error("the object already exists and was not installed by hubctl", hint));
     }
     let dry_run = PatchParams::apply(FIELD_MANAGER).force().dry_run();
     let applied = match api.patch(&object.name, &dry_run, &Patch::Apply(&object.content)).await {
-        // Its namespace is still to be made.
+        // The object's namespace does not exist yet.
         Err(kube::Error::Api(status)) if status.code == 404 => None,
         applied => Some(applied.map_err(explain)?),
     };

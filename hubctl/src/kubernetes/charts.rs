@@ -23,27 +23,29 @@ use super::profile::{DNS_LABEL, Profile};
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct ClusterValues {
-    /// The cluster's name, as in its token. It never changes.
+    /// Cluster name, which must match the join token. It cannot be changed.
     #[schemars(pattern(DNS_LABEL))]
     cluster: String,
-    /// The image with all programs.
+    /// Isthmus container image.
     image: String,
-    /// What the agent joins with, from `hubctl token create`. Leave it out once the cluster is a member.
+    /// Join parameters from `hubctl token create`. Omit them once the cluster is a member.
     join: Option<JoinValues>,
     /// The east-west gateways.
     gateways: Gateways,
-    /// Namespaces in which the agent may read the Secrets that Gateways and DestinationRules name.
+    /// Namespaces in which the agent may read Secrets referenced by Gateways and DestinationRules.
     #[schemars(inner(pattern(DNS_LABEL)))]
     secrets_in: Vec<String>,
-    /// Images of further revisions, by their names: `{canary: isthmus:0.2.0}`.
+    /// Images of additional revisions, by revision name: `{canary: isthmus:0.2.0}`.
     #[schemars(with = "BTreeMap<String, String>")]
     #[schemars(extend("propertyNames" = {"pattern": "^[a-z0-9]([-a-z0-9]{0,30}[a-z0-9])?$", "not": {"const": "default"}}))]
     revisions: BTreeMap<Revision, String>,
-    /// Leaves Istio its labels and CRDs. Helm finds that out by itself, except in `helm template` and tools that use it.
+    /// Install alongside Istio, leaving its injection labels and CRDs to Istio. Detected automatically, except by
+    /// `helm template` and tools that use it.
     beside_istio: bool,
-    /// Whether CRDs are installed and upgraded. Those that others installed stay as they are, and none is ever deleted.
+    /// Whether to install and upgrade CRDs. CRDs installed by others are not changed, and no CRD is ever deleted.
     crds: bool,
-    /// Whether the CRDs of Istio's kinds reject unknown fields. By default each does unless that would change a stored object. `helm template` cannot look, so there none does.
+    /// Whether the CRDs of Istio's kinds reject unknown fields. By default, each CRD does unless that would change a
+    /// stored object. `helm template` cannot read stored objects, so with it no CRD is strict by default.
     strict_crds: Option<bool>,
     #[serde(flatten)]
     profile: Profile,
@@ -52,14 +54,14 @@ pub(crate) struct ClusterValues {
 #[derive(Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 struct JoinValues {
-    /// Join listeners of the hub, `host:port`.
+    /// Addresses of the hub's join listeners, as `host:port`.
     #[schemars(length(min = 1))]
     hub: Vec<String>,
-    /// The token; it is good for one use.
+    /// Single-use join token.
     token: String,
-    /// The hash of the hub's root, `sha256:…`.
+    /// Hash of the hub's root certificate, `sha256:…`.
     ca_hash: String,
-    /// If the token is for another one than `<cluster>.<mesh>`.
+    /// Trust domain, if the token was created for one other than `<cluster>.<mesh>`.
     trust_domain: Option<String>,
 }
 
@@ -99,26 +101,26 @@ impl ClusterValues {
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct HubValues {
-    /// The id of the mesh, as in the nodes' certificates.
+    /// Mesh ID, which must match the nodes' certificates.
     #[schemars(pattern(DNS_LABEL))]
     mesh_id: String,
-    /// The image with all programs.
+    /// Isthmus container image.
     image: String,
-    /// How other clusters reach the nodes.
+    /// Type of the Services through which other clusters reach the hub nodes.
     service_type: ServiceType,
-    /// Of the nodes' volumes; without it the cluster's default.
+    /// StorageClass for the hub nodes' volumes. Defaults to the cluster's default StorageClass.
     storage_class: Option<String>,
-    /// The pods `hub-1`, `hub-2`, … Only `hubctl hub add`, `remove` and `replace` change them.
+    /// The hub's pods, `hub-1`, `hub-2`, … Change this list only through `hubctl hub add`, `remove` and `replace`.
     #[schemars(length(min = 1, max = HUB_PODS_MAX))]
     nodes: Vec<NodeValues>,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
 struct NodeValues {
-    /// Its id in Raft.
+    /// Raft ID of the node.
     #[schemars(range(min = 1))]
     id: u64,
-    /// `host:port` at which agents and operators reach its API.
+    /// `host:port` at which agents and operators reach the node's API.
     #[schemars(pattern(HOST_PORT))]
     api: String,
     /// `host:port` at which clusters join.

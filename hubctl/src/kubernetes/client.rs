@@ -32,15 +32,14 @@ pub(crate) fn contexts() -> Vec<String> {
 
 /// The context that `kubectl` would use.
 pub(crate) fn current_context() -> Result<String> {
-    let hint = "name one with --context, or choose one with `kubectl config use-context`";
+    let hint = "pass --context, or set a current context with `kubectl config use-context`";
     let current = read_kubeconfig()?.current_context.filter(|name| !name.is_empty());
     current.ok_or_else(|| Hint::error("the kubeconfig has no current context", hint))
 }
 
 fn read_kubeconfig() -> Result<Kubeconfig> {
     Kubeconfig::read().map_err(|error| {
-        let hint =
-            "it is the file that KUBECONFIG names, or ~/.kube/config; `kubectl config get-contexts` reads it too";
+        let hint = "check the file in KUBECONFIG, or ~/.kube/config, with `kubectl config get-contexts`";
         Hint::error(format!("the kubeconfig cannot be read: {error}"), hint)
     })
 }
@@ -51,8 +50,8 @@ fn names(kubeconfig: &Kubeconfig) -> Vec<String> {
 
 fn no_context(context: &str, contexts: &[String]) -> anyhow::Error {
     let hint = match contexts {
-        [] => "it has none at all; KUBECONFIG names another file".to_owned(),
-        _ => format!("it has {}", contexts.join(", ")),
+        [] => "the kubeconfig has no contexts; set KUBECONFIG to use another file".to_owned(),
+        _ => format!("available contexts: {}", contexts.join(", ")),
     };
     Hint::error(format!("the kubeconfig has no context {context:?}"), hint)
 }
@@ -79,12 +78,13 @@ pub(crate) fn explain(error: kube::Error) -> anyhow::Error {
     match error {
         kube::Error::Api(status) if status.code == 403 => Hint::error(
             status.message.clone(),
-            "installing needs a user who may create roles of the cluster, such as one of the group system:masters",
+            "installing requires permission to create ClusterRoles, for example as a member of the group \
+             system:masters",
         ),
         kube::Error::Api(status) => anyhow::anyhow!("{}", status.message),
         kube::Error::Service(source) => Hint::error(
-            format!("the API server does not answer: {}", innermost(source.as_ref())),
-            "does `kubectl --context … get nodes` work?",
+            format!("the API server does not respond: {}", innermost(source.as_ref())),
+            "check that `kubectl --context … get nodes` works",
         ),
         other => other.into(),
     }

@@ -25,7 +25,7 @@ const CUSTOM_CONFIG_MAP: &str = "coredns-custom";
 const CUSTOM_KEY: &str = "isthmus.server";
 /// The pods of CoreDNS, as every distribution labels them.
 const PODS: &str = "k8s-app=kube-dns";
-/// Between two looks at them.
+/// Interval between polls of the cluster's DNS pods.
 const INTERVAL: Duration = Duration::from_secs(2);
 const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
 /// Others may write the ConfigMap in the same moment.
@@ -34,9 +34,9 @@ const ATTEMPTS: usize = 5;
 /// Where the cluster's DNS sends queries for the zone of all clusters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum ZoneState {
-    /// To the shim.
+    /// Queries for the zone go to the DNS shim.
     Shim,
-    /// Nowhere, or to an earlier shim.
+    /// Queries for the zone are not forwarded, or go to a previous shim address.
     Elsewhere,
     /// There is no CoreDNS whose configuration could tell.
     Unknown,
@@ -47,8 +47,10 @@ pub(crate) async fn point_at_shim(client: &Client) -> Result<()> {
     let shim = shim_address(client).await?;
     for _ in 0..ATTEMPTS {
         let Some(config_map) = read(client).await? else {
-            let hint =
-                format!("let the cluster's DNS forward {CLUSTERSET_ZONE} to {shim}, then run this again with --no-dns");
+            let hint = format!(
+                "configure the cluster's DNS to forward {CLUSTERSET_ZONE} to {shim}, then run this command \
+                     again with --no-dns"
+            );
             return Err(Hint::error("the cluster has no ConfigMap coredns in kube-system", hint));
         };
         let text = corefile_of(&config_map);
@@ -61,7 +63,7 @@ pub(crate) async fn point_at_shim(client: &Client) -> Result<()> {
             return hasten(client).await;
         }
     }
-    Err(Hint::error("somebody else keeps changing the ConfigMap coredns", "run this again"))
+    Err(Hint::error("another client keeps changing the ConfigMap coredns", "run this command again"))
 }
 
 /// Lets the nodes look at the pods of CoreDNS, and so at their configuration, which they do once a minute otherwise.
@@ -101,11 +103,14 @@ pub(crate) async fn until_loaded(client: &Client, deadline: Instant) -> Result<(
             return Ok(());
         }
         if Instant::now() >= deadline {
-            let hint = "`kubectl -n kube-system rollout restart deployment coredns` makes it load its configuration";
-            return Err(Hint::error(format!("the cluster's DNS is not ready in time: {}", waits_for.join("; ")), hint));
+            let hint = "reload its configuration with `kubectl -n kube-system rollout restart deployment coredns`";
+            return Err(Hint::error(
+                format!("timed out waiting for the cluster's DNS: {}", waits_for.join("; ")),
+                hint,
+            ));
         }
         if !said {
-            note(&format!("the cluster's DNS loads its configuration, to forward {CLUSTERSET_ZONE}"));
+            note(&format!("waiting for the cluster's DNS to reload its configuration and forward {CLUSTERSET_ZONE}"));
             said = true;
         }
     }
@@ -117,7 +122,7 @@ async fn query(pods: &Api<Pod>, name: &str) -> Result<DnsAnswer> {
     dns::query_over(stream, CLUSTERSET_ZONE, dns::RecordType::A).await
 }
 
-/// Takes our lines back. True if there were any.
+/// Removes the Isthmus block from the Corefile. Returns whether there was one.
 pub(crate) async fn restore(client: &Client) -> Result<bool> {
     let restored = remove_zone(client).await?;
     if restored {
@@ -133,7 +138,7 @@ async fn remove_zone(client: &Client) -> Result<bool> {
         if corefile::imports_servers(text) {
             return write_custom(client, None).await;
         }
-        let edited = corefile::without_zone(text).context("the ConfigMap coredns in kube-system stays as it is")?;
+        let edited = corefile::without_zone(text).context("the ConfigMap coredns in kube-system was not changed")?;
         if edited == text {
             return Ok(false);
         }
@@ -141,7 +146,7 @@ async fn remove_zone(client: &Client) -> Result<bool> {
             return Ok(true);
         }
     }
-    Err(Hint::error("somebody else keeps changing the ConfigMap coredns", "run this again"))
+    Err(Hint::error("another client keeps changing the ConfigMap coredns", "run this command again"))
 }
 
 /// Where queries go now.
@@ -211,10 +216,10 @@ async fn write_custom(client: &Client, block: Option<&str>) -> Result<bool> {
 fn explain_corefile(error: CorefileError, shim: &str) -> anyhow::Error {
     let hint = match error {
         CorefileError::ZoneTaken { .. } => {
-            format!("remove that block if nothing else needs it, or let it forward to {shim} and use --no-dns")
+            format!("remove that block if nothing else needs it, or make it forward to {shim} and use --no-dns")
         }
         CorefileError::Unterminated => {
-            "remove the rest of these lines: `kubectl -n kube-system edit configmap coredns`".to_owned()
+            "remove the remaining Isthmus lines with `kubectl -n kube-system edit configmap coredns`".to_owned()
         }
     };
     Hint::error(error.to_string(), hint)

@@ -12,10 +12,10 @@ use super::manifests::{MANAGED_BY, all_crds, lenient_crd};
 use super::object::Object;
 use crate::output::note;
 
-/// Objects that a warning names.
+/// Maximum number of objects listed in a warning.
 const NAMED: usize = 5;
 
-/// The names of those that the cluster lacks.
+/// The names of the CRDs that the cluster lacks.
 pub(crate) async fn absent(client: &Client) -> Result<Vec<String>> {
     let api: Api<CustomResourceDefinition> = Api::all(client.clone());
     let mut absent = Vec::new();
@@ -27,7 +27,8 @@ pub(crate) async fn absent(client: &Client) -> Result<Vec<String>> {
     Ok(absent)
 }
 
-/// Those that the cluster lacks, and those that `hubctl` installed. Those of others stay as they are: they may be newer.
+/// The CRDs that the cluster lacks or that `hubctl` installed. CRDs installed by others are left unchanged, because
+/// they may be newer.
 pub(crate) async fn own(client: &Client) -> Result<Vec<Object>> {
     let api: Api<CustomResourceDefinition> = Api::all(client.clone());
     let mut own = Vec::new();
@@ -63,8 +64,9 @@ async fn sparing_stored(client: &Client, strict: CustomResourceDefinition) -> Re
         return Ok(strict);
     }
     note(&format!(
-        "warning: the CRD {name} goes on storing unknown fields, because a strict schema would change stored objects:{named}\n  \
-         hint: mend or delete what `hubctl analyze --all-clusters` rejects, then run this command again"
+        "warning: the CRD {name} still stores unknown fields, because a strict schema would change stored \
+         objects:{named}\n  hint: fix or delete the objects that `hubctl analyze --all-clusters` rejects, then run \
+         this command again"
     ));
     Ok(lenient)
 }

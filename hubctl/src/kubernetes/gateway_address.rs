@@ -18,10 +18,10 @@ use crate::output::note;
 
 /// The gateways where the operator says: one address for each, or one for all, at which each has the next port.
 pub(crate) fn given(addresses: &[String], replicas: u16, service_type: ServiceType) -> Result<Vec<String>> {
-    let hint = "write --gateway-address HOST or HOST:PORT, once for each gateway; with node ports once is enough";
+    let hint = "pass --gateway-address HOST or HOST:PORT once per gateway; with node ports, once is enough";
     let wrong = |what: String| Hint::error(what, hint);
     let at = |text: &str, ordinal: u16, offset: u16| {
-        let (host, port) = split(text).ok_or_else(|| wrong(format!("{text:?} is no address")))?;
+        let (host, port) = split(text).ok_or_else(|| wrong(format!("invalid address {text:?}")))?;
         let port = port.map_or(Some(Gateways::outside_port(service_type, ordinal)), |port| port.checked_add(offset));
         let port = port.ok_or_else(|| wrong(format!("{text:?} leaves no room for {replicas} ports")))?;
         Ok(format!("{host}:{port}"))
@@ -33,7 +33,7 @@ pub(crate) fn given(addresses: &[String], replicas: u16, service_type: ServiceTy
         each if each.is_empty() || each.len() == usize::from(replicas) => {
             (0..).zip(each).map(|(ordinal, text)| at(text, ordinal, 0)).collect::<Result<_>>()?
         }
-        some => return Err(wrong(format!("{replicas} gateways need as many addresses, not {}", some.len()))),
+        some => return Err(wrong(format!("{replicas} gateways need one address each, but got {}", some.len()))),
     };
     match all.iter().collect::<BTreeSet<_>>().len() == all.len() {
         true => Ok(all),
@@ -75,8 +75,9 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
         }
         if Instant::now() >= deadline {
             let hint = format!(
-                "`kubectl -n {SYSTEM_NAMESPACE} describe service` says why. It must carry UDP and TCP at one port: choose \
-                 such a kind with --gateway-annotation, or use --gateway-service-type node-port"
+                "run `kubectl -n {SYSTEM_NAMESPACE} describe service` for details. The load balancer must support \
+                 UDP and TCP on the same port: select such a type with --gateway-annotation, or use \
+                 --gateway-service-type node-port"
             );
             return Err(Hint::error(missing, hint));
         }
@@ -117,10 +118,10 @@ mod tests {
             ("a:443", NodePort, Ok("a:443 a:444 a:445")),
             ("a b:1 fd00::1", NodePort, Ok("a:31443 b:1 [fd00::1]:31445")),
             ("a b c", LoadBalancer, Ok("a:15443 b:15443 c:15443")),
-            ("a", LoadBalancer, Err("3 gateways need as many addresses, not 1")),
+            ("a", LoadBalancer, Err("3 gateways need one address each, but got 1")),
             ("a a b", LoadBalancer, Err("the same address")),
             ("a:65534", NodePort, Err("no room")),
-            ("a:x", NodePort, Err("is no address")),
+            ("a:x", NodePort, Err("invalid address")),
         ] {
             let addresses: Vec<String> = words.split_whitespace().map(str::to_owned).collect();
             let found = given(&addresses, 3, service_type);

@@ -77,7 +77,7 @@ pub(crate) struct Trouble {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct LogOf {
     pub(crate) container: String,
-    /// Of the run before the present one, which ended.
+    /// Whether to read the log of the previous, terminated container.
     pub(crate) previous: bool,
 }
 
@@ -94,7 +94,7 @@ pub(crate) fn trouble(pod: &Pod, events: &[Event]) -> Option<Trouble> {
     let name = pod.metadata.name.clone().unwrap_or_default();
     let plain = |why: String| Some(Trouble { pod: name.clone(), why, log: None });
     if let Some(scheduled) = condition("PodScheduled").filter(|scheduled| scheduled.status == "False") {
-        return plain(format!("no node takes it: {}", scheduled.message.as_deref().unwrap_or("no reason given")));
+        return plain(format!("cannot be scheduled: {}", scheduled.message.as_deref().unwrap_or("no reason given")));
     }
     let containers = status.init_container_statuses.iter().flatten().chain(status.container_statuses.iter().flatten());
     for container in containers.filter(|container| !container.ready) {
@@ -118,7 +118,7 @@ fn container_trouble(container: &ContainerStatus) -> Option<(String, Option<LogO
         return Some((ended, log(false)));
     }
     if state.running.is_some() {
-        return Some(("runs and is not ready".to_owned(), log(false)));
+        return Some(("is running but not ready".to_owned(), log(false)));
     }
     let waiting = state.waiting?;
     let reason = waiting.reason.unwrap_or_default();
@@ -134,7 +134,7 @@ fn exit(state: Option<&ContainerState>) -> Option<String> {
     let ended = state?.terminated.as_ref()?;
     let reason = ended.reason.as_deref().filter(|reason| *reason != "Error");
     let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
-    Some(format!("ended with exit code {}{reason}", ended.exit_code))
+    Some(format!("terminated with exit code {}{reason}", ended.exit_code))
 }
 
 /// Why the controller of a component creates no pod: a quota, Pod Security, a webhook.
@@ -218,7 +218,7 @@ mod tests {
             {"type": "PodScheduled", "status": "False", "message": "0/1 nodes are available: 1 node(s) didn't have free ports"}
         ]});
         let cases = [
-            (unschedulable, "no node takes it: 0/1 nodes are available: 1 node(s) didn't have free ports", None),
+            (unschedulable, "cannot be scheduled: 0/1 nodes are available: 1 node(s) didn't have free ports", None),
             (
                 container(json!({"state": {"waiting": {"reason": "ImagePullBackOff", "message": "no such image"}}})),
                 "ImagePullBackOff: no such image",
@@ -229,15 +229,15 @@ mod tests {
                     "state": {"waiting": {"reason": "CrashLoopBackOff"}},
                     "lastState": {"terminated": {"exitCode": 1, "reason": "Error"}},
                 })),
-                "ended with exit code 1",
+                "terminated with exit code 1",
                 Some(true),
             ),
             (
                 container(json!({"state": {"terminated": {"exitCode": 137, "reason": "OOMKilled"}}})),
-                "ended with exit code 137 (OOMKilled)",
+                "terminated with exit code 137 (OOMKilled)",
                 Some(false),
             ),
-            (container(json!({"state": {"running": {}}})), "runs and is not ready", Some(false)),
+            (container(json!({"state": {"running": {}}})), "is running but not ready", Some(false)),
             (container(json!({"state": {"waiting": {"reason": "ContainerCreating"}}})), "no ConfigMap", None),
         ];
         let event = json!({

@@ -40,7 +40,7 @@ pub(crate) struct HubInstallation {
 }
 
 impl HubInstallation {
-    /// The node that the pod `hub-<pod>` is.
+    /// The ID of the hub node that runs in the pod `hub-<pod>`.
     pub(crate) fn node_id(&self, pod: u64) -> u64 {
         self.node_ids.get(&pod).copied().unwrap_or(pod)
     }
@@ -70,7 +70,7 @@ impl From<&Address> for Advertised {
 pub(crate) struct Home(PathBuf);
 
 impl Home {
-    /// That of the hub on the cluster of a context; it need not exist.
+    /// The directory for the hub on a context's cluster; it need not exist.
     pub(crate) fn of_context(context: &str) -> Result<Self> {
         Ok(Self(directory()?.join(file_name(context))))
     }
@@ -136,7 +136,10 @@ pub(crate) fn directory() -> Result<PathBuf> {
     let variable = |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
     let configuration = variable("XDG_CONFIG_HOME").or_else(|| Some(variable("HOME")?.join(".config")));
     let configuration = configuration.ok_or_else(|| {
-        Hint::error("there is no place for the operator's credential", "set HOME or XDG_CONFIG_HOME to a directory")
+        Hint::error(
+            "cannot determine where to store the operator's credential",
+            "set HOME or XDG_CONFIG_HOME to a directory",
+        )
     })?;
     Ok(configuration.join("isthmus"))
 }
@@ -164,8 +167,8 @@ fn only_operator(directory: &Path) -> Result<Option<PathBuf>> {
         [only] => Ok(Some(only.clone())),
         several => {
             let paths: Vec<_> = several.iter().map(|path| path.display().to_string()).collect();
-            let hint = format!("name one with --operator: {}", paths.join(", "));
-            Err(Hint::error("several hubs were installed from here", hint))
+            let hint = format!("select one with --operator: {}", paths.join(", "));
+            Err(Hint::error("several hubs were installed from this machine", hint))
         }
     }
 }

@@ -25,15 +25,15 @@ pub(crate) fn at_nodes(nodes: &[Node], voters: u64) -> Result<Vec<Address>> {
     let mut hosts: Vec<String> = nodes.iter().filter_map(internal_ip).collect();
     hosts.sort();
     if hosts.is_empty() {
-        return Err(Hint::error("no node has an InternalIP", "say with --address where the hub is reached"));
+        return Err(Hint::error("no node has an InternalIP", "pass the hub's address with --address"));
     }
     Ok((1..=voters).zip(hosts.iter().cycle()).map(|(voter, host)| at(host, node_port(voter))).collect())
 }
 
 /// The voters where the operator says: one address for each, or one for all, behind which each has its own ports.
 pub(crate) fn given(addresses: &[String], voters: u64) -> Result<Vec<Address>> {
-    let wrong = |what: String| Hint::error(what, "write --address HOST or HOST:PORT, once or once for each voter");
-    let parsed = addresses.iter().map(|text| split(text).ok_or_else(|| wrong(format!("{text:?} is no address"))));
+    let wrong = |what: String| Hint::error(what, "pass --address HOST or HOST:PORT, either once or once per voter");
+    let parsed = addresses.iter().map(|text| split(text).ok_or_else(|| wrong(format!("invalid address {text:?}"))));
     let parsed = parsed.collect::<Result<Vec<_>>>()?;
     match parsed.as_slice() {
         [(host, port)] => {
@@ -143,8 +143,8 @@ mod tests {
         }
         for (addresses, voters, expected) in [
             (&["a", "b"] as &[&str], 3, "there are 2 addresses for 3 voters"),
-            (&["a:0"], 1, "\"a:0\" is no address"),
-            (&["a b"], 1, "\"a b\" is no address"),
+            (&["a:0"], 1, "invalid address \"a:0\""),
+            (&["a b"], 1, "invalid address \"a b\""),
             (&["a:65534"], 3, "port 65534 leaves no room for 3 voters"),
         ] {
             let error = given(&words(addresses), voters).unwrap_err().to_string();

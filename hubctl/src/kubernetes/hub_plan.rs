@@ -48,7 +48,9 @@ pub(crate) async fn adopt_running(client: &Client, installation: &mut HubInstall
     }
     let config_map = hub_pods::api::<ConfigMap>(client).get_opt("hub").await.map_err(explain)?;
     match config_map.and_then(|config_map| config_map.data?.into_values().next()) {
-        Some(config) => adopt(&config, installation).context("the ConfigMap hub is not as hubctl wrote it"),
+        Some(config) => {
+            adopt(&config, installation).context("the ConfigMap hub does not have the format that hubctl writes")
+        }
         None => Ok(()),
     }
 }
@@ -76,7 +78,7 @@ pub(crate) async fn cluster_uid(client: &Client) -> Result<String> {
     namespaces.get("kube-system").await.map_err(explain)?.uid().context("the namespace kube-system has no UID")
 }
 
-/// The nodes of the cluster.
+/// The Kubernetes nodes of the cluster.
 pub(crate) async fn machines(client: &Client) -> Result<Vec<Node>> {
     Ok(Api::all(client.clone()).list(&ListParams::default()).await.map_err(explain)?.items)
 }
@@ -89,7 +91,7 @@ pub(crate) async fn load_balancers(client: &Client, voters: u64, deadline: Insta
         objects.push(Object::new(service)?);
     }
     apply::apply(client, &objects).await?;
-    note("waits for the addresses of the load balancers");
+    note("waiting for the addresses of the load balancers");
     let api: Api<Service> = Api::namespaced(client.clone(), HUB_NAMESPACE);
     let mut interval = tokio::time::interval(INTERVAL);
     loop {
@@ -103,7 +105,7 @@ pub(crate) async fn load_balancers(client: &Client, voters: u64, deadline: Insta
         }
         if Instant::now() >= deadline {
             let hint = "use --service-type node-port if the cluster has no load balancers";
-            return Err(Hint::error("the load balancers of the hub got no address", hint));
+            return Err(Hint::error("the hub's load balancers were not assigned an address", hint));
         }
     }
 }

@@ -77,8 +77,9 @@ where
     let Some((name, Some(uid))) = object.map(|object| (object.name_any(), object.uid())) else { return Ok(()) };
     while api.get_opt(&name).await.map_err(explain)?.and_then(|found| found.uid()).as_ref() == Some(&uid) {
         if Instant::now() >= deadline {
-            let hint = "if its machine is lost, delete that with `kubectl delete node`; then run the command again";
-            return Err(Hint::error(format!("{name} in {HUB_NAMESPACE} does not go away"), hint));
+            let hint = "if the pod's machine is lost, delete the node with `kubectl delete node`; then run the command \
+                 again";
+            return Err(Hint::error(format!("timed out waiting for {name} in {HUB_NAMESPACE} to be deleted"), hint));
         }
         tokio::time::sleep(INTERVAL).await;
     }

@@ -39,8 +39,9 @@ pub(crate) async fn fill_volumes(client: &Client, hub: &Hub, file: &[u8], deadli
         pods.create(&PostParams::default(), helper).await.map_err(explain)?;
     }
     for name in helpers.iter().map(Pod::name_any) {
-        let hint = format!("`kubectl -n {HUB_NAMESPACE} describe pod {name}` says why; then run the command again");
-        let late = |_| Hint::error(format!("the pod {name} has not taken the backup in time"), hint);
+        let hint =
+            format!("run `kubectl -n {HUB_NAMESPACE} describe pod {name}` for details; then run the command again");
+        let late = |_| Hint::error(format!("timed out copying the backup to the pod {name}"), hint);
         timeout_at(deadline, Box::pin(upload(&pods, &name, file))).await.map_err(late)??;
     }
     delete(&pods, &helpers, deadline).await
@@ -71,7 +72,7 @@ async fn upload(pods: &Api<Pod>, name: &str, file: &[u8]) -> Result<()> {
     if printed.contains(DONE) {
         return Ok(());
     }
-    let message = format!("the pod {name} has not taken the backup: {}", printed.trim());
+    let message = format!("cannot copy the backup to the pod {name}: {}", printed.trim());
     Err(Hint::error(
         message,
         "if its volume is full or broken, delete the pod and its claim; then run the command again",

@@ -22,9 +22,9 @@ pub(crate) use read::{Request, read};
 pub(crate) struct Profile {
     /// Istio's MeshConfig, for the ConfigMap `istio` of `istio-system`. If it is empty, that ConfigMap is not written.
     pub(crate) mesh_config: Map<String, Value>,
-    /// Of sidecars, in the place of the injector's defaults.
+    /// Sidecar resources, replacing the injector's defaults.
     pub(crate) sidecar_resources: Option<Quantities>,
-    /// The pods of the agent; two by default.
+    /// Settings for the agent's pods. The agent has two replicas by default.
     pub(crate) agent: PodOptions,
     /// Ingress and egress gateways.
     pub(crate) edge_gateways: Vec<EdgeGateway>,
@@ -36,15 +36,16 @@ pub(crate) struct Profile {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct Cni {
-    /// Whether it sets up the capture, so that pods need no privilege.
+    /// Whether the CNI plugin sets up traffic capture, so that pods need no privileges.
     pub(crate) enabled: bool,
-    /// The nodes' directory of CNI plugins.
+    /// Directory of CNI plugin binaries on the nodes.
     #[schemars(pattern(r"^/[\w./-]{1,64}$"))]
     pub(crate) bin_dir: String,
-    /// The nodes' directory of CNI configuration.
+    /// Directory of CNI configuration files on the nodes.
     #[schemars(pattern(r"^/[\w./-]{1,64}$"))]
     pub(crate) conf_dir: String,
-    /// The pods of the node agent, as `agent` but one on each node. They tolerate every taint by default.
+    /// Settings for the node agent's pods, with the same keys as `agent`. One pod runs on each node, and the pods
+    /// tolerate every taint by default.
     pub(crate) pods: PodOptions,
 }
 
@@ -57,16 +58,16 @@ impl Default for Cni {
 
 /// The schema of a type of Kubernetes, which the API server checks.
 type Unchecked = Map<String, Value>;
-/// What names of objects may be.
+/// The pattern of valid object names.
 pub(crate) const DNS_LABEL: &str = "^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$";
 
-/// A container's resources as texts.
+/// A container's resource requests and limits.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub(crate) struct Quantities {
-    /// Quantities as texts, such as `{cpu: 100m}`.
+    /// Resource requests as strings, such as `{cpu: 100m}`.
     pub(crate) requests: BTreeMap<String, String>,
-    /// Quantities as texts, such as `{memory: 1Gi}`.
+    /// Resource limits as strings, such as `{memory: 1Gi}`.
     pub(crate) limits: BTreeMap<String, String>,
 }
 
@@ -74,23 +75,23 @@ pub(crate) struct Quantities {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct PodOptions {
-    /// How many.
+    /// Number of pods.
     #[schemars(range(min = 1))]
     pub(crate) replicas: Option<u16>,
-    /// `requests` over the component's own, and `limits`.
+    /// Resource `requests`, which override the component's defaults, and `limits`.
     #[schemars(with = "Option<Unchecked>")]
     pub(crate) resources: Option<ResourceRequirements>,
-    /// As in a pod.
+    /// The pods' `nodeSelector`.
     pub(crate) node_selector: Option<BTreeMap<String, String>>,
-    /// As in a pod.
+    /// The pods' `tolerations`.
     #[schemars(with = "Option<Vec<Unchecked>>")]
     pub(crate) tolerations: Option<Vec<Toleration>>,
-    /// As in a pod.
+    /// The pods' `affinity`.
     #[schemars(with = "Option<Unchecked>")]
     pub(crate) affinity: Option<Affinity>,
-    /// As in a pod.
+    /// The pods' `priorityClassName`.
     pub(crate) priority_class_name: Option<String>,
-    /// Of the pods.
+    /// Pod annotations.
     pub(crate) annotations: BTreeMap<String, String>,
 }
 
@@ -98,42 +99,42 @@ pub(crate) struct PodOptions {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct EdgeGateway {
-    /// Of its Deployment and Service.
+    /// Name of the gateway's Deployment and Service.
     #[schemars(pattern(DNS_LABEL))]
     pub(crate) name: String,
-    /// Where it runs; it must exist. The agent may read all Secrets there.
+    /// Namespace of the gateway, which must exist. The agent may read all Secrets in this namespace.
     #[schemars(with = "String", pattern(DNS_LABEL))]
     pub(crate) namespace: Namespace,
     /// `ingress` or `egress`.
     #[schemars(with = "String", pattern("^(ingress|egress)$"))]
     pub(crate) role: fleet::file::EdgeRole,
-    /// Those by which Gateways select its pods, such as `{istio: ingressgateway}`.
+    /// Pod labels that Gateways select, such as `{istio: ingressgateway}`.
     pub(crate) labels: BTreeMap<String, String>,
-    /// Its pods, as `agent`.
+    /// Settings for the gateway's pods, with the same keys as `agent`.
     #[serde(default)]
     pub(crate) pods: PodOptions,
-    /// A HorizontalPodAutoscaler, in the place of `pods.replicas`.
+    /// HorizontalPodAutoscaler settings, used instead of `pods.replicas`.
     pub(crate) autoscaling: Option<Autoscaling>,
-    /// The spec of its Service, without a selector. Every port has a name and a number as `targetPort`.
+    /// Spec of the gateway's Service, without a selector. Every port needs a name and a numeric `targetPort`.
     #[schemars(with = "Unchecked")]
     pub(crate) service: ServiceSpec,
-    /// Of its Service.
+    /// Annotations for the gateway's Service.
     #[serde(default)]
     pub(crate) service_annotations: BTreeMap<String, String>,
-    /// Ports of the node, by the port of the pod that they lead to.
+    /// Host ports, keyed by the pod port that they forward to.
     #[serde(default)]
     pub(crate) host_ports: BTreeMap<u16, u16>,
 }
 
-/// Of a HorizontalPodAutoscaler.
+/// Settings of a HorizontalPodAutoscaler.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct Autoscaling {
-    /// The fewest pods.
+    /// Minimum number of pods.
     pub(crate) min_replicas: u16,
-    /// The most pods.
+    /// Maximum number of pods.
     pub(crate) max_replicas: u16,
-    /// Without them Kubernetes aims at 80 % of the requested CPU.
+    /// Autoscaling metrics. If omitted, Kubernetes targets 80 % of the requested CPU.
     #[schemars(with = "Option<Vec<Unchecked>>")]
     pub(crate) metrics: Option<Vec<MetricSpec>>,
 }

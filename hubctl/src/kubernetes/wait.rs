@@ -18,7 +18,7 @@ use super::health::{self, Trouble, Workload};
 use super::manifests::{NAME_LABEL, namespace_of};
 use crate::output::note;
 
-/// Between two looks at the cluster.
+/// Interval between polls of the cluster.
 const INTERVAL: Duration = Duration::from_secs(1);
 /// A component that is not ready after this time gets its reasons said.
 const SLOW: Duration = Duration::from_secs(10);
@@ -53,8 +53,13 @@ pub(crate) async fn until_ready(client: &Client, components: &[&str], deadline: 
         }
         if is_late {
             let (namespace, _) = locate(components.first().copied().unwrap_or_default());
-            let hint = format!("the same command again goes on waiting; `kubectl -n {namespace} get pods` shows more");
-            return Err(Hint::error(format!("this is not ready in time:\n  {}", missing.join("\n  ")), hint));
+            let hint = format!(
+                "run the same command again to keep waiting; see `kubectl -n {namespace} get pods` for details"
+            );
+            return Err(Hint::error(
+                format!("timed out waiting for these components:\n  {}", missing.join("\n  ")),
+                hint,
+            ));
         }
     }
 }
@@ -64,11 +69,13 @@ pub(crate) async fn until_pod_is_gone(client: &Client, name: &str) -> Result<()>
     let pods: Api<Pod> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     let Some(uid) = pods.get_opt(name).await.map_err(explain)?.and_then(|pod| pod.uid()) else { return Ok(()) };
     let gone = Box::pin(await_condition(pods, name, conditions::is_deleted(&uid)));
-    tokio::time::timeout(POD_END, gone).await.with_context(|| format!("the pod {name} does not end"))??;
+    tokio::time::timeout(POD_END, gone)
+        .await
+        .with_context(|| format!("timed out waiting for the pod {name} to terminate"))??;
     Ok(())
 }
 
-/// What was said about a component.
+/// The progress already reported for a component.
 #[derive(Debug, Default)]
 struct Progress {
     state: String,
@@ -77,7 +84,7 @@ struct Progress {
 }
 
 impl Progress {
-    /// Says a state once.
+    /// Reports a state unless it was already reported.
     fn report(&mut self, state: &ComponentState, now: Instant) {
         let text = state.to_string();
         if self.state != text {

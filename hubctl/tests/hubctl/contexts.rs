@@ -161,7 +161,7 @@ async fn a_check_says_why_a_pod_does_not_answer() {
     assert_eq!(detail("east: facts of other clusters"), Some("its root was not accepted"));
     assert_eq!(detail("east: sidecar of web-6b7f-x2x"), Some("ready"));
     assert_eq!(detail("east: gateway-1"), Some("port 15020 of isthmus-system/gateway-1: connection refused"));
-    let waits = "pod isthmus-system/dns-1 does not run: container dns waits: ImagePullBackOff no such image";
+    let waits = "pod isthmus-system/dns-1 is not running: container dns is waiting: ImagePullBackOff no such image";
     assert_eq!(detail("east: dns-1"), Some(waits));
 }
 
@@ -171,12 +171,15 @@ async fn what_is_not_there_is_named_with_a_hint() {
     let home = home.path();
     let (code, _, stderr) = hubctl(home, &["proxy-status"]).await;
     assert_eq!(code, Some(1));
-    assert!(stderr.starts_with("error: no fleet runs, and no cluster was joined from here\nhint: "), "{stderr}");
+    assert!(
+        stderr.starts_with("error: no fleet is running, and no cluster was joined from this machine\nhint: "),
+        "{stderr}"
+    );
     write_kubeconfig(home, &ApiServer::default().start().await);
     let (code, _, stderr) = hubctl(home, &["--context", "kind-eats", "proxy-status"]).await;
     assert_eq!(code, Some(1));
     assert!(stderr.ends_with("the kubeconfig has no context \"kind-eats\"\nhint: it has kind-east\n"), "{stderr}");
     let (code, _, stderr) = hubctl(home, &["--context", "kind-east", "--fleet", "/x", "proxy-status"]).await;
     assert_eq!(code, Some(1));
-    assert!(stderr.starts_with("error: --context and --fleet name two installations\nhint: "), "{stderr}");
+    assert!(stderr.starts_with("error: --context and --fleet select different installations\nhint: "), "{stderr}");
 }

@@ -223,7 +223,7 @@ async fn a_lost_cluster_joins_again_with_its_ca_and_with_a_new_one_that_is_accep
 
     rebuild_west(&scenario, &["state"]).await;
     wait_for_status(&scenario, &url, 200).await;
-    assert_eq!(check().await.matches("none is refused").count(), 4, "imports and exports of both clusters");
+    assert_eq!(check().await.matches("none rejected").count(), 4, "imports and exports of both clusters");
 
     scenario.ok(&["cluster", "leave", "west", "--force"]).await;
     rebuild_west(&scenario, &["state", "ca"]).await;

@@ -36,10 +36,10 @@ fn a_fleet_that_is_in_the_way_is_named_and_one_that_crashed_is_cleared() {
     let user = User(tempfile::tempdir().expect("a directory"));
     std::fs::write(user.0.path().join("f.yaml"), "{name: f, hub: {nodes: 1}, clusters: [{name: a}]}").expect("a file");
     user.check("fleet up -f f.yaml --dir one", true, "ready");
-    user.check("fleet up -f f.yaml --dir one", false, "the fleet f is up already");
+    user.check("fleet up -f f.yaml --dir one", false, "the fleet f is already running");
     // As a start leaves it that was killed.
     std::fs::write(user.0.path().join("one/starting"), "").expect("a file");
-    user.check("fleet up -f f.yaml --dir one", true, "taking down what an earlier start left");
+    user.check("fleet up -f f.yaml --dir one", true, "cleaning up after a previous start");
     user.check("fleet up -f f.yaml --dir two", true, "ready");
     for command in ["clusters", "check", "token list", "fleet status"] {
         user.check(command, false, "hint: choose one with --fleet");

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand, ValueEnum};
 use wan::{Rebind, Request, SETTINGS, Status, parse_change, send_request};
 
-/// A wide area network between two network namespaces: delay, loss, rate, MTU, NAT and outages, changed while it runs.
+/// Emulate a WAN between two network namespaces: delay, loss, rate, MTU, NAT and outages, adjustable at run time.
 #[derive(Debug, Parser)]
 #[command(name = "isthmus-wan", version)]
 struct Cli {
@@ -19,32 +19,32 @@ struct Cli {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Makes a TUN device in each namespace and moves packets between them, until SIGTERM or SIGINT.
+    /// Create a TUN device in each namespace and forward packets between them until SIGTERM or SIGINT.
     Run(Box<run::Run>),
-    /// Changes what holds on a running link; all of it, or nothing if one value is wrong.
+    /// Change the conditions of a running link. Nothing changes if any value is invalid.
     #[command(after_help = knobs())]
     Set {
-        /// Its control socket.
+        /// Control socket of the link.
         #[arg(long)]
         control: PathBuf,
         /// `left-to-right`, `right-to-left` or `both` (the default), each followed by conditions such as `delay=40ms`; `nat=left:ADDRESS,…`.
         #[arg(required = true)]
         words: Vec<String>,
     },
-    /// Makes translated flows leave with another port or address.
+    /// Simulate NAT rebinding: give translated flows a new source port or address.
     Rebind {
-        /// Its control socket.
+        /// Control socket of the link.
         #[arg(long)]
         control: PathBuf,
-        /// What changes.
+        /// What to change.
         what: RebindTarget,
     },
-    /// Shows what is set, and the counters.
+    /// Show the settings and counters of a link.
     Show {
-        /// Its control socket.
+        /// Control socket of the link.
         #[arg(long)]
         control: PathBuf,
-        /// How.
+        /// Output format.
         #[arg(short, long, default_value = "text")]
         output: Output,
     },
@@ -52,24 +52,24 @@ enum Command {
 
 #[derive(Debug, Clone, Copy, ValueEnum)]
 enum RebindTarget {
-    /// Another port of the same address.
+    /// A new port on the same address.
     Port,
-    /// The next address of the translation, and another port.
+    /// The next NAT address, and a new port.
     Address,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, ValueEnum)]
 enum Output {
-    /// For people.
+    /// Human-readable text.
     Text,
-    /// For programs: the status of the control protocol.
+    /// The status message of the control protocol, as JSON.
     Json,
 }
 
 fn knobs() -> String {
     let lines: Vec<_> = SETTINGS.iter().map(|knob| format!("  {}={}", knob.name, knob.form)).collect();
     format!(
-        "Conditions (`off` puts one back to its default):\n{}\nOf the link:\n  nat=left|right:ADDRESS[,ADDRESS…]|off",
+        "Conditions (`off` restores the default):\n{}\nFor the whole link:\n  nat=left|right:ADDRESS[,ADDRESS…]|off",
         lines.join("\n")
     )
 }

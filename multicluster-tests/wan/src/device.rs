@@ -31,7 +31,7 @@ pub enum DeviceError {
     #[error(transparent)]
     Namespace(#[from] NamespaceError),
     /// The kernel refuses it.
-    #[error("cannot make the TUN device {name} in {namespace}\n    hint: {}", open_hint(source))]
+    #[error("cannot create the TUN device {name} in {namespace}\n    hint: {}", open_hint(source))]
     Open {
         /// Its name.
         name: String,
@@ -74,13 +74,14 @@ fn open_hint(error: &io::Error) -> &'static str {
             "/dev/net/tun must be readable and writable for this user: root may chmod 0666 /dev/net/tun"
         }
         Some(rustix::io::Errno::PERM) => {
-            "making a device needs CAP_NET_ADMIN in the namespace: run as root, or inside the user namespace that owns it"
+            "creating a device needs CAP_NET_ADMIN in the namespace: run as root, or inside the user namespace that \
+             owns it"
         }
         Some(rustix::io::Errno::BUSY) => {
             "a device of this name exists and is in use: choose another with --left-device, --right-device"
         }
         Some(rustix::io::Errno::INVAL) => "a name has 1 to 15 characters, without `/` or spaces",
-        _ => "is /dev/net/tun there, and does this process have CAP_NET_ADMIN in the namespace?",
+        _ => "check that /dev/net/tun exists and that this process has CAP_NET_ADMIN in the namespace",
     }
 }
 

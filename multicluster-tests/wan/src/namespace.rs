@@ -23,7 +23,8 @@ pub enum Namespace {
 pub enum NamespaceError {
     /// There is no such file, or it may not be read.
     #[error(
-        "cannot open the network namespace {namespace}\n    hint: name one of `ip netns list`, a path like /proc/<pid>/ns/net, or `current`"
+        "cannot open the network namespace {namespace}\n    hint: use a name from `ip netns list`, a path like \
+         /proc/<pid>/ns/net, or `current`"
     )]
     Open {
         /// Which one.
@@ -32,7 +33,7 @@ pub enum NamespaceError {
         source: std::io::Error,
     },
     /// The kernel does not let this process in.
-    #[error("may not enter the network namespace {namespace}\n    hint: {}", enter_hint(*source))]
+    #[error("not allowed to enter the network namespace {namespace}\n    hint: {}", enter_hint(*source))]
     Enter {
         /// Which one.
         namespace: Namespace,

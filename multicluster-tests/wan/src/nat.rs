@@ -37,10 +37,10 @@ pub enum Rebind {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
 pub enum RebindError {
     /// There is no NAT.
-    #[error("the link translates nothing\n    hint: set nat=left:198.51.100.1,198.51.100.2 first")]
+    #[error("the link has no NAT configured\n    hint: set nat=left:198.51.100.1,198.51.100.2 first")]
     NoNat,
     /// It has one address only.
-    #[error("the translation has only one address\n    hint: give it more: nat=left:198.51.100.1,198.51.100.2")]
+    #[error("the NAT has only one address\n    hint: configure several: nat=left:198.51.100.1,198.51.100.2")]
     OneAddress,
 }
 

@@ -17,7 +17,7 @@ const NICE: i32 = -20;
 pub(crate) fn raise() -> &'static str {
     // Timers of ordinary threads may be 50 µs late by default; those of real-time threads never are.
     if let Err(error) = set_current_timer_slack(NonZeroU64::new(1)) {
-        tracing::debug!(%error, "timers keep their slack");
+        tracing::debug!(%error, "cannot reduce the timer slack");
     }
     let fifo = ThreadSchedulePolicy::Realtime(RealtimeThreadSchedulePolicy::Fifo);
     let value = ThreadPriorityValue::try_from(FIFO_PRIORITY).map(ThreadPriority::Crossplatform);

@@ -74,7 +74,8 @@ fn reply(answer: Messages) -> Reply {
 /// A gRPC channel to `call.url` over one connection to the sidecar.
 async fn channel(call: &Call, stream: impl Stream) -> Result<Channel> {
     let (host, port) = call.authority()?;
-    let endpoint = Endpoint::from_shared(format!("http://{host}:{port}")).context("the URL is no gRPC target")?;
+    let endpoint =
+        Endpoint::from_shared(format!("http://{host}:{port}")).context("the URL is not a valid gRPC target")?;
     let tunnel = connect_over(stream, call.proxy, &host, port).await?;
     let connector = Connector { tunnel: Some(tunnel), proxy: call.proxy };
     endpoint.connect_with_connector(connector).await.with_context(|| format!("{} does not support gRPC", call.url))

@@ -32,7 +32,7 @@ pub enum ConnectError {
         source: std::io::Error,
     },
     /// The sidecar refused.
-    #[error("the sidecar refused CONNECT {authority}: {answer}")]
+    #[error("the sidecar rejected CONNECT {authority}: {answer}")]
     Refused {
         /// The requested destination.
         authority: String,

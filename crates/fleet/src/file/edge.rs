@@ -68,7 +68,8 @@ pub(super) fn edges(cluster: &Reader<'_>, problems: &mut Vec<Problem>) -> Vec<Ed
     }
     if edges.len() > EDGES_MAX {
         let hint = "spread them over more clusters".to_owned();
-        let message = format!("{} ingress and egress gateways do not fit, {EDGES_MAX} do", edges.len());
+        let message =
+            format!("too many ingress and egress gateways: found {}, the maximum is {EDGES_MAX}", edges.len());
         report(problems, &cluster.at("ingress"), message, hint);
     }
     let mut names = BTreeSet::new();
@@ -108,12 +109,13 @@ fn ports(reader: &Reader<'_>, problems: &mut Vec<Problem>) -> Vec<EdgePort> {
         let path = reader.at("ports");
         if !numbers.insert(port.port) || !targets.insert(port.target) || !names.insert(&port.name) {
             let message = format!("port {} ({} to {}) is listed twice", port.name, port.port, port.target);
-            let hint = "give every port its own name, `port` and `targetPort`; 80 to 8080 and 443 to 8443 are there";
+            let hint =
+                "give every port a unique name, `port` and `targetPort`; 80 to 8080 and 443 to 8443 are predefined";
             report(problems, &path, message, hint.to_owned());
         }
         if RESERVED.contains(&port.target) {
-            let hint = "15008 and 15020 belong to the gateway itself: choose another `targetPort`".to_owned();
-            report(problems, &path, format!("port {} is taken", port.target), hint);
+            let hint = "15008 and 15020 are reserved for the gateway: choose another `targetPort`".to_owned();
+            report(problems, &path, format!("port {} is reserved", port.target), hint);
         }
     }
     ports

@@ -40,7 +40,7 @@ impl<'a> Reader<'a> {
     ) -> Option<Reader<'a>> {
         let Some(map) = value.as_object() else {
             let location = if path.is_empty() { "(the file)" } else { path };
-            let hint = format!("write the fields {}", allowed.join(", "));
+            let hint = format!("use the fields {}", allowed.join(", "));
             report(problems, location, format!("expected fields, found {}", kind(value)), hint);
             return None;
         };
@@ -83,7 +83,7 @@ impl<'a> Reader<'a> {
             Some(number) if (low..=high).contains(&number) => Some(number),
             _ => {
                 let found = if value.is_number() { value.to_string() } else { kind(value).to_owned() };
-                let hint = format!("write a whole number from {low} to {high}");
+                let hint = format!("use a whole number from {low} to {high}");
                 report(
                     problems,
                     &self.at(field),
@@ -100,7 +100,7 @@ impl<'a> Reader<'a> {
         let value = self.get(field)?;
         if value.as_bool().is_none() {
             let message = format!("expected true or false, found {}", kind(value));
-            report(problems, &self.at(field), message, "write true or false without quotes".to_owned());
+            report(problems, &self.at(field), message, "use true or false without quotes".to_owned());
         }
         value.as_bool()
     }

@@ -44,7 +44,7 @@ fn ground(reader: &Reader<'_>, problems: &mut Problems) -> NetworkMode {
     let Some(named) = reader.text("ground", problems) else { return NetworkMode::default() };
     NetworkMode::parse(&named).unwrap_or_else(|| {
         let hint = format!("use one of {}", NetworkMode::ALL.map(NetworkMode::as_str).join(", "));
-        report(problems, &reader.at("ground"), format!("unknown ground {named:?}"), hint);
+        report(problems, &reader.at("ground"), format!("unknown network mode {named:?}"), hint);
         NetworkMode::default()
     })
 }
@@ -54,7 +54,8 @@ fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
     let Some(hub) = Reader::open(&reader.at("hub"), value, &["nodes"], problems) else { return 3 };
     let nodes = hub.number("nodes", (1, 5), problems).unwrap_or(3);
     if nodes % 2 == 0 {
-        let hint = "use 1, 3 or 5: an even number of voters survives no more failures than one less".to_owned();
+        let hint = "use 1, 3 or 5: an even number of voters tolerates no more failures than the next lower odd number"
+            .to_owned();
         report(problems, &hub.at("nodes"), format!("{nodes} is not an odd number of voters"), hint);
     }
     nodes
@@ -111,11 +112,11 @@ fn workload(path: &str, value: &Value, problems: &mut Problems) -> Option<Worklo
     let locality = locality(&reader, problems);
     let mesh = reader.flag("mesh", problems).unwrap_or(true);
     if !mesh && !annotations.is_empty() {
-        let hint = "remove them: they say what a sidecar captures".to_owned();
+        let hint = "remove the annotations: they configure sidecar traffic capture".to_owned();
         report(
             problems,
             &reader.at("annotations"),
-            "a workload without a sidecar has no use for them".to_owned(),
+            "annotations have no effect on a workload without a sidecar".to_owned(),
             hint,
         );
     }
@@ -148,8 +149,8 @@ fn locality(reader: &Reader<'_>, problems: &mut Problems) -> String {
         !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(&byte))
     };
     if !locality.is_empty() && (parts.len() > 3 || !parts.iter().all(plain)) {
-        let hint = "write region/zone/subzone, for example eu-west/eu-west-1a; zone and subzone may be left out";
-        report(problems, &reader.at("locality"), format!("{locality:?} is no locality"), hint.to_owned());
+        let hint = "use region/zone/subzone, for example eu-west/eu-west-1a; zone and subzone are optional";
+        report(problems, &reader.at("locality"), format!("invalid locality {locality:?}"), hint.to_owned());
     }
     locality
 }
@@ -188,8 +189,9 @@ fn ports(reader: &Reader<'_>, mesh: bool, problems: &mut Problems) -> Vec<PortSp
             report(problems, &reader.at("ports"), message, "give every port its own name and number".to_owned());
         }
         if mesh && (RESERVED.contains(&port.port) || APP_PORTS.contains(&port.port)) {
-            let hint = "15001, 15002, 15006, 15008, 15020 and 15021 belong to the sidecar, 30000 to 30999 to the application behind it";
-            report(problems, &reader.at("ports"), format!("port {} is taken", port.port), hint.to_owned());
+            let hint = "15001, 15002, 15006, 15008, 15020 and 15021 are reserved for the sidecar, and 30000 to \
+                        30999 for the application behind it";
+            report(problems, &reader.at("ports"), format!("port {} is reserved", port.port), hint.to_owned());
         }
     }
     ports
@@ -240,7 +242,7 @@ fn export(reader: &Reader<'_>, problems: &mut Problems) -> Export {
             if names.is_empty() { Export::No } else { Export::To(names) }
         }
         Some(_) => {
-            let hint = "write true (every member), false, or a list of clusters such as [west]".to_owned();
+            let hint = "use true (every member), false, or a list of clusters such as [west]".to_owned();
             report(problems, &reader.at("export"), "expected true, false or a list of clusters".to_owned(), hint);
             Export::No
         }
@@ -253,11 +255,12 @@ fn in_cluster(reader: &Reader<'_>, workloads: &[WorkloadSpec], problems: &mut Pr
     let pods: usize = workloads.iter().map(|workload| usize::try_from(workload.replicas).unwrap_or(usize::MAX)).sum();
     if pods > PODS_MAX {
         let hint = "spread them over more clusters".to_owned();
-        report(problems, &path, format!("{pods} pods do not fit, {PODS_MAX} do"), hint);
+        report(problems, &path, format!("too many pods: found {pods}, the maximum is {PODS_MAX}"), hint);
     }
     let mut names = BTreeSet::new();
     for workload in workloads.iter().filter(|workload| !names.insert(workload.name.as_str())) {
-        let hint = "use other names; workloads that serve together share `service: <name>`".to_owned();
+        let hint =
+            "use unique names; to put workloads behind one Service, give them the same `service: <name>`".to_owned();
         report(problems, &path, format!("workload {:?} is listed twice", workload.name), hint);
     }
     let mut services: BTreeMap<(&Namespace, &str), &WorkloadSpec> = BTreeMap::new();
@@ -282,7 +285,7 @@ fn across_clusters(clusters: &[ClusterSpec], problems: &mut Problems) {
             let Export::To(targets) = &workload.export else { continue };
             for target in targets.iter().filter(|target| !names.contains(target)) {
                 let field = format!("clusters[{index}].workloads[{at}].export");
-                let hint = "name clusters of this file, or write true for every member".to_owned();
+                let hint = "list clusters defined in this file, or use true for every member".to_owned();
                 report(problems, &field, format!("there is no cluster {:?}", target.as_str()), hint);
             }
         }

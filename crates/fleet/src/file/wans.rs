@@ -20,7 +20,7 @@ pub(super) fn read(reader: &Reader<'_>, clusters: &[ClusterSpec], problems: &mut
                 problems,
                 &path,
                 "expected fields".to_owned(),
-                "write for example {between: [east, west], delay: 40ms}".to_owned(),
+                "for example {between: [east, west], delay: 40ms}".to_owned(),
             );
             continue;
         };
@@ -51,20 +51,20 @@ fn check(
     let field = format!("{path}.between");
     for name in &link.between {
         if name != HUB && clusters.iter().all(|cluster| cluster.name.as_str() != name) {
-            let hint = "name clusters of this file, or hub".to_owned();
+            let hint = "use clusters defined in this file, or hub".to_owned();
             report(problems, &field, format!("there is no cluster {name:?}"), hint);
         }
     }
     let mut pair = link.between.clone();
     pair.sort();
     if !pairs.insert(pair) {
-        let hint = "one entry has the conditions of both directions".to_owned();
+        let hint = "put the conditions for both directions in one entry".to_owned();
         report(problems, &field, "the link is listed twice".to_owned(), hint);
     }
     if link.side(HUB).is_some()
         && link.link.nat.as_ref().is_some_and(|nat| nat.side == link.side(HUB).unwrap_or(Side::Left))
     {
-        let hint = "let it hide the cluster: agents dial the hub".to_owned();
-        report(problems, &format!("{path}.nat"), "the hub cannot be hidden".to_owned(), hint);
+        let hint = "put the cluster behind NAT instead: agents connect to the hub".to_owned();
+        report(problems, &format!("{path}.nat"), "the hub cannot be behind NAT".to_owned(), hint);
     }
 }

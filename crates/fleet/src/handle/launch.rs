@@ -32,7 +32,7 @@ pub fn find_binaries() -> Result<PathBuf> {
             return Ok(directory);
         }
         let message = format!("{ENV_BIN_DIR}: {} has no {}", directory.display(), missing.join(", "));
-        return Err(Hint::error(message, "name the directory where the executables are, or unset it"));
+        return Err(Hint::error(message, "set it to the directory that contains the executables, or unset it"));
     }
     let own = beside_executable()?;
     let path = std::env::var_os("PATH").unwrap_or_default();

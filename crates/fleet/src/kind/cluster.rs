@@ -57,7 +57,7 @@ impl KindCluster {
         let output = std::process::Command::new("docker").args(["inspect", "--format", format, &self.node()]).output();
         let text = String::from_utf8(output.context("cannot run docker")?.stdout)?;
         let parsed = text.trim().split_once(' ').and_then(|(ip, pid)| Some((ip.parse().ok()?, pid.parse().ok()?)));
-        parsed.with_context(|| format!("the node {} does not run", self.node()))
+        parsed.with_context(|| format!("the node {} is not running", self.node()))
     }
 
     /// Writes the journal and the logs of all containers into a directory of its own below `directory`.
@@ -75,7 +75,7 @@ impl KindCluster {
         run(&mut self.kind(&["delete", "cluster"]), "").await.map(drop)
     }
 
-    /// Makes the cluster anew, and loads the image.
+    /// Recreates the cluster and loads the image.
     pub(super) async fn create(&self, node_image: Option<&str>, networking: Value) -> Result<()> {
         self.delete().await?;
         let config = json!({

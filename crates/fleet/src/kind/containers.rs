@@ -39,7 +39,7 @@ pub(super) async fn find(fleet: &Fleet, process: &ProcessPlan) -> Result<(KindCl
     let cluster = KindCluster::of(fleet, cluster_of(fleet, process));
     let found = select(process, &pods(&cluster).await?);
     if found.is_empty() {
-        let hint = format!("`kubectl --context {} get events -A` says why", cluster.context);
+        let hint = format!("run `kubectl --context {} get events -A` for details", cluster.context);
         return Err(Hint::error(format!("{} has no pod", process.name), hint));
     }
     Ok((cluster, found))
@@ -67,7 +67,7 @@ pub async fn signal(fleet: &Fleet, process: &ProcessPlan, signal: Signal) -> Res
     let pids = running_pids(&cluster, &containers).await?;
     if pids.is_empty() {
         let hint = format!("`hubctl fleet start {}` waits until the kubelet has started it", process.name);
-        return Err(Hint::error(format!("{} does not run", process.name), hint));
+        return Err(Hint::error(format!("{} is not running", process.name), hint));
     }
     cluster.on_node(&format!("kill -{} {}", signal.as_raw(), pids.join(" "))).await.map(drop)
 }
@@ -81,12 +81,12 @@ pub async fn until_ready(fleet: &Fleet, process: &ProcessPlan, within: Duration)
         let lacks = match row(process, &containers).lacks {
             // The kubelet reports the end of a container a moment later.
             None if running_pids(&cluster, &containers).await?.len() == containers.len() => return Ok(()),
-            None => "it has ended".to_owned(),
+            None => "it has exited".to_owned(),
             Some(lacks) => lacks,
         };
         if Instant::now() >= deadline {
             let hint = format!("see `hubctl fleet logs {}`", process.name);
-            return Err(Hint::error(format!("{} is not ready in time: {lacks}", process.name), hint));
+            return Err(Hint::error(format!("timed out waiting for {} to become ready: {lacks}", process.name), hint));
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }

@@ -32,7 +32,7 @@ pub(crate) async fn up(fleet: &Fleet, options: &KindOptions, progress: &(dyn Fn(
     write_atomic(&fleet.layout.kubeconfig(), kubeconfig.to_string().as_bytes())?;
     progress(&format!("building the image {IMAGE}"));
     build_image(fleet, options).await?;
-    progress("making the Kubernetes clusters");
+    progress("creating the Kubernetes clusters");
     all(clusters.iter().map(|cluster| create_cluster(fleet, cluster, options))).await?;
     network::isolate(fleet).await?;
     for link in fleet.plan().processes().iter().filter(|process| process.kind == ProcessKind::Wan) {

@@ -12,7 +12,7 @@ use crate::handle::Fleet;
 
 /// The node ports of the hub's voters, as `hubctl install hub` chooses them.
 const HUB_PORTS: &str = "30443-30448";
-/// Those of the gateways, as `hubctl join-cluster` chooses them.
+/// The gateways' node ports, as `hubctl join-cluster` assigns them.
 const GATEWAY_PORTS: &str = "31443-31449";
 
 /// Lets the other clusters reach nothing of a node but its gateways and the hub. To be repeated when a node was replaced.

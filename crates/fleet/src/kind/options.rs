@@ -58,19 +58,23 @@ impl IpFamily {
 pub(crate) fn check_file(file: &FleetFile) -> Result<()> {
     let refuse = |what: &str, hint: &str| Err(Hint::error(format!("{what} with `ground: kind`"), hint));
     if file.hub_nodes > 3 {
-        return refuse("hub.nodes: at most 3 voters are installed", "write 1 or 3");
+        return refuse("hub.nodes: at most 3 voters are supported", "use 1 or 3");
     }
     if file.wan.iter().any(|link| link.side(HUB).is_some()) {
-        return refuse("wan: the hub has no network of its own", "it runs on the first cluster: name that one");
+        return refuse(
+            "wan: the hub has no dedicated network",
+            "the hub runs on the first cluster: use that cluster's name",
+        );
     }
     for (index, cluster) in file.clusters.iter().enumerate() {
         if !cluster.edges.is_empty() {
-            let what = format!("clusters[{index}]: there are no ingress and egress gateways");
+            let what = format!("clusters[{index}]: ingress and egress gateways are not supported");
             return refuse(&what, "remove them, and add them with `hubctl install` when the fleet is up");
         }
         if file.name.len() + cluster.name.as_str().len() > NAMES_LENGTH_MAX {
-            let hint = format!("the names of fleet and cluster have {NAMES_LENGTH_MAX} characters together at most");
-            return refuse(&format!("clusters[{index}].name: it is too long"), &hint);
+            let hint =
+                format!("the fleet name and cluster name together may have at most {NAMES_LENGTH_MAX} characters");
+            return refuse(&format!("clusters[{index}].name: the name is too long"), &hint);
         }
     }
     Ok(())

@@ -21,7 +21,7 @@ pub struct ExplicitProxy {
 }
 
 impl ExplicitProxy {
-    /// That of `<cluster>/<workload>` or `<cluster>/<pod>`, on any ground.
+    /// The explicit proxy of `<cluster>/<workload>` or `<cluster>/<pod>`, in any network mode.
     pub async fn of(fleet: &Fleet, workload: &str) -> Result<Self> {
         let (_, pod) = fleet.meshed_pod(workload)?;
         if fleet.plan().ground != NetworkMode::Kind {
@@ -34,7 +34,8 @@ impl ExplicitProxy {
         let mut child = command.kill_on_drop(true).spawn().context("cannot run kubectl")?;
         let mut lines = BufReader::new(child.stdout.take().context("kubectl has no output")?).lines();
         let first = lines.next_line().await?.unwrap_or_default();
-        let address = first.split(' ').find_map(|word| word.parse().ok()).context("kubectl forwards no port")?;
+        let address =
+            first.split(' ').find_map(|word| word.parse().ok()).context("kubectl did not report a forwarded port")?;
         // It writes a line for each connection, and would end if nobody read it.
         tokio::spawn(async move { while let Ok(Some(_)) = lines.next_line().await {} });
         Ok(Self { address, _port_forward: Some(child) })

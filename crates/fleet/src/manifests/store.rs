@@ -24,8 +24,8 @@ pub fn read_all(source: &str, text: &str) -> Result<Vec<Value>> {
     federation_crds::parse_manifests(text, source).map_err(|errors| refused(source, errors))?;
     let objects = documents(source, text)?;
     if objects.is_empty() {
-        let hint = "a manifest begins with apiVersion: and kind:";
-        return Err(Hint::error(format!("{source} holds no object"), hint));
+        let hint = "a manifest needs apiVersion: and kind:";
+        return Err(Hint::error(format!("{source} contains no objects"), hint));
     }
     Ok(objects)
 }
@@ -73,8 +73,8 @@ pub fn delete(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
         objects.iter().map(|object| Ok(directory.join(file_name(object)?))).collect::<Result<Vec<_>>>()?;
     let absent = paths.iter().zip(&objects).find(|(path, _)| !path.exists());
     if let Some((_, object)) = absent {
-        let hint = format!("see what is there with `ls {}`", directory.display());
-        return Err(Hint::error(format!("{} is not there", describe(object)), hint));
+        let hint = format!("list the existing objects with `ls {}`", directory.display());
+        return Err(Hint::error(format!("{} does not exist", describe(object)), hint));
     }
     for path in &paths {
         std::fs::remove_file(path).with_context(|| format!("cannot remove {}", path.display()))?;
@@ -84,13 +84,13 @@ pub fn delete(directory: &Path, objects: &[Value]) -> Result<Vec<Applied>> {
 
 /// `<kind>.<namespace>.<name>.yaml`, lower case.
 pub fn file_name(object: &Value) -> Result<String> {
-    let needed = |field: &str| Hint::error(format!("an object has no {field}"), "write kind and metadata.name");
+    let needed = |field: &str| Hint::error(format!("an object has no {field}"), "set kind and metadata.name");
     let kind = object["kind"].as_str().ok_or_else(|| needed("kind"))?.to_lowercase();
     let name = object["metadata"]["name"].as_str().ok_or_else(|| needed("metadata.name"))?;
     let file = format!("{kind}.{}.{name}.yaml", namespace(object));
     // Names become file names: they must not contain a path out of the directory.
     if !file.bytes().all(|b| b.is_ascii_alphanumeric() || matches!(b, b'.' | b'-')) {
-        return Err(Hint::error(format!("{file:?} is no file name"), "use letters, digits, '-' and '.' in names"));
+        return Err(Hint::error(format!("invalid file name {file:?}"), "use letters, digits, '-' and '.' in names"));
     }
     Ok(file)
 }
@@ -106,6 +106,6 @@ pub fn describe(object: &Value) -> String {
 }
 
 fn refused(source: &str, error: impl std::fmt::Display) -> anyhow::Error {
-    let hint = "nothing was applied; mend the fields named above and apply again".to_owned();
-    Hint::error(format!("{source} is refused: {error}"), hint)
+    let hint = "nothing was applied; fix the fields listed above and apply again".to_owned();
+    Hint::error(format!("{source} is rejected: {error}"), hint)
 }

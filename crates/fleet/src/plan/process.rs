@@ -155,7 +155,7 @@ fn kube_proxy(cluster: &ClusterPlan) -> Option<ProcessPlan> {
         name: kube_proxy::process_name(cluster),
         kind: ProcessKind::KubeProxy,
         cluster: Some(cluster.name.to_string()),
-        // It enters the pods from there.
+        // The process enters the pods' namespaces from the management namespace.
         namespace: Some(network::NODE.to_owned()),
         address: at(Ipv4Addr::UNSPECIFIED, 0),
         ready: ReadyCheck::ControlSocket,

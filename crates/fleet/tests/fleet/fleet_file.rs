@@ -27,7 +27,7 @@ fn every_error_names_its_field() {
         (format!("{HEAD}hub: {{nodes: 2}}"), "hub.nodes: 2 is not an odd number of voters"),
         (format!("{HEAD}hub: {{nodes: 7}}"), "hub.nodes: expected a number from 1 to 5, found 7"),
         (format!("{HEAD}hub: {{node: 3}}"), "hub.node: unknown field"),
-        (format!("{HEAD}ground: cloud"), "ground: unknown ground \"cloud\""),
+        (format!("{HEAD}ground: cloud"), "ground: unknown network mode \"cloud\""),
         (format!("{HEAD}mesh: Demo"), "mesh: mesh id \"Demo\" is not valid"),
         ("name: demo\nclusters: [{name: hub}]".into(), "clusters[0].name: a cluster cannot be called hub"),
         ("name: demo\nclusters: [{name: a}, {name: a}]".into(), "clusters: cluster \"a\" is listed twice"),
@@ -37,11 +37,11 @@ fn every_error_names_its_field() {
         (workload("labels: {version: 1}"), "clusters[0].workloads[0].labels.version: expected text, found a number"),
         (workload("labels: {a b: v}"), "clusters[0].workloads[0].labels.a b: label key \"a b\" is not valid"),
         (workload("labels: {a: v/w}"), "clusters[0].workloads[0].labels.a: label value \"v/w\" is not valid"),
-        (workload("locality: eu//a"), "clusters[0].workloads[0].locality: \"eu//a\" is no locality"),
-        (workload("locality: a/b/c/d"), "clusters[0].workloads[0].locality: \"a/b/c/d\" is no locality"),
+        (workload("locality: eu//a"), "clusters[0].workloads[0].locality: invalid locality \"eu//a\""),
+        (workload("locality: a/b/c/d"), "clusters[0].workloads[0].locality: invalid locality \"a/b/c/d\""),
         (
             workload("mesh: false, annotations: {a: b}"),
-            "clusters[0].workloads[0].annotations: a workload without a sidecar has no use for them",
+            "clusters[0].workloads[0].annotations: annotations have no effect on a workload without a sidecar",
         ),
         (format!("{HEAD}    ingress: [{{role: x}}]"), "clusters[0].ingress[0].role: unknown field"),
         (
@@ -105,7 +105,7 @@ fn every_error_names_its_field() {
 #[test]
 fn a_second_document_is_refused_without_advice_to_programmers() {
     let error = FleetFile::parse("name: x\n---\nname: y\n").expect_err("refused").to_string();
-    assert!(error.contains("a fleet file is one document") && !error.contains("from_str"), "{error}");
+    assert!(error.contains("a fleet file must be a single YAML document") && !error.contains("from_str"), "{error}");
 }
 
 #[test]
@@ -121,7 +121,7 @@ fn all_errors_are_reported_at_once() {
         ]
     );
     let message = FleetFile::parse(text).expect_err("mistakes").to_string();
-    assert!(message.starts_with("the fleet file has 4 mistakes:\n"), "{message}");
+    assert!(message.starts_with("the fleet file has 4 errors:\n"), "{message}");
     assert!(message.contains("hint: did you mean `name`?"), "{message}");
 }
 

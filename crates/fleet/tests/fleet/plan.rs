@@ -145,7 +145,7 @@ fn a_refused_text_changes_nothing() {
     let chart = format!("{}{good}", "apiVersion: v1\nkind: Pod\nmetadata: {name: a}\n---\n".repeat(1100));
     assert_eq!(manifests::read_all("test.yaml", &chart).expect("admitted").len(), 1);
     let nothing = manifests::read_all("test.yaml", "---\n# later\n").expect_err("refused");
-    assert_eq!(nothing.to_string(), "test.yaml holds no object");
+    assert_eq!(nothing.to_string(), "test.yaml contains no objects");
 }
 
 #[test]

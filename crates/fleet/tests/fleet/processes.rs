@@ -75,11 +75,11 @@ async fn a_killed_process_is_seen_and_started_again() {
     let first = fixture.spawn("east/job-1/app");
     let kill = parse_signal("KILL").expect("a signal");
     let again = fixture.fleet.spawn(&fixture.fleet.process("east/job-1/app").expect("planned"));
-    assert!(again.expect_err("it runs already").to_string().contains("runs already"));
+    assert!(again.expect_err("it runs already").to_string().contains("is already running"));
     fixture.fleet.signal("east/job-1/app", kill).await.expect("killed");
     assert_eq!(first.state(), ProcessState::Dead);
     let gone = fixture.fleet.signal("east/job-1/app", kill).await.expect_err("it is gone");
-    assert_eq!(gone.to_string(), "east/job-1/app does not run");
+    assert_eq!(gone.to_string(), "east/job-1/app is not running");
     let second = fixture.fleet.start("east/job-1/app", Duration::from_secs(5)).await.expect("starts");
     assert_ne!(first.pid, second.pid);
     down(&fixture.directory, &fixture.registry, GRACE).await.expect("down");

@@ -71,11 +71,11 @@ async fn answer(request: Request<Incoming>, state: &Arc<State>) -> Response<Body
         ["control", "fail", count, status] if state.inject_failures(count, status) => {
             return plain(StatusCode::OK, "as you wish");
         }
-        ["control", ..] => return plain(StatusCode::BAD_REQUEST, "seen, or fail/<n>/<status>"),
+        ["control", ..] => return plain(StatusCode::BAD_REQUEST, "expected seen or fail/<n>/<status>"),
         ["bytes", count] => {
             return match count.parse() {
                 Ok(count) if count <= BYTES_MAX => bytes(count),
-                _ => plain(StatusCode::BAD_REQUEST, "how many bytes?"),
+                _ => plain(StatusCode::BAD_REQUEST, "invalid number of bytes"),
             };
         }
         _ => {}
@@ -97,10 +97,12 @@ async fn answer(request: Request<Incoming>, state: &Arc<State>) -> Response<Body
     match path[..] {
         ["status", code] => match parse_status(code) {
             Some(status) => overrides.status = Some(status),
-            None => return plain(StatusCode::BAD_REQUEST, "no such status"),
+            None => return plain(StatusCode::BAD_REQUEST, "invalid status code"),
         },
         ["delay", millis] => {
-            let Ok(millis) = millis.parse() else { return plain(StatusCode::BAD_REQUEST, "how many milliseconds?") };
+            let Ok(millis) = millis.parse() else {
+                return plain(StatusCode::BAD_REQUEST, "invalid number of milliseconds");
+            };
             overrides.delay = Duration::from_millis(millis);
         }
         _ => {}

@@ -11,7 +11,7 @@ use tokio::net::TcpStream;
 /// As hyper's timeout for a head.
 const READ_TIMEOUT: Duration = Duration::from_secs(30);
 
-/// A target as it came.
+/// A request target exactly as it was received.
 #[derive(Clone)]
 pub(super) struct RawTarget(pub(super) Vec<u8>);
 

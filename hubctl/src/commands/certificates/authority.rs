@@ -42,7 +42,10 @@ impl Authority {
         let lock = File::open(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
         // A file system that has no locks is no reason to refuse.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
-            return Err(Hint::error(format!("another hubctl is using {}", path.display()), "wait until it has ended"));
+            return Err(Hint::error(
+                format!("another hubctl is using {}", path.display()),
+                "wait for the other command to finish",
+            ));
         }
         Ok(Self { directory: RootDirectory::new(path, &operator.mesh_id), operator_file, operator, _lock: lock })
     }
@@ -52,12 +55,12 @@ impl Authority {
         Ok(self.directory.issue_operator(&self.operator)?)
     }
 
-    /// A client with such a credential.
+    /// A hub client with an operator credential issued by this root.
     pub(super) fn client(&self) -> Result<HubClient> {
         Ok(self.credential()?.client()?)
     }
 
-    /// Stores such a credential.
+    /// Stores an operator credential issued by this root.
     pub(super) fn replace_credentials(&self) -> Result<()> {
         self.store_credential(&self.credential()?)
     }

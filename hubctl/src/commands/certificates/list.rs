@@ -22,7 +22,7 @@ struct Row {
     expires_at_ms: Option<u64>,
     /// Hashes of the hub's roots that it trusts.
     trusts: Vec<String>,
-    /// What a person has to see to.
+    /// A problem that needs an operator's attention.
     problem: Option<String>,
 }
 
@@ -45,7 +45,7 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     }
     output::print(context.output, &table, &rows)?;
     if roots.roots.len() > 1 {
-        note("a rotation is under way; `hubctl hub rotate-root` resumes it");
+        note("a rotation is in progress; run `hubctl hub rotate-root` to resume it");
     }
     Ok(u8::from(rows.iter().any(|row| row.problem.is_some())))
 }
@@ -83,7 +83,7 @@ fn agent_row(agent: &AgentCertificate) -> Row {
         name: agent.cluster.clone(),
         expires_at_ms: reports.then_some(agent.expires_at_ms),
         trusts: agent.stored_roots.clone(),
-        problem: (!reports).then(|| "does not report: it is down, or must be upgraded".to_owned()),
+        problem: (!reports).then(|| "not reporting: it is down or must be upgraded".to_owned()),
     }
 }
 
@@ -96,7 +96,7 @@ fn operator_row(operator: &OperatorCredential) -> Result<Row> {
 
 fn ends_soon(expires_at_ms: Option<u64>, command: &str) -> Option<String> {
     let expiry = Expiry::of(SystemTime::UNIX_EPOCH + Duration::from_millis(expires_at_ms?), SystemTime::now());
-    (expiry >= Expiry::Near).then(|| format!("ends soon: run `hubctl hub {command}`"))
+    (expiry >= Expiry::Near).then(|| format!("expires soon: run `hubctl hub {command}`"))
 }
 
 /// Eight digits of a hash; any other name whole.

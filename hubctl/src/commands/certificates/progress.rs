@@ -7,7 +7,7 @@ use api::hub::{AgentCertificate, HubRoots, ListCertificatesResponse as Report, N
 use hub_client::{Root, Rotation};
 use identity::root_hash;
 
-/// What all nodes are to have.
+/// The state that all nodes must reach in one step.
 pub(super) enum Step<'a> {
     /// No rotation: the only root, with its key.
     ShareKey(&'a Root),
@@ -19,7 +19,7 @@ pub(super) enum Step<'a> {
     Retire(&'a Rotation),
 }
 
-/// Somebody whom a step waits for.
+/// A node, cluster or token that a step waits for.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Party {
     Node(u64),
@@ -71,13 +71,13 @@ impl Step<'_> {
         }
         for cluster in report.clusters.iter().filter(|cluster| !self.taken_by_cluster(cluster)) {
             let why = match cluster.stored_roots.is_empty() {
-                true => "its agent does not report: it is down, or must be upgraded",
+                true => "its agent is not reporting: it is down or must be upgraded",
                 false => "its agent has not stored the roots",
             };
             pending.insert(Party::Cluster(cluster.cluster.clone()), why.to_owned());
         }
         if let Self::Announce(_) = self {
-            let why = "it names the old root: use it or revoke it";
+            let why = "it refers to the old root: use it or revoke it";
             pending.extend(report.unused_tokens.iter().map(|id| (Party::Token(id.clone()), why.to_owned())));
         }
         pending

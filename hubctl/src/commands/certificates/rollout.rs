@@ -24,10 +24,10 @@ pub(super) enum OnTimeout {
 }
 
 pub(super) struct Rollout {
-    /// For each step.
+    /// Timeout of each step.
     timeout: Duration,
     pub(super) on_timeout: OnTimeout,
-    /// Those whom later steps do not wait for again.
+    /// Parties that timed out, which later steps do not wait for.
     given_up: BTreeSet<Party>,
 }
 
@@ -52,7 +52,7 @@ impl Rollout {
                 return Ok(report);
             }
             if overdue && has_quorum && self.on_timeout == OnTimeout::GoOn {
-                note(&format!("going on without:{}", lines(&pending)));
+                note(&format!("continuing without:{}", lines(&pending)));
                 self.given_up.extend(pending.into_keys());
                 return Ok(report);
             }
@@ -76,7 +76,9 @@ pub(super) async fn observe(hub: &HubClient) -> Result<Report> {
 
 pub(super) fn explain(error: HubError) -> anyhow::Error {
     match error.code() {
-        Some(Code::Unimplemented) => Hint::error("a node of the hub is too old for this", "upgrade all nodes first"),
+        Some(Code::Unimplemented) => {
+            Hint::error("a hub node is too old to support this command", "upgrade all nodes first")
+        }
         _ => error.into(),
     }
 }
@@ -92,11 +94,12 @@ async fn send(hub: &HubClient, request: Option<SetRootsRequest>) -> Result<()> {
 
 fn hint(step: &Step<'_>, report: &Report) -> &'static str {
     match step {
-        Step::ShareKey(_) => "these nodes get the key from the others as soon as they answer",
+        Step::ShareKey(_) => "these nodes get the key from the other nodes as soon as they are reachable",
         _ if step.has_quorum(report) => {
-            "the hub works meanwhile; run this again to resume, with --force to cut them off"
+            "the hub keeps working; run this command again to resume, or add --force to continue without them, \
+             which cuts them off"
         }
-        _ => "a majority of the voters is needed, also with --force; run this again to resume",
+        _ => "a majority of the voters is required, even with --force; run this command again to resume",
     }
 }
 

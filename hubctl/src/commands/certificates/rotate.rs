@@ -16,13 +16,13 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
         refuse_other_rotation(authority, &found)?;
     }
     for member in authority.client()?.status().await?.members {
-        note(&format!("node {} at {} gets the new root's key", member.id, member.api_address));
+        note(&format!("sending the new root's key to node {} at {}", member.id, member.api_address));
     }
     let rotation = authority.directory.begin_rotation()?;
     let (switch, retire) = (Step::Switch(&rotation), Step::Retire(&rotation));
     note(&format!("old root {}\nnew root {}", rotation.old.hash(), rotation.new.hash()));
     if !switch.has_begun(&found) && !retire.has_begun(&found) {
-        note("1/3 nodes and clusters learn the new root");
+        note("1/3 distributing the new root to nodes and clusters");
         // Finds out now whether the file can be written.
         authority.replace_credentials()?;
         rollout.reach(authority, &Step::Announce(&rotation)).await?;
@@ -30,18 +30,18 @@ pub(super) async fn run(authority: &Authority, mut rollout: Rollout) -> Result<(
     authority.directory.promote_next()?;
     authority.replace_credentials()?;
     if !retire.has_begun(&found) {
-        note("2/3 the nodes change to certificates of the new root");
+        note("2/3 switching nodes to certificates from the new root");
         let switched = rollout.reach(authority, &switch).await?;
         for id in &switched.unused_tokens {
-            note(&format!("warning: join token {id} may name the old root; revoke it and create another"));
+            note(&format!("warning: join token {id} may refer to the old root; revoke it and create another"));
         }
     }
-    note("3/3 nodes and clusters drop the old root");
+    note("3/3 removing the old root from nodes and clusters");
     let report = rollout.reach(authority, &retire).await?;
     authority.record_retired(rotation.old.hash())?;
     finish(authority, &report)?;
     retire.pending(&report).keys().for_each(|party| warn_cut_off(authority, party));
-    note(&format!("the root is rotated, and {} is new", authority.operator_file.display()));
+    note(&format!("the root is rotated, and {} was reissued", authority.operator_file.display()));
     note("other operators need a new credential: `hubctl hub reissue --out FILE`");
     note(&format!("back up {} again", authority.directory.path().display()));
     if let Some(hub) = Home::at(authority.directory.path().to_owned()).installation()? {
@@ -60,7 +60,7 @@ fn refuse_other_rotation(authority: &Authority, report: &Report) -> Result<()> {
     let Some(root) = unknown.first() else { return Ok(()) };
     Err(Hint::error(
         format!("the hub trusts the root {root}, which is not in {}", authority.directory.path().display()),
-        "resume that rotation in the directory where it began, or replace it with --force",
+        "resume that rotation from the directory where it was started, or replace it with --force",
     ))
 }
 

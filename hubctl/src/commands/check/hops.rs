@@ -62,11 +62,12 @@ async fn states(context: &Context, installation: &Installation) -> Vec<Check> {
                     Err(format!("{state_text}; hint: see the hops (QUIC) to {name} below"))
                 }
                 (ClusterState::Stale, _) => Err(format!(
-                    "{state_text}: used with what it announced last; hint: its agent does not reach the hub"
+                    "{state_text}: its last announced state is still in use; hint: its agent cannot reach the hub"
                 )),
-                (ClusterState::Dead, _) => {
-                    Err(format!("{state_text}: used by nobody, nothing is erased; hint: start its agent and gateways"))
-                }
+                (ClusterState::Dead, _) => Err(format!(
+                    "{state_text}: it receives no traffic, but its data is kept; hint: start its agent and \
+                         gateways"
+                )),
             }
         })
     };
@@ -98,7 +99,7 @@ async fn facts(agent: Listener) -> Result<String, String> {
     let imports = agent.get_json("/debug/imports", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
     match imports["refused"][0]["message"].as_str() {
         Some(first) => Err(first.to_owned()),
-        None => Ok("none is refused".to_owned()),
+        None => Ok("none rejected".to_owned()),
     }
 }
 
@@ -137,7 +138,7 @@ fn judge_paths(paths: &Value, remote: &str) -> (Verdict, String) {
             let rtt = path["rtt_ms"].as_f64().map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
             if path["transport"] == "tcp" { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
         } else {
-            let why = path["last_error"].as_str().unwrap_or("its probes are not answered");
+            let why = path["last_error"].as_str().unwrap_or("probes get no response");
             broken.push(format!("{name}: {why}"));
         }
     }
@@ -149,7 +150,7 @@ fn judge_paths(paths: &Value, remote: &str) -> (Verdict, String) {
             format!("over TCP instead of QUIC: {}; hint: allow UDP between the gateways", over_tcp.join(", ")),
         )
     } else if usable.is_empty() {
-        (Verdict::Fail, "it knows no gateway there".to_owned())
+        (Verdict::Fail, "no gateway is known in that cluster".to_owned())
     } else {
         (Verdict::Ok, usable.join(", "))
     }
@@ -176,6 +177,6 @@ mod tests {
         assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
         assert_eq!(judge_paths(&paths, "dark").0, Verdict::Warn, "QUIC does not work there");
         assert_eq!(judge_paths(&paths, "north"), (Verdict::Ok, "gateway-1 1.0 ms".to_owned()));
-        assert_eq!(judge_paths(&paths, "south"), (Verdict::Fail, "it knows no gateway there".to_owned()));
+        assert_eq!(judge_paths(&paths, "south"), (Verdict::Fail, "no gateway is known in that cluster".to_owned()));
     }
 }

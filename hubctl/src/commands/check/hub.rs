@@ -26,7 +26,7 @@ pub(super) fn checks(context: &Context) -> Vec<Check> {
 /// A node that is down is only a warning while the other nodes serve.
 async fn node(client: HubClient, address: String) -> (Verdict, String) {
     let why = match client.status_of(&address).await {
-        Ok(status) if status.leader_id == 0 => "it knows no leader".to_owned(),
+        Ok(status) if status.leader_id == 0 => "the node knows of no leader".to_owned(),
         Ok(status) => {
             let role = if status.leader_id == status.node_id { "leader" } else { "follower" };
             return (Verdict::Ok, format!("{role}, revision {}", status.revision));
@@ -40,9 +40,9 @@ async fn node(client: HubClient, address: String) -> (Verdict, String) {
 async fn quorum(client: HubClient) -> Result<String, String> {
     let request = ReadRequest { kind: Kind::Lease.into(), cluster: String::new(), stale: false };
     match client.with_deadline(PROBE_TIMEOUT).read(request).await {
-        Ok(read) => Ok(format!("it serves revision {}", read.revision)),
+        Ok(read) => Ok(format!("serving revision {}", read.revision)),
         Err(error) => Err(format!(
-            "the hub does not serve, so changes do not reach other clusters; existing traffic continues: {}",
+            "the hub is unavailable, so changes do not reach other clusters; existing traffic continues: {}",
             describe_hub_error(&error)
         )),
     }

@@ -87,7 +87,7 @@ pub(crate) async fn run_all(checks: Vec<Check>) -> Vec<Finding> {
     for (hop, task) in running {
         let (verdict, detail) = match task.await {
             Ok(found) => found,
-            Err(error) => (Verdict::Fail, format!("the probe itself broke: {error}")),
+            Err(error) => (Verdict::Fail, format!("the probe could not run: {error}")),
         };
         findings.push(Finding { hop, verdict, detail });
     }

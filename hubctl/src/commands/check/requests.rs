@@ -87,7 +87,7 @@ impl Probe {
         let sent = async {
             match self.protocol {
                 // An application need not respond to a datagram that it does not understand.
-                PortProtocol::Udp => Ok((Verdict::Ok, "it has a route; no datagram was sent".to_owned())),
+                PortProtocol::Udp => Ok((Verdict::Ok, "a route exists; no datagram was sent".to_owned())),
                 PortProtocol::Http | PortProtocol::Http2 | PortProtocol::Grpc => self.send_request(&host).await,
                 PortProtocol::Tcp | PortProtocol::TcpServerFirst => self.connect(&host).await,
             }
@@ -144,8 +144,8 @@ impl Probe {
                 connected => connected?,
             };
             Ok(match tokio::time::timeout(read_timeout, tunnel.read(&mut [0])).await {
-                Ok(Ok(1..)) => (Verdict::Ok, "connected, the server spoke".to_owned()),
-                Ok(Ok(0)) => (Verdict::Fail, "the connection was closed at once".to_owned()),
+                Ok(Ok(1..)) => (Verdict::Ok, "connected, and the server sent data".to_owned()),
+                Ok(Ok(0)) => (Verdict::Fail, "the connection was closed immediately".to_owned()),
                 Ok(Err(error)) => (Verdict::Fail, format!("the connection broke: {error}")),
                 Err(_) if speaks_first => (Verdict::Fail, "the server did not send anything".to_owned()),
                 Err(_) => (Verdict::Ok, "connected".to_owned()),

@@ -13,18 +13,18 @@ pub(super) fn checks(cluster: &Cluster) -> [Check; 2] {
 
 /// Every agent is asked: one that has run for longer still has the earlier content of an object.
 async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
-    let mut found = (Verdict::Ok, "none is lost".to_owned());
+    let mut found = (Verdict::Ok, "no applied manifest has become unreadable".to_owned());
     for agent in agents {
         match agent.get_json("/debug/source", PROBE_TIMEOUT).await {
             Ok(source) => {
                 let errors = source["lost"].as_array().into_iter().flatten();
                 let errors: Vec<&str> = errors.filter_map(|lost| lost["error"].as_str()?.lines().next()).collect();
                 if !errors.is_empty() {
-                    let hint =
-                        "mend or delete it; until then proxies keep what they have, and new ones may deny everything";
+                    let hint = "fix or delete it; until then running proxies keep their configuration, and new \
+                                proxies may deny all requests";
                     return (
                         Verdict::Fail,
-                        format!("was in force and cannot be read: {}; hint: {hint}", errors.join("; ")),
+                        format!("an applied manifest cannot be read: {}; hint: {hint}", errors.join("; ")),
                     );
                 }
             }
@@ -40,5 +40,5 @@ async fn exports(agent: Listener) -> Result<String, String> {
         let ready = export["conditions"].as_array()?.iter().find(|it| it["reason"] == "Refused")?;
         Some(format!("{}: {}", export["service"].as_str()?, ready["message"].as_str()?.replace('\n', "; ")))
     });
-    refused.map_or_else(|| Ok("none is refused".to_owned()), Err)
+    refused.map_or_else(|| Ok("none rejected".to_owned()), Err)
 }

@@ -10,7 +10,7 @@ use super::super::proxy_status::{proxies, version};
 use super::probe::{Check, PROBE_TIMEOUT};
 use crate::installation::{Cluster, Listener};
 
-/// Processes that are named for each build.
+/// Maximum number of processes listed for each build.
 const NAMED: usize = 3;
 
 /// The names of the processes that run each build.
@@ -24,7 +24,7 @@ impl Builds {
 
     fn judge(self) -> Result<String, String> {
         if self.0.len() <= 1 {
-            return self.0.into_keys().next().ok_or_else(|| "no process tells its version".to_owned());
+            return self.0.into_keys().next().ok_or_else(|| "no process reports its version".to_owned());
         }
         let builds = self.0.into_iter().map(|(build, mut names)| {
             names.sort();

@@ -37,9 +37,10 @@ fn parse(text: &str, is_namespace: impl Fn(&str) -> bool) -> Result<RequestDesti
     };
     if scheme == "udp" {
         return match rest.contains(['/', '?']) {
-            true => {
-                Err(Hint::error(format!("{text:?} is no target"), "datagrams have no path: write udp://<host>:<port>"))
-            }
+            true => Err(Hint::error(
+                format!("invalid target {text:?}"),
+                "UDP targets have no path: use udp://<host>:<port>",
+            )),
             false => parse(rest, is_namespace).map(|destination| RequestDestination { udp: true, ..destination }),
         };
     }
@@ -60,7 +61,7 @@ fn parse(text: &str, is_namespace: impl Fn(&str) -> bool) -> Result<RequestDesti
     let path = path.filter(|path| path != "/");
     match port.filter(|_| !host.is_empty()) {
         Some(port) => Ok(RequestDestination { host: host.to_owned(), port, path, udp: false }),
-        None => Err(Hint::error(format!("{text:?} is no target"), "write <host>:<port>, or a URL with a port")),
+        None => Err(Hint::error(format!("invalid target {text:?}"), "use <host>:<port>, or a URL with a port")),
     }
 }
 

@@ -19,11 +19,13 @@ pub(super) async fn run(context: &Context, installation: &Installation, name: &s
     let mut answers = serde_json::Map::new();
     let mut text = String::new();
     for cluster in clusters {
-        // Replicas answer alike.
+        // All replicas give the same answer, so one is enough.
         let Some(shim) = cluster.dns.first() else { continue };
         let answer = match shim.admin.get_json(&path, ADMIN_TIMEOUT).await {
             Ok(answer) => answer,
-            Err(error) => json!({"error": format!("{error:#}"), "hint": "does the shim run? see hubctl check"}),
+            Err(error) => {
+                json!({"error": format!("{error:#}"), "hint": "check the DNS shim with `hubctl check`"})
+            }
         };
         if let (Some(error), true) = (answer["error"].as_str(), options.from.is_some()) {
             return Err(Hint::error(error, answer["hint"].as_str().unwrap_or("see hubctl explain --help")));
@@ -49,7 +51,7 @@ fn render(cluster: &str, answer: &Value) -> String {
         Value::String(kind) => (describe_outcome(kind).to_owned(), Vec::new()),
         outcome if outcome["follow"].is_object() => {
             let to = text(&outcome["follow"]["to"]);
-            (format!("aliases, then what upstream says of {to}"), list(&outcome["follow"]["aliases"]))
+            (format!("aliases, then the upstream answer for {to}"), list(&outcome["follow"]["aliases"]))
         }
         outcome if outcome["dangling"].is_object() => {
             let end = describe_outcome(if outcome["dangling"]["exists"] == true { "no-data" } else { "nx-domain" });
@@ -81,7 +83,7 @@ fn describe_outcome(outcome: &str) -> &str {
         "nx-domain" => "NXDOMAIN",
         "no-data" => "no data (NOERROR with the SOA)",
         "start" => "the zone's SOA",
-        "forward" => "what upstream says",
+        "forward" => "the upstream answer",
         other => other,
     }
 }
@@ -121,7 +123,7 @@ mod tests {
             (json!("nx-domain"), "east: a.b A: NXDOMAIN\n  because: it is so\n"),
             (
                 json!({"follow": {"aliases": [{"name": "a.b", "ttl": 5, "data": {"alias": "x.y"}}], "to": "x.y"}}),
-                "east: a.b A: aliases, then what upstream says of x.y\n  a.b 5 CNAME x.y\n  because: it is so\n",
+                "east: a.b A: aliases, then the upstream answer for x.y\n  a.b 5 CNAME x.y\n  because: it is so\n",
             ),
         ];
         for (outcome, expected) in cases {

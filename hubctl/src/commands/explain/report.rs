@@ -95,8 +95,7 @@ pub(super) fn render(
     gateways: &Map<String, Value>,
 ) -> Result<String> {
     let ExplainResponse { host, port, age_ms, decision, request, because, division } =
-        ExplainResponse::deserialize(explained)
-            .context("the sidecar's answer is not understood; see it with -o json")?;
+        ExplainResponse::deserialize(explained).context("cannot parse the sidecar's response; view it with -o json")?;
     let mut text = format!("from      {from}\nto        {host}:{port}\n");
     let mut line = |label: &str, value: &str| text.push_str(&format!("{label:<9} {value}\n"));
     if let Some(request) = &request {
@@ -133,7 +132,7 @@ pub(super) fn render(
 fn view(revision: u64, age_ms: Option<u64>) -> String {
     match age_ms {
         None => format!("revision {revision}, live"),
-        Some(ms) => format!("revision {revision}, the last one: no contact with the agent for {} s", ms / 1000),
+        Some(ms) => format!("revision {revision}, cached: no contact with the agent for {} s", ms / 1000),
     }
 }
 
@@ -141,8 +140,8 @@ impl Decision {
     fn describe(&self) -> String {
         match &self.outcome {
             Outcome::Forward { tiers } if tiers.len() == 1 => "forward".to_owned(),
-            Outcome::Forward { .. } => "forward to the first tier with a target that can be used".to_owned(),
-            Outcome::Passthrough => "pass through: dial what the client named, without the mesh".to_owned(),
+            Outcome::Forward { .. } => "forward to the first tier with a usable target".to_owned(),
+            Outcome::Passthrough => "pass through: connect to the requested destination outside the mesh".to_owned(),
             Outcome::Redirect { status, location } => format!("answer {status} with location: {location}"),
             Outcome::Direct => "answer with the rule's direct response".to_owned(),
             Outcome::Refuse => "refuse".to_owned(),
@@ -156,7 +155,7 @@ impl Decision {
         }
     }
 
-    /// Each once, in order.
+    /// The remote clusters in order, without duplicates.
     fn remote_clusters(&self) -> Vec<&str> {
         let mut clusters = Vec::new();
         for target in self.tiers().iter().flat_map(|tier| &tier.targets) {
@@ -185,8 +184,12 @@ impl Target {
                 let labels = if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) };
                 let account = &group.service_account;
                 let expected = expected.join(" or ");
-                let last =
-                    if *unmeshed { "; no sidecar: a gateway there proves it, the last hop is plain" } else { "" };
+                let last = if *unmeshed {
+                    "; no sidecar: a gateway in that cluster presents the identity, and the last hop is plain \
+                         text"
+                } else {
+                    ""
+                };
                 format!("{cluster}: {account}{labels}, weight {weight}, expecting {expected}{last}")
             }
         }
@@ -226,7 +229,7 @@ mod tests {
             {"targets": [{"target": "remote", "cluster": "west", "weight": 2,
                 "group": {"service_account": "ratings", "labels": {"app": "ratings", "version": "v1"}},
                 "expected": ["spiffe://west.demo/ns/default/sa/ratings"]}]}]});
-        let because = ["1 ready endpoints in this cluster come first", "west has 2 healthy endpoints"];
+        let because = ["1 ready endpoints in this cluster are preferred", "west has 2 healthy endpoints"];
         let path = json!({"path": "p", "cluster": "west", "remote_gateway": "gateway-1", "address": "127.1.2.2:15443",
             "usable": true, "rtt_ms": 0.51694999, "streams": 3, "last_error": null, "silent_ms": 0, "transport": "tcp",
             "connections": [{"transport": "quic", "usable": true}, {"transport": "tcp", "usable": true}]});
@@ -242,15 +245,15 @@ to        ratings.default.svc.clusterset.local:9080
 request   GET /
 service   default/ratings, protocol http
 view      revision 7, live
-decision  forward to the first tier with a target that can be used
+decision  forward to the first tier with a usable target
   tier 1
     ratings-1 at 127.1.1.20:9080 in this cluster, expecting spiffe://east.demo/ns/default/sa/ratings
   tier 2
     west: ratings (app=ratings, version=v1), weight 2, expecting spiffe://west.demo/ns/default/sa/ratings
 because
-  - 1 ready endpoints in this cluster come first
+  - 1 ready endpoints in this cluster are preferred
   - west has 2 healthy endpoints
-limits    connecting may take 10000 ms; what may be repeated is retried up to 2 times, from 25 ms
+limits    connect timeout 10000 ms; a request that is safe to repeat is retried up to 2 times, from 25 ms
 paths to west
   FROM            TO              ADDRESS          USABLE              OVER    RTT     STREAMS
   east/gateway-1  west/gateway-1  127.1.2.2:15443  yes                 tcp x1  0.5 ms  3
@@ -267,10 +270,7 @@ paths to west
         let mut answer = explained(&json!({"outcome": "refuse"}), &json!([{"reason": "unknown-service"}]));
         answer["age_ms"] = json!(6452);
         let rendered = render("east/web", &answer, &[], &Map::new()).expect("understood");
-        assert!(
-            rendered.contains("view      revision 7, the last one: no contact with the agent for 6 s\n"),
-            "{rendered}"
-        );
+        assert!(rendered.contains("view      revision 7, cached: no contact with the agent for 6 s\n"), "{rendered}");
         assert!(rendered.ends_with("decision  refuse\nbecause\n  - unknown service\n"), "{rendered}");
     }
 
@@ -320,12 +320,12 @@ because
   - VirtualService default/reviews spec.http[0] (canary)
 subset    v2
 policy    DestinationRule default/reviews: round-robin
-shares    reviews.default.svc.cluster.local subset v1 (90), reviews.default.svc.cluster.local subset v2 (10); one was drawn
+shares    reviews.default.svc.cluster.local subset v1 (90), reviews.default.svc.cluster.local subset v2 (10); one was chosen at random
 timeout   5000 ms
 faults    delay of 2000 ms for 10 %
 drawn     delay this time
-limits    connecting may take 10000 ms; what may be repeated is retried up to 2 times, from 25 ms
-server    east/reviews-2 (revision 9) refuses: policy
+limits    connect timeout 10000 ms; a request that is safe to repeat is retried up to 2 times, from 25 ms
+server    east/reviews-2 (revision 9) denies: policy
   - denied: policy
 ";
         assert!(rendered.ends_with(expected), "{rendered}");

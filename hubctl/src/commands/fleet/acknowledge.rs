@@ -14,7 +14,7 @@ use tokio::time::Instant;
 use crate::installation::{Cluster, Listener};
 use crate::output::note;
 
-/// How long it may take.
+/// How long to wait for a change to take effect.
 const APPLY_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout of one poll.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
@@ -52,7 +52,7 @@ pub(super) async fn wait(cluster: &Cluster, expected: &Expectations) -> Result<(
             Err(lacking) => lacking,
         };
         if Instant::now() >= deadline {
-            let message = format!("written, but not in force after {} s: {lacking}", APPLY_TIMEOUT.as_secs());
+            let message = format!("written, but not in effect after {} s: {lacking}", APPLY_TIMEOUT.as_secs());
             let hint = format!("see `hubctl fleet status` and `hubctl fleet logs {}/agent`", cluster.name);
             return Err(Hint::error(message, hint));
         }
@@ -75,7 +75,7 @@ async fn check_agent(agent: &Listener, expected: &Expectations) -> Result<(), St
     let revision = ask("/debug/snapshot").await?["revision"].as_u64().ok_or("the agent has no snapshot yet")?;
     acknowledged(&ask("/debug/clients").await?, revision)?;
     if let Some(lost) = source["lost"][0]["error"].as_str() {
-        note(&format!("warning: proxies may keep their earlier configuration until this is mended or deleted: {lost}"));
+        note(&format!("warning: proxies may keep their previous configuration until this is fixed or deleted: {lost}"));
     }
     Ok(())
 }
@@ -84,7 +84,7 @@ fn read_by_agent(source: &Value, expected: &Expectations) -> Result<(), String> 
     for (file, expected) in expected {
         let row = source["files"].as_array().into_iter().flatten().find(|row| row["file"] == **file);
         if let Some(error) = row.and_then(|row| row["error"].as_str()) {
-            return Err(format!("the agent refuses {file}: {error}"));
+            return Err(format!("the agent rejects {file}: {error}"));
         }
         let in_force = source["in_force"][file].as_str();
         let generation = source["generations"][file].as_i64();
@@ -134,7 +134,7 @@ mod tests {
         let older = json!({"files": [], "in_force": {"a.yaml": "sha256:0", "b.yaml": "sha256:2"}});
         assert_eq!(read_by_agent(&older, &expected), Err("the agent has not compiled a.yaml".to_owned()));
         let refused = json!({"files": [{"file": "a.yaml", "error": "port"}], "in_force": {}});
-        assert_eq!(read_by_agent(&refused, &expected), Err("the agent refuses a.yaml: port".to_owned()));
+        assert_eq!(read_by_agent(&refused, &expected), Err("the agent rejects a.yaml: port".to_owned()));
         let at = |acked: u64| json!({"clients": [{"node": "web", "kinds": {"service": {"acked_revision": acked, "refused": null}}}]});
         assert_eq!(acknowledged(&at(7), 7), Ok(()));
         assert!(acknowledged(&at(6), 7).is_err());

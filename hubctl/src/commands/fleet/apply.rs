@@ -41,7 +41,7 @@ pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
         note(findings::render(found.iter().map(|finding| (&cluster.name, finding)), false).trim_end());
     }
     if options.strict && findings::has_error(&found) {
-        return Err(Hint::error("nothing was applied: analysis found errors", "mend them, or leave out --strict"));
+        return Err(Hint::error("nothing was applied: analysis found errors", "fix the errors, or omit --strict"));
     }
     let (applied, expected) = match fleet.plan().ground {
         NetworkMode::Kind => kubectl::apply(&KindCluster::of(&fleet, cluster.name.as_str()), &objects).await?,
@@ -120,8 +120,8 @@ fn objects(texts: &[SourceText]) -> Result<Vec<Value>> {
     }
     if objects.is_empty() {
         return Err(Hint::error(
-            "there is no object in the files that configures the mesh",
-            "a manifest begins with apiVersion: and kind:",
+            "the files contain no object that configures the mesh",
+            "a manifest needs apiVersion: and kind:",
         ));
     }
     Ok(objects)

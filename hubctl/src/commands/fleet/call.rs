@@ -54,8 +54,9 @@ fn prepare(proxy: std::net::SocketAddr, options: cli::Call) -> Result<Call> {
         call.method = Method::POST;
     }
     if let Some(method) = &options.method {
-        call.method =
-            method.parse().map_err(|_| Hint::error(format!("{method:?} is no HTTP method"), "for example -X POST"))?;
+        call.method = method
+            .parse()
+            .map_err(|_| Hint::error(format!("invalid HTTP method {method:?}"), "for example -X POST"))?;
     }
     if call.protocol == CallProtocol::Grpc {
         call.method = Method::POST;

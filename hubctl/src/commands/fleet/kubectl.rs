@@ -18,7 +18,7 @@ pub(super) async fn apply(cluster: &KindCluster, objects: &[Value]) -> Result<(V
     };
     let actions = tried.lines().filter_map(action).zip(objects);
     let applied: Vec<_> = actions.map(|(action, object)| Applied { object: describe(object), action }).collect();
-    ensure!(applied.len() == objects.len(), "kubectl does not say what it would do with each object:\n{tried}");
+    ensure!(applied.len() == objects.len(), "kubectl did not report a result for each object:\n{tried}");
     let stored = parse_untyped(&cluster.with_objects(&["apply", "--output=json"], objects).await?, "kubectl")?;
     let generation = |object: &Value| Expected::Generation(object["metadata"]["generation"].as_i64().unwrap_or(0));
     Ok((applied, expectations(&stored, generation)))

@@ -15,7 +15,7 @@ pub(super) async fn run(fleet: &Fleet, process: &str, follow: bool) -> Result<u8
     let process = fleet.process(process)?;
     let path = fleet.layout.log(&process.name);
     let mut log = std::fs::File::open(&path).map_err(|_| {
-        Hint::error(format!("{} wrote nothing yet", process.name), format!("its log will be {}", path.display()))
+        Hint::error(format!("{} has no log output yet", process.name), format!("its log will be {}", path.display()))
     })?;
     loop {
         let mut piece = Vec::new();

@@ -26,7 +26,7 @@ pub(super) async fn exec(fleet: &Fleet, workload: &str, command: &[String]) -> R
     let status = match child.status().await {
         // The exit code of a shell.
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
-            note(&format!("error: there is no command {program:?}"));
+            note(&format!("error: command {program:?} not found"));
             return Ok(127);
         }
         status => status.with_context(|| format!("cannot run {program}"))?,
@@ -86,7 +86,7 @@ pub(super) async fn forward(fleet: &Fleet, workload: &str, target: &str, local: 
     let listener = reexec::listener(local)?;
     let forward = Forward::start(tokio::net::TcpListener::from_std(listener)?, proxy.address, (host, port), warn)?;
     output::text(&format!("{}\n", forward.local))?;
-    note(&format!("forwarding {} to {destination} as {workload} sees it; Ctrl-C ends it", forward.local));
+    note(&format!("forwarding {} to {destination} as {workload}; press Ctrl-C to stop", forward.local));
     tokio::signal::ctrl_c().await?;
     Ok(0)
 }

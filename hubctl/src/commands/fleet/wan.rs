@@ -26,7 +26,7 @@ pub(super) fn run(context: &Context, command: WanCommand) -> Result<u8> {
         }
         WanCommand::Rebind { left, right, what } => {
             let what = serde_json::from_value(json!(what))
-                .map_err(|_| Hint::error(format!("{what:?} cannot be rebound"), "write port or address"))?;
+                .map_err(|_| Hint::error(format!("cannot rebind {what:?}"), "use `port` or `address`"))?;
             fleet.request_wan(fleet.wan(&left, &right)?, &Request::Rebind { what })?;
             Ok(0)
         }

@@ -25,14 +25,17 @@ const LAST_DATE_MS: u64 = 253_402_300_799_000;
 /// A file that is there is replaced only by a backup that loads.
 pub(super) async fn take(context: &Context, options: TakeBackup) -> Result<u8> {
     if std::fs::metadata(&options.file).is_ok_and(|metadata| !metadata.is_file()) {
-        return Err(Hint::error(format!("{} is not a regular file", options.file.display()), "name a file"));
+        return Err(Hint::error(
+            format!("{} is not a regular file", options.file.display()),
+            "pass the path of a file",
+        ));
     }
     let file = download(&Admin::new(context)?, BackupRequest { stale: options.stale }).await?;
-    let backup = Backup::decode(&file, identity::sha256).context("what the hub sent cannot be used")?;
+    let backup = Backup::decode(&file, identity::sha256).context("the hub sent an invalid backup")?;
     files::write_private(&options.file, &file)?;
     print(context, &backup)?;
     note(&format!("wrote {}, {} bytes", options.file.display(), file.len()));
-    note("it has no key: a restore also needs a copy of the directory with operator.json and ca/");
+    note("the backup contains no keys: a restore also needs a copy of the directory with operator.json and ca/");
     Ok(0)
 }
 
@@ -53,10 +56,10 @@ pub(super) fn clusters(state: &State) -> Vec<String> {
     keys(state, Kind::Cluster).filter_map(Key::cluster).map(ToString::to_string).collect()
 }
 
-/// From the most advanced node that gives one.
+/// Downloads from the most up-to-date node that provides a backup.
 async fn download(admin: &Admin, request: BackupRequest) -> Result<Vec<u8>> {
     let survey = admin.survey().await;
-    let mut failure = Hint::error("no member of the hub answers", "`hubctl hub status` says why");
+    let mut failure = Hint::error("no hub node responds", "run `hubctl hub status` for details");
     // A node that knows no members is empty.
     for answer in survey.answers().iter().filter(|answer| !answer.status.members.is_empty()) {
         let error = match admin.hub.backup_from(answer.address, request).await {
@@ -64,11 +67,14 @@ async fn download(admin: &Admin, request: BackupRequest) -> Result<Vec<u8>> {
             Err(error) => error,
         };
         let hint = match error.code() {
-            Some(tonic::Code::Unimplemented) => "its release has no backups: upgrade one node",
-            None if !request.stale => "if the quorum is lost, --stale saves what the remaining nodes have",
-            _ => "the node's log says more",
+            Some(tonic::Code::Unimplemented) => {
+                "the node's version does not support backups: upgrade at least one node"
+            }
+            None if !request.stale => "if quorum is lost, use --stale to back up the state of the remaining nodes",
+            _ => "see the node's log for details",
         };
-        let message = format!("node {} gives no backup: {}", answer.status.node_id, describe_hub_error(&error));
+        let message =
+            format!("cannot get a backup from node {}: {}", answer.status.node_id, describe_hub_error(&error));
         failure = Hint::error(message, hint);
     }
     Err(failure)

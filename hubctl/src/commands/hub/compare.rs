@@ -64,7 +64,7 @@ pub(super) async fn run(context: &Context, within: Duration) -> Result<u8> {
         let survey = admin.survey().await;
         let members: Vec<u64> = survey.membership().nodes.into_keys().collect();
         if members.is_empty() {
-            return Err(Hint::error("no member of the hub answers", "`hubctl hub status` says why"));
+            return Err(Hint::error("no hub node responds", "run `hubctl hub status` for details"));
         }
         for Answer { status, .. } in survey.answers() {
             seen.entry(status.node_id).or_default().insert(status.applied_index, identity::hex(&status.state_digest));

@@ -15,14 +15,17 @@ use crate::output::{self, Table, note};
 pub(super) async fn issue(context: &Context, options: IssueNode) -> Result<u8> {
     let mut platform = Platform::running(context, options.directories, Timeout::DEFAULT).await?;
     if !matches!(platform, Platform::Machines(_)) {
-        return Err(Hint::error("the nodes of this hub are not started by hand", "`hubctl hub add` does everything"));
+        return Err(Hint::error(
+            "this command is only for a hub whose nodes are started manually",
+            "use `hubctl hub add`, which also creates and starts the node",
+        ));
     }
     let membership = Admin::new(context)?.membership().await?;
     let node = platform.place(&membership, options.address).await?;
     let id = platform.next_id(&membership, &node);
     platform.prepare(id, &node, &membership).await?;
     platform.start(id).await?;
-    note(&format!("`hubctl hub add {id}` makes it a member"));
+    note(&format!("run `hubctl hub add {id}` to add the node to the hub"));
     let directory = platform.files().directory(id);
     let mut table = Table::new(&["NODE", "DIRECTORY"]);
     table.row([id.to_string(), directory.display().to_string()]);
@@ -44,7 +47,7 @@ pub(super) async fn add(context: &Context, options: AddNode) -> Result<u8> {
         Some(member) if member.voter && options.learner => {
             return Err(Hint::error(format!("--learner: node {id} is a voter"), "remove it, and add a new node"));
         }
-        Some(member) => note(&format!("node {id} is a {} already", role(member))),
+        Some(member) => note(&format!("node {id} is already a {}", role(member))),
         None => {
             platform.prepare(id, &node, &membership).await?;
             admin.add_learner(id, &node).await?;
@@ -97,7 +100,7 @@ pub(super) async fn remove(context: &Context, NamedNode { id, timeout }: NamedNo
     }
     match membership.get(id) {
         Ok(_) => admin.remove(id, &membership).await?,
-        Err(_) if id <= membership.highest_id => note(&format!("node {id} is no member any more")),
+        Err(_) if id <= membership.highest_id => note(&format!("node {id} has already been removed")),
         Err(unknown) => return Err(unknown),
     }
     platform.retire(id).await?;
@@ -142,11 +145,8 @@ fn resume(begun: Replacement, wanted: NodeAddress) -> Result<Replacement> {
         return Ok(begun);
     }
     let Replacement { old_id, new_id, node, .. } = begun;
-    let message = format!("--address: node {new_id} at {} replaces node {old_id} already", node.addresses.api);
-    Err(Hint::error(
-        message,
-        format!("leave the addresses out, or move the new node with `hubctl hub replace {new_id}`"),
-    ))
+    let message = format!("--address: node {new_id} at {} already replaces node {old_id}", node.addresses.api);
+    Err(Hint::error(message, format!("omit the addresses, or move the new node with `hubctl hub replace {new_id}`")))
 }
 
 async fn begin(
@@ -164,10 +164,13 @@ async fn begin(
     let probed = admin.hub.probe_members().await?.members;
     let runs = probed.iter().any(|member| member.id == old_id && member.reachable);
     if in_place && !others.nodes.values().any(|other| other.voter) {
-        return Err(Hint::error(format!("node {old_id} is the only voter"), "first add another: `hubctl hub add`"));
+        return Err(Hint::error(
+            format!("node {old_id} is the only voter"),
+            "add another voter first with `hubctl hub add`",
+        ));
     }
     if runs && in_place && matches!(platform, Platform::Machines(_)) {
-        let message = format!("node {old_id} still runs at {}", node.addresses.api);
+        let message = format!("node {old_id} is still running at {}", node.addresses.api);
         return Err(Hint::error(message, "stop it, or give the new node another --address"));
     }
     let order = if runs && !in_place { Order::AddFirst } else { Order::RemoveFirst };
@@ -187,7 +190,7 @@ fn moved(node: &Node, wanted: NodeAddress) -> Node {
 
 async fn report(context: &Context, admin: &Admin, platform: &Platform) -> Result<u8> {
     if matches!(platform, Platform::Machines(_)) {
-        note("list these members in the hub.yaml of every node: one that loses its data asks them before it starts");
+        note("list these members in every node's hub.yaml: a node that loses its data contacts them before it starts");
     }
     print(context, &admin.membership().await?.nodes)
 }

@@ -21,8 +21,8 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     let backup = backup::read(&options.file)?;
     let operator = context.operator()?;
     if backup.metadata.mesh_id != operator.mesh_id {
-        let message = format!("the backup is of the mesh {}, not of {}", backup.metadata.mesh_id, operator.mesh_id);
-        return Err(Hint::error(message, "name the credential of its hub with --operator"));
+        let message = format!("the backup belongs to mesh {}, not to {}", backup.metadata.mesh_id, operator.mesh_id);
+        return Err(Hint::error(message, "pass the credential for the backup's hub with --operator"));
     }
     let timeout = options.timeout.duration();
     let mut platform = Platform::find(context, options.directories, timeout).await?;
@@ -37,16 +37,19 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
     save_addresses(&context.operator_file()?, &nodes)?;
     if !matches!(platform, Platform::Machines(_)) {
         let hub = context.hub()?.with_deadline(timeout);
-        hub.linearizable_status().await.context("the nodes are restored, but do not serve")?;
+        hub.linearizable_status().await.context("the nodes are restored, but are not serving")?;
     }
     if matches!(platform, Platform::Kubernetes(_)) {
         crate::commands::certificates::enable_renewal(&platform.files().home).await;
     }
     if !api_addresses(&nodes).iter().any(|address| operator.api_addresses.contains(address)) {
-        note("warning: no node has an address of the old hub; agents find the new one only through an old address");
+        note(
+            "warning: no node has an address of the old hub; agents can find the restored hub only through an old \
+             address",
+        );
     }
     note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
-    note("repeat what was done since the backup: joins, leaves, drains, quotas and revoked tokens");
+    note("repeat any changes made since the backup: joins, leaves, drains, quotas and token revocations");
     members::print(context, &nodes)
 }
 
@@ -58,8 +61,8 @@ async fn check_stopped(context: &Context, platform: &Platform) -> Result<()> {
         Platform::Machines(_) => match Admin::new(context)?.survey().await.answers().first() {
             None => Ok(()),
             Some(answer) => Err(Hint::error(
-                format!("node {} still runs at {}", answer.status.node_id, answer.address),
-                "stop every node of the old hub; before that, `hubctl hub backup --stale` saves what it has",
+                format!("node {} is still running at {}", answer.status.node_id, answer.address),
+                "stop every node of the old hub; before that, run `hubctl hub backup --stale` to save its state",
             )),
         },
     }
@@ -75,7 +78,7 @@ async fn former_nodes(platform: &Platform, backup: &Backup, count: Option<u8>) -
     let count = count.map_or(former.len().max(1), usize::from);
     if count > former.len() && matches!(platform, Platform::Machines(_)) {
         let message = format!("--voters: the backup has the addresses of only {}", former.len());
-        return Err(Hint::error(message, "name each node with --member"));
+        return Err(Hint::error(message, "specify each node with --member"));
     }
     let highest_id = former.iter().map(|(id, _)| *id).max().unwrap_or_default();
     let mut membership = Membership { nodes: former.into_iter().take(count).collect(), highest_id };

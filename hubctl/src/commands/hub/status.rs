@@ -47,7 +47,10 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     let rows: Vec<Value> = if nodes.is_empty() { by_address(&survey) } else { nodes.iter().map(member).collect() };
     output::print(context.output, &table(&rows), &rows)?;
     if survey.answers().iter().all(|answer| answer.status.leader_id == 0) {
-        note("warning: no leader is known; if most voters are lost for good, see `hubctl hub restore --help`");
+        note(
+            "warning: no leader is known; if a majority of the voters is permanently lost, see `hubctl hub restore \
+             --help`",
+        );
     }
     if let Some(warning) = even_voters(&nodes) {
         note(&warning);
@@ -93,12 +96,12 @@ fn silent(id: u64, node: &Node, survey: &Survey, probed: Option<&Member>, config
             row["error"] = json!(describe_hub_error(error));
         }
         (_, Some(probed)) => row["appliedIndex"] = json!(probed.applied_index),
-        (_, None) => row["error"] = json!("unreachable: another node answers there"),
+        (_, None) => row["error"] = json!("unreachable: a different node responds at this address"),
     }
     row
 }
 
-/// When no node names the members.
+/// Status rows by address, for when no node reports the membership.
 fn by_address(survey: &Survey) -> Vec<Value> {
     let rows = survey.0.iter().map(|(address, answer)| match answer {
         Ok(status) => answered(Answer { address, status }),

@@ -38,7 +38,7 @@ pub(super) async fn observations(context: &Context) -> Observations {
     observe(&installation.clusters).await
 }
 
-/// The same for known clusters.
+/// Observes reachability for an already known set of clusters.
 pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
     let mut observations = Observations::new();
     for cluster in clusters {

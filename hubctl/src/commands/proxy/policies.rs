@@ -24,9 +24,9 @@ pub(super) fn rows(view: &Value) -> Vec<PolicyRow> {
     let mut add = |policy, object: String, says: String| rows.push(PolicyRow { policy, object, says });
     for token in &inbound.tokens {
         let keys = match &token.keys {
-            JwksSource::Inline(_) => "keys in the object".to_owned(),
+            JwksSource::Inline(_) => "inline keys".to_owned(),
             JwksSource::Uri(uri) => format!("keys from {uri}"),
-            JwksSource::Issuer(url) => format!("keys from where {url} says"),
+            JwksSource::Issuer(url) => format!("keys discovered through {url}"),
         };
         add("token", token.origin.to_string(), format!("issuer {}, {keys}", token.issuer));
     }
@@ -81,8 +81,8 @@ fn authorization(rules: &AuthorizationRules) -> String {
 
 fn reach(outbound: &OutboundPolicy) -> PolicyRow {
     let unknown = match &outbound.unknown {
-        UnknownHosts::Allow => "unknown hosts: dialled as they are (ALLOW_ANY)".to_owned(),
-        UnknownHosts::Refuse => "unknown hosts: refused (REGISTRY_ONLY)".to_owned(),
+        UnknownHosts::Allow => "unknown hosts: passed through (ALLOW_ANY)".to_owned(),
+        UnknownHosts::Refuse => "unknown hosts: denied (REGISTRY_ONLY)".to_owned(),
         UnknownHosts::Through(through) => format!("unknown hosts: through {}", destination(through)),
     };
     let hosts = outbound.hosts.as_ref().map(|hosts| {
@@ -119,7 +119,7 @@ mod tests {
             [
                 "mtls PeerAuthentication default/x STRICT",
                 "authorization AuthorizationPolicy default/x DENY, no rule: matches nothing",
-                "outbound  unknown hosts: refused (REGISTRY_ONLY)",
+                "outbound  unknown hosts: denied (REGISTRY_ONLY)",
             ]
         );
     }

@@ -143,7 +143,7 @@ pub(super) fn text(name: &str, condition: &StringMatch) -> String {
         StringMatch::Prefix(text) => format!("{name} {text}*"),
         StringMatch::Suffix(text) => format!("{name} *{text}"),
         StringMatch::Contains(text) => format!("{name} *{text}*"),
-        StringMatch::Present => format!("{name} is there"),
+        StringMatch::Present => format!("{name} is present"),
         StringMatch::Regex(pattern) => format!("{name} ~ {}", pattern.as_str()),
     }
 }

@@ -35,11 +35,11 @@ pub(super) async fn wait(cluster: &Cluster, subject: &Subject, wanted: Wanted) -
 
 async fn acknowledging_clients(cluster: &Cluster, subject: &Subject, wanted: Wanted) -> Result<Vec<Value>, String> {
     if cluster.agents.is_empty() {
-        return Err("no agent runs".into());
+        return Err("no agent is running".into());
     }
     let mut all = Vec::new();
     for agent in &cluster.agents {
-        let failed = |error| format!("{} is down, or older than revocations: {error}", agent.name);
+        let failed = |error| format!("{} is down, or too old to support revocations: {error}", agent.name);
         let served = agent.admin.get_json("/debug/revocations", REQUEST_TIMEOUT).await.map_err(failed)?;
         let revision = served_since(&served, subject, wanted).map_err(|why| format!("{} {why}", agent.name))?;
         let clients = agent.admin.get_json("/debug/clients", REQUEST_TIMEOUT).await.map_err(failed)?;
@@ -81,7 +81,7 @@ fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Value]) -> String {
     let absent = expected.filter(|node| !connected.contains(node.as_str())).count();
     let is_older = |client: &&Value| client["kinds"]["Cluster"].is_object() && client["kinds"]["Revocations"].is_null();
     let older = if matches!(subject, Subject::Workload(_)) { clients.iter().filter(is_older).count() } else { 0 };
-    let counts = [("proxies without an agent, not told", absent), ("older proxies, which keep open flows", older)];
+    let counts = [("disconnected proxies, not notified", absent), ("older proxies, which keep open flows", older)];
     let remarks = counts.iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));
     remarks.collect::<Vec<_>>().join("; ")
 }

@@ -59,7 +59,7 @@ impl Member {
 }
 
 impl Members {
-    /// Those of `--data`, else those of the installation; but not the one that is `left_out`.
+    /// Finds the clusters given with `--data`, otherwise the installation's clusters, except for `left_out`.
     pub(super) async fn find(context: &Context, data: &[PathBuf], left_out: &str) -> Result<Self> {
         let mut members = Self::default();
         if !data.is_empty() {
@@ -77,8 +77,9 @@ impl Members {
     /// Fails if no cluster was named.
     pub(super) fn require_some(&self) -> Result<()> {
         if self.open.is_empty() && self.unreachable.is_empty() {
-            let hint = "give --context, --fleet or --data; a cluster is revoked in the others, not in itself";
-            return Err(Hint::error("no cluster is named that could hold the revocation", hint));
+            let hint = "pass --context, --fleet or --data; a cluster's revocation is stored in the other clusters, \
+                        not in the cluster itself";
+            return Err(Hint::error("no cluster was specified that could store the revocation", hint));
         }
         Ok(())
     }

@@ -16,9 +16,9 @@ pub(super) enum State {
     InForce,
     /// Stored where its agent reads it; its processes are not known here.
     Written,
-    /// Left to the hub.
+    /// The hub propagates the change to this cluster.
     ThroughHub,
-    /// Stored, but not in force in time.
+    /// Stored, but did not take effect before the timeout.
     Unconfirmed,
     /// Nothing was stored.
     NotReached,
@@ -32,7 +32,7 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// Waits for what was `stored` to be in force.
+    /// Waits for the `stored` change to take effect.
     pub(super) async fn of(member: &Member, stored: Result<(), String>, subject: &Subject, wanted: Wanted) -> Self {
         let (state, detail) = match (stored, member.processes()) {
             (Err(why), _) => (State::NotReached, why),
@@ -52,7 +52,7 @@ impl From<Unreachable> for Outcome {
     }
 }
 
-/// Prints them, and returns the exit code.
+/// Prints the outcomes and returns the exit code.
 pub(super) fn report(format: Format, subject: &Subject, outcomes: &[Outcome]) -> Result<u8> {
     let mut table = Table::new(&["CLUSTER", "STATE", "DETAIL"]);
     for Outcome { cluster, state, detail } in outcomes {
@@ -61,7 +61,7 @@ pub(super) fn report(format: Format, subject: &Subject, outcomes: &[Outcome]) ->
     output::print(format, &table, &json!({"subject": subject.to_string(), "clusters": outcomes}))?;
     let is_open = outcomes.iter().any(|outcome| matches!(outcome.state, State::Unconfirmed | State::NotReached));
     if is_open {
-        output::note("hint: what was written stays; the command can be repeated");
+        output::note("hint: the changes already written are kept; it is safe to run the command again");
     }
     Ok(is_open.into())
 }

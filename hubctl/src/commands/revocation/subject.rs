@@ -17,7 +17,7 @@ pub(super) fn parse(text: &str, members: &Members) -> Result<Subject> {
     let Some((cluster, _)) = text.split_once('/') else { return Ok(Subject::Cluster(text.parse()?)) };
     let member = members.open.iter().find(|member| member.name == cluster);
     let installation = member.and_then(|member| member.installation.as_ref()).ok_or_else(|| {
-        let hint = "write the identity: spiffe://<trust domain>/ns/<namespace>/sa/<service account>";
+        let hint = "specify the identity as spiffe://<trust domain>/ns/<namespace>/sa/<service account>";
         Hint::error(format!("the workloads of cluster {cluster:?} are not known here"), hint)
     })?;
     workload(installation.proxy(text)?.identity.parse()?)
@@ -25,10 +25,13 @@ pub(super) fn parse(text: &str, members: &Members) -> Result<Subject> {
 
 fn workload(id: SpiffeId) -> Result<Subject> {
     if id.is_system("agent") {
-        return Err(Hint::error(format!("{id} is the CA of its cluster"), "revoke the cluster, by its name"));
+        return Err(Hint::error(format!("{id} is the CA of its cluster"), "revoke the cluster by name instead"));
     }
     if id.is_system("hub") || id.is_system("operator") {
-        return Err(Hint::error(format!("{id} belongs to the hub"), "`hubctl hub rotate-root` ends its certificates"));
+        return Err(Hint::error(
+            format!("{id} belongs to the hub"),
+            "run `hubctl hub rotate-root` to invalidate the hub's certificates",
+        ));
     }
     Ok(Subject::Workload(id))
 }
@@ -50,5 +53,5 @@ pub(super) fn check_room(list: &RevocationList, subject: &Subject) -> Result<()>
         return Ok(());
     }
     let message = format!("the revoked identities of {} would exceed {MAX_ANNOUNCED_BYTES} bytes", id.trust_domain());
-    Err(Hint::error(message, "unrevoke those whose service accounts are gone"))
+    Err(Hint::error(message, "unrevoke identities whose service accounts have been deleted"))
 }

@@ -31,7 +31,7 @@ impl CaStore {
             (None, Some(context)) => {
                 Ok(Self::Secrets(Box::new(Api::namespaced(connect(context).await?, SYSTEM_NAMESPACE))))
             }
-            (None, None) => Err(Hint::error("your cluster is not named", "give --context or --data")),
+            (None, None) => Err(Hint::error("your cluster was not specified", "pass --context or --data")),
         }
     }
 
@@ -49,7 +49,7 @@ impl CaStore {
         };
         status.ok_or_else(|| {
             Hint::error(
-                "no agent has reported on its CA there",
+                "no agent has reported the status of its CA in that cluster",
                 "check --context or --data; start the agent, or upgrade it",
             )
         })
@@ -74,16 +74,17 @@ impl CaStore {
 
     /// Replaces `cacerts`, unless something else keeps it up to date.
     pub(super) async fn provide(&self, ca: ProvidedCa) -> Result<()> {
-        let not_ours = |what| Err(Hint::error(format!("--ca: {what}"), "renew the CA there, or remove cacerts first"));
+        let not_ours =
+            |what| Err(Hint::error(format!("--ca: {what}"), "renew the CA at its source, or remove cacerts first"));
         match self {
             Self::Directory(directory) if directory.join(ProvidedCa::NAME).is_symlink() => {
-                not_ours("cacerts is a link")
+                not_ours("cacerts is a symbolic link")
             }
             Self::Directory(directory) => replace_directory(&directory.join(ProvidedCa::NAME), &ca).context("cacerts"),
             Self::Secrets(secrets) => {
                 let found = secrets.get_metadata_opt(ProvidedCa::NAME).await.map_err(explain)?;
                 if found.is_some_and(|it| it.labels().get(MANAGED_BY.0).is_none_or(|by| by != MANAGED_BY.1)) {
-                    return not_ours("the Secret cacerts was not made by hubctl");
+                    return not_ours("the Secret cacerts was not created by hubctl");
                 }
                 apply(secrets, ProvidedCa::NAME, ca.0).await
             }

@@ -25,7 +25,7 @@ pub(super) async fn run(context: &Context, options: RotateCa) -> Result<u8> {
     if let Some(directory) = &options.ca {
         store.provide(read_ca(directory, &before)?).await?;
     } else if request.generate && store.has_provided().await? {
-        let hint = "give the next one with --ca or renew it there; remove cacerts to get a generated root";
+        let hint = "pass the next CA with --ca or renew it in cacerts; remove cacerts to get a generated root";
         return Err(Hint::error(format!("{} takes its CA from cacerts", before.cluster), hint));
     }
     store.request(&request).await?;
@@ -47,17 +47,20 @@ fn request(given: &RotateCa, status: &Status) -> Request {
 }
 
 fn read_ca(directory: &Path, status: &Status) -> Result<ProvidedCa> {
-    let missing = || Hint::error(format!("--ca: {} does not exist", directory.display()), "give the CA's directory");
+    let missing = || {
+        Hint::error(format!("--ca: {} does not exist", directory.display()), "pass the directory that contains the CA")
+    };
     let files = ProvidedCa::read(directory)?.ok_or_else(missing)?;
     let ca = files.check(&status.trust_domain, SystemTime::now());
     let ca = ca.map_err(|unfit| Hint::error(format!("--ca: {}: {}", unfit.file, unfit.why), unfit.hint))?;
     match &status.rotation {
         Some(rotation) if rotation.to == ca.fingerprint() => Ok(files),
-        Some(rotation) if rotation.phase != Phase::Announcing => {
-            Err(Hint::error("--ca: another rotation is under way", "`hubctl trust rotate` follows it to its end"))
-        }
+        Some(rotation) if rotation.phase != Phase::Announcing => Err(Hint::error(
+            "--ca: another rotation is in progress",
+            "run `hubctl trust rotate` to wait for it to finish",
+        )),
         _ if status.fingerprint == ca.fingerprint() => {
-            Err(Hint::error(format!("--ca: {} has this CA already", status.cluster), "give a new one"))
+            Err(Hint::error(format!("--ca: {} already uses this CA", status.cluster), "pass a different CA"))
         }
         _ => Ok(files),
     }
@@ -82,14 +85,21 @@ async fn follow(store: &CaStore, request: &Request, before: &Status, options: &R
                 }
                 if began.elapsed() > timeout {
                     let hint = if status::waits_for_cluster(&status) { CLUSTER_HINT } else { "run this command again" };
-                    return Err(Hint::error(format!("the rotation has not ended yet, and goes on: {shown}"), hint));
+                    return Err(Hint::error(
+                        format!("the rotation has not finished yet, and continues: {shown}"),
+                        hint,
+                    ));
                 }
             }
             _ if began.elapsed() > timeout.min(ANSWER_TIMEOUT)
                 || (status.problem.is_some() && status.problem != before.problem) =>
             {
-                let silent =
-                    || Hint::error("the agent has not taken up the request", "see whether it runs; the request stays");
+                let silent = || {
+                    Hint::error(
+                        "the agent has not started the requested rotation",
+                        "check that the agent is running; the request remains pending",
+                    )
+                };
                 return Err(status.problem.map_or_else(silent, anyhow::Error::msg));
             }
             _ => {}

@@ -11,8 +11,10 @@ use crate::context::Context;
 use crate::output::{self, note};
 
 /// What to do about a cluster that does not acknowledge.
-pub(super) const CLUSTER_HINT: &str = "a cluster does not acknowledge if it is away, has not accepted this one, has an agent \
-    that is too old, or has proxies that lag (`hubctl trust status` there); `hubctl trust rotate --force` goes on without it";
+pub(super) const CLUSTER_HINT: &str = "a cluster does not acknowledge the new root if it is unreachable, has not \
+                                       accepted this cluster, has an agent that is too old, or has lagging proxies \
+                                       (run `hubctl trust status` there); `hubctl trust rotate --force` continues \
+                                       without it";
 const WARN_BEFORE: Duration = Duration::from_secs(30 * 24 * 3600);
 /// Names in one line; `-o json` has the rest.
 const MAX_NAMED: usize = 8;
@@ -44,7 +46,10 @@ pub(super) fn print(context: &Context, status: &Status) -> Result<()> {
         note(&format!("hint: {CLUSTER_HINT}"));
     }
     if time(status.expires_at) < SystemTime::now() + WARN_BEFORE {
-        note("warning: the CA ends in less than 30 days\nhint: `hubctl trust rotate`, or renew it in cacerts");
+        note(
+            "warning: the CA expires in less than 30 days\nhint: run `hubctl trust rotate`, or renew the CA in \
+             cacerts",
+        );
     }
     Ok(())
 }
@@ -64,7 +69,7 @@ pub(super) fn describe(progress: &Progress) -> String {
     };
     let mut parts = vec![step.to_owned()];
     if !progress.waiting_for.is_empty() {
-        let verb = if progress.options.force { "forced, still without" } else { "waiting for" };
+        let verb = if progress.options.force { "forced, not acknowledged by" } else { "waiting for" };
         parts.push(format!("{verb} {}", list(&progress.waiting_for)));
     }
     parts.extend(progress.overlap_ends_at.map(|end| format!("overlap until {}", date(end))));

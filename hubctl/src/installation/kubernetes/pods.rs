@@ -28,7 +28,7 @@ const DNS: u16 = 15053;
 /// How long a new sidecar may take to become ready, in seconds.
 const START_SECONDS: i64 = 60;
 
-/// The pods that count.
+/// The pods that belong to the mesh.
 pub(super) struct Pods {
     /// Selected by [`OF_ISTHMUS`].
     pub(super) system: Vec<Pod>,
@@ -166,7 +166,7 @@ fn listener(pod: &Pod, port: u16, forwarder: &Arc<Forwarder>) -> Listener {
             pod: name(pod).to_owned(),
             address: (ip, port).into(),
         }),
-        None => Listener::Absent(format!("pod {namespace}/{} does not run{}", name(pod), why_not(pod))),
+        None => Listener::Absent(format!("pod {namespace}/{} is not running{}", name(pod), why_not(pod))),
     }
 }
 
@@ -178,7 +178,7 @@ fn why_not(pod: &Pod) -> String {
         let waiting = container.state.as_ref()?.waiting.as_ref()?;
         let reason = waiting.reason.as_deref().filter(|reason| *reason != "PodInitializing")?;
         Some(format!(
-            ": container {} waits: {reason} {}",
+            ": container {} is waiting: {reason} {}",
             container.name,
             waiting.message.as_deref().unwrap_or_default()
         ))

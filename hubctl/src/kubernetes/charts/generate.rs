@@ -55,7 +55,7 @@ fn member_prototypes() -> Map<String, Value> {
     let join = JoinSecret { hub: Vec::new(), token: String::new(), ca_hash: String::new(), trust_domain: None };
     let grants = Grants { secrets_in: vec!["the-namespace".parse().unwrap()], join };
     let mut objects = [member.control_plane(Some(&grants)).unwrap(), member.proxies().unwrap()].concat();
-    // Those of a revision differ from the default ones only in their names.
+    // The objects of a revision differ from the default revision's objects only in their names.
     objects.retain(|object| {
         !object.resource.kind.ends_with("WebhookConfiguration") && !object.title().ends_with(" agent-the-revision")
     });
@@ -142,7 +142,8 @@ fn files<T: JsonSchema + Serialize>(
     let description = json!({"apiVersion": "v2", "name": chart, "description": about, "type": "application",
         "version": version, "appVersion": version, "kubeVersion": ">=1.29.0-0"});
     let readme = format!(
-        "# {chart}\n\n{about}. [Helm](../../../docs/install/helm.md) says how to install it.\n\n{}\nMade from the schema; `{COMMAND}` writes it anew.\n",
+        "# {chart}\n\n{about}. See [Install with Helm](../../../docs/install/helm.md).\n\n{}\nThis file is \
+         generated from the values schema. To regenerate it, run `{COMMAND}`.\n",
         settings::table(&keys)
     );
     vec![
@@ -154,7 +155,7 @@ fn files<T: JsonSchema + Serialize>(
 }
 
 fn yaml(value: &impl Serialize) -> String {
-    format!("# Generated; `{COMMAND}` writes it anew.\n{}", serde_saphyr::to_string(value).unwrap())
+    format!("# Generated file. To regenerate it, run `{COMMAND}`.\n{}", serde_saphyr::to_string(value).unwrap())
 }
 
 #[test]
@@ -178,7 +179,7 @@ fn the_generated_files_of_the_charts_are_current() {
                 std::fs::write(&path, &text).unwrap();
             }
             let is_current = std::fs::read_to_string(&path).is_ok_and(|stored| stored == text);
-            assert!(is_current, "{chart}/{name} is outdated; {COMMAND} writes it anew");
+            assert!(is_current, "{chart}/{name} is outdated; regenerate it with {COMMAND}");
         }
     }
 }

@@ -9,7 +9,7 @@ use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files
 use super::rollout::{PROPAGATION_SECONDS, disruption_budget, replaceable};
 use crate::kubernetes::object::Object;
 
-/// Its Deployment and its Service.
+/// Name of the DNS shim's Deployment and Service.
 const NAME: &str = "dns";
 /// Port 53 would need a privilege.
 const DNS: u16 = 15053;
@@ -56,7 +56,7 @@ fn deployment(image: &str, config: &str) -> Deployment {
         calls_api_server: false,
     };
     let spec = DeploymentSpec {
-        // Names must resolve while one node is away.
+        // Names must resolve while one node is unavailable.
         replicas: Some(2),
         selector: selector(NAME),
         min_ready_seconds: Some(PROPAGATION_SECONDS),

@@ -43,7 +43,7 @@ pub(super) fn objects(gateway: &EdgeGateway, image: &str) -> Result<Vec<Object>>
     Ok(objects)
 }
 
-/// Istio's, which AuthorizationPolicies name.
+/// Istio's service account name, which AuthorizationPolicies refer to.
 fn account_name(gateway: &EdgeGateway) -> String {
     format!("{}-service-account", gateway.name)
 }

@@ -22,21 +22,21 @@ const HBONE: u16 = 15008;
 const TUNNEL: u16 = 15443;
 /// The port of the nodes that leads to `gateway-0`.
 const FIRST_NODE_PORT: u16 = 31443;
-/// Open flows may go on for so long while a gateway ends.
+/// How long open flows may continue while a gateway shuts down.
 const DRAIN_SECONDS: i64 = 20;
 
-/// What the operator chose.
+/// Settings of the east-west gateways.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub(crate) struct Gateways {
-    /// How many; each has a Service of its own.
+    /// Number of gateways. Each has a dedicated Service.
     #[schemars(range(min = 1, max = 64))]
     pub(crate) replicas: u16,
-    /// How other clusters reach them.
+    /// Type of the Services through which other clusters reach the gateways.
     pub(crate) service_type: ServiceType,
-    /// `host:port` for each gateway, or none: the agent announces what the Services get.
+    /// `host:port` for each gateway. If empty, the agent announces the addresses assigned to the Services.
     pub(crate) addresses: Vec<String>,
-    /// Of the Services, for the controller that makes load balancers.
+    /// Annotations for the gateways' Services, for example for the load balancer controller.
     pub(crate) annotations: BTreeMap<String, String>,
 }
 

@@ -24,11 +24,11 @@ use super::rollout::disruption_budget;
 use crate::kubernetes::object::Object;
 
 pub(super) const NAME: &str = "hub";
-/// Five voters and two learners.
+/// Maximum number of hub pods: five voters and two learners.
 pub(crate) const PODS_MAX: u64 = 7;
-/// Operators, agents and the other voters.
+/// The port for operators, agents and the other voters.
 pub(crate) const API_PORT: u16 = 7443;
-/// Clusters that join.
+/// The port for joining clusters.
 pub(crate) const JOIN_PORT: u16 = 7444;
 /// The files of a voter's identity, as `hub_client::init` names them.
 const TLS_FILES: [&str; 3] = ["node.crt", "node.key", "hub-ca.crt"];
@@ -70,20 +70,20 @@ impl Voter {
     }
 }
 
-/// How a voter or a gateway is reached from outside the cluster.
+/// How a voter or a gateway is exposed outside the cluster.
 #[derive(
     Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, clap::ValueEnum, schemars::JsonSchema,
 )]
 #[serde(rename_all = "kebab-case")]
 pub(crate) enum ServiceType {
-    /// At ports of the nodes
+    /// A NodePort Service for each pod
     NodePort,
-    /// At an address of the cloud for each pod
+    /// A LoadBalancer Service for each pod
     LoadBalancer,
 }
 
 impl ServiceType {
-    /// Node ports answer in both families where a cluster has both. Some clouds refuse that for their load balancers.
+    /// Node ports serve both IP families in a dual-stack cluster. Some clouds reject dual-stack load balancers.
     pub(super) fn ip_family_policy(self) -> Option<String> {
         (self == Self::NodePort).then(|| "PreferDualStack".to_owned())
     }

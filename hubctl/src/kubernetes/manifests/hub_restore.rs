@@ -7,7 +7,7 @@ use super::parts::{metadata, name_label};
 use super::pod::{DATA_DIR, ProgramPod, mounted};
 use super::rollout::spread;
 
-/// Its own label keeps such a pod out of the hub's Services.
+/// A dedicated label keeps restore pods out of the hub's Services.
 const COMPONENT: &str = "hub-restore";
 
 impl Hub {

@@ -20,7 +20,7 @@ pub(crate) const OF_PROFILE: (&str, &str) = ("app.kubernetes.io/component", "ist
 /// The hub has a namespace of its own, because the agent may read all Secrets of its namespace.
 pub(crate) const HUB_NAMESPACE: &str = "isthmus-hub";
 
-/// The only one whose pods have privileges.
+/// The only namespace with privileged pods.
 pub(crate) const CNI_NAMESPACE: &str = "isthmus-cni";
 
 /// Where a component runs.

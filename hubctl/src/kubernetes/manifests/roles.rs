@@ -73,7 +73,7 @@ pub(super) fn role_ref(kind: &str, name: &str) -> RoleRef {
 
 fn cluster_rules() -> Vec<PolicyRule> {
     let mut rules = vec![
-        // What the mesh consists of.
+        // The objects that describe the mesh.
         rule("", &["namespaces", "nodes", "pods"], READ),
         // … and the derived Services of imports with their endpoints.
         rule("", &["services"], &[READ, WRITE].concat()),
@@ -86,7 +86,7 @@ fn cluster_rules() -> Vec<PolicyRule> {
         rule("events.k8s.io", &["events"], &["create", "patch"]),
         // Which kinds are installed, and which of their versions is stored.
         rule("apiextensions.k8s.io", &["customresourcedefinitions"], READ),
-        // Who asks for a certificate.
+        // Authenticates certificate requests.
         rule("authentication.k8s.io", &["tokenreviews"], &["create"]),
         // The certificate of the webhooks is renewed there.
         named(

@@ -13,7 +13,7 @@ fn golden(name: &str, objects: &[Object]) {
     let expected = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         expected == actual,
-        "{} has changed; ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib manifests writes it anew",
+        "{} has changed; ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib manifests regenerates it",
         path.display()
     );
 }

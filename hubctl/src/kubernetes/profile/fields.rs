@@ -26,14 +26,14 @@ impl Fields {
         Self { path: format!("{}.{path}", self.path), value: value.unwrap_or_default() }
     }
 
-    /// The same as a type.
+    /// Like `take`, but deserializes the value.
     pub(super) fn get<T: DeserializeOwned + Serialize>(&mut self, path: &str) -> Result<Option<T>> {
         self.take(path).parse()
     }
 
     /// Kubernetes' types pass over fields that they do not know, so what is read is compared with what was written.
     pub(super) fn parse<T: DeserializeOwned + Serialize>(&self) -> Result<Option<T>> {
-        let hint = "docs/install/profiles.md lists the fields";
+        let hint = "docs/install/profiles.md lists the supported fields";
         let typed: Option<T> = serde_json::from_value(self.value.clone()).map_err(|error| self.refuse(error, hint))?;
         let read = BTreeSet::from_iter(Self { path: self.path.clone(), value: serde_json::to_value(&typed)? }.leaves());
         match self.leaves().into_iter().find(|leaf| !read.contains(leaf)) {
@@ -48,7 +48,7 @@ impl Fields {
         match &self.value {
             Value::Null => Ok(Vec::new()),
             Value::Array(elements) => Ok(elements.iter().cloned().enumerate().map(element).collect()),
-            _ => Err(self.refuse("it is not a list", "begin each element with a dash")),
+            _ => Err(self.refuse("expected a list", "begin each element with a dash")),
         }
     }
 

@@ -33,7 +33,9 @@ pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<Ed
             }
             let gateway = gateway(&mut fields, &defaults, unused)?;
             if !names.insert((gateway.namespace.clone(), gateway.name.clone())) {
-                return Err(fields.refuse("another gateway has this name and namespace", "give each its own name"));
+                return Err(
+                    fields.refuse("another gateway has this name and namespace", "give each gateway a unique name")
+                );
             }
             unused.extend(fields.leaves());
             gateways.push(gateway);
@@ -81,14 +83,16 @@ fn gateway(fields: &mut Fields, defaults: &Defaults, unused: &mut Vec<String>) -
 fn names(fields: &mut Fields) -> Result<(String, Namespace)> {
     let (name, namespace) = (fields.take("name"), fields.take("namespace"));
     let is_valid = |text: &String| text.len() <= NAME_LENGTH_MAX && Namespace::new(text.as_str()).is_ok();
-    let hint = format!("write up to {NAME_LENGTH_MAX} of a-z, 0-9 and '-'");
-    let name = name.parse()?.filter(is_valid).ok_or_else(|| name.refuse("it is missing or not valid", &hint))?;
+    let hint = format!("use up to {NAME_LENGTH_MAX} characters from a-z, 0-9 and '-'");
+    let name = name.parse()?.filter(is_valid).ok_or_else(|| name.refuse("the value is missing or invalid", &hint))?;
     let text = namespace.parse()?.unwrap_or_else(|| ROOT_NAMESPACE.to_owned());
     // The agent reads the Secrets beside a gateway, and these have the keys of the mesh.
     if [SYSTEM_NAMESPACE, "isthmus-hub"].contains(&text.as_str()) {
-        return Err(namespace.refuse(format!("{text} is for Isthmus itself"), "leave it out, or name another"));
+        return Err(
+            namespace.refuse(format!("{text} is reserved for Isthmus"), "omit the field, or choose another value")
+        );
     }
-    Ok((name, Namespace::new(text).map_err(|error| namespace.refuse(error, "write a-z, 0-9 and '-'"))?))
+    Ok((name, Namespace::new(text).map_err(|error| namespace.refuse(error, "use only a-z, 0-9 and '-'"))?))
 }
 
 /// A number of replicas holds unless `hpaSpec` is given too.
@@ -112,21 +116,22 @@ fn ports(mut listed: Fields, unused: &mut Vec<String>) -> Result<(Vec<ServicePor
     for mut fields in listed.elements()? {
         let (target, host_port): (Option<u16>, Option<u16>) = (fields.get("targetPort")?, fields.get("hostPort")?);
         let number: Option<u16> = fields.get("port")?;
-        let number = number.ok_or_else(|| fields.refuse("it has no port", "write for example port: 80"))?;
+        let number =
+            number.ok_or_else(|| fields.refuse("the port number is missing", "add a port, such as port: 80"))?;
         let target = target.unwrap_or(number);
         if target == STATUS_PORT {
             unused.push(fields.path);
             continue;
         }
         if RESERVED_PORTS.contains(&target) {
-            return Err(fields.refuse(format!("the gateway itself listens on {target}"), "name another targetPort"));
+            return Err(fields.refuse(format!("the gateway itself listens on {target}"), "choose another targetPort"));
         }
         fields.value["port"] = number.into();
         let mut port: ServicePort = fields.parse()?.unwrap_or_default();
         port.target_port = Some(IntOrString::Int(target.into()));
         port.name.get_or_insert_with(|| format!("port-{number}"));
         if port.protocol.get_or_insert_with(|| "TCP".to_owned()).as_str() != "TCP" {
-            return Err(fields.refuse("a gateway serves TCP only", "leave protocol out"));
+            return Err(fields.refuse("a gateway serves TCP only", "omit protocol"));
         }
         host_ports.extend(host_port.map(|host_port| (target, host_port)));
         ports.push(port);

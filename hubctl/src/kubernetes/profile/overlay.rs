@@ -29,7 +29,7 @@ pub(super) fn spec(files: &[SourceText], settings: &[(String, String)]) -> Resul
     Ok(spec)
 }
 
-/// Istio's, as far as they mean something here.
+/// Istio's built-in profiles, limited to the fields that apply to Isthmus.
 fn profile(name: &str) -> Result<Value> {
     let gateways = |ingress: bool, egress: bool| {
         json!({"components": {
@@ -62,7 +62,8 @@ fn profile(name: &str) -> Result<Value> {
 
 fn specs_of(file: &SourceText) -> Result<Vec<Value>> {
     let source = &file.source;
-    let hint = "write `apiVersion: install.istio.io/v1alpha1`, `kind: IstioOperator`, and the settings below `spec`";
+    let hint =
+        "set `apiVersion: install.istio.io/v1alpha1` and `kind: IstioOperator`, and put the settings under `spec`";
     let documents: Vec<Value> =
         serde_saphyr::from_multiple_with_options(&file.text, federation_crds::yaml_options())
             .map_err(|error| Hint::error(format!("{source} is not valid YAML: {}", error.without_snippet()), hint))?;
@@ -81,7 +82,7 @@ fn specs_of(file: &SourceText) -> Result<Vec<Value>> {
                 specs.push(spec.clone());
                 continue;
             }
-            _ => "spec: it is not an object".to_owned(),
+            _ => "spec: expected an object".to_owned(),
         };
         return Err(Hint::error(format!("{source}: {wrong}"), hint));
     }
@@ -117,8 +118,7 @@ fn merge_by_name(known: &mut Vec<Value>, elements: Vec<Value>) {
 /// The member at a path such as `a.b\.c[0].d` or `a.[name:x].d`, made where it is missing.
 fn place<'a>(mut value: &'a mut Value, path: &str) -> Result<&'a mut Value> {
     let wrong = |why: String| {
-        let hint =
-            "write for example meshConfig.accessLogFile=/dev/stdout or components.egressGateways[0].enabled=true";
+        let hint = "for example, use meshConfig.accessLogFile=/dev/stdout or components.egressGateways[0].enabled=true";
         Hint::error(format!("--set {path}: {why}"), hint)
     };
     let steps = path.replace("\\.", "\0").replace(".[", "[").replace('[', ".[");
@@ -131,9 +131,10 @@ fn place<'a>(mut value: &'a mut Value, path: &str) -> Result<&'a mut Value> {
             (Value::Object(members), None) if !step.is_empty() => members.entry(step.clone()).or_insert(Value::Null),
             (Value::Array(elements), Some(selector)) => {
                 let count = elements.len();
-                element(elements, selector).ok_or_else(|| wrong(format!("a list of {count} has no element {step}")))?
+                element(elements, selector)
+                    .ok_or_else(|| wrong(format!("a list of length {count} has no element {step}")))?
             }
-            _ => return Err(wrong(format!("there is no place for {step:?}"))),
+            _ => return Err(wrong(format!("cannot set {step:?} at this position in the path"))),
         };
     }
     Ok(value)

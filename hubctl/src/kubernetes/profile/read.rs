@@ -33,12 +33,12 @@ const COMPONENTS: [&str; 7] = ["base", "cni", "egressGateways", "ingressGateways
 
 /// What to know instead, by the beginning or end of a field's path.
 const HINTS: [(&str, &str); 6] = [
-    ("spec.hub", "all programs are in one image: --image"),
-    ("spec.tag", "all programs are in one image: --image"),
+    ("spec.hub", "Isthmus uses a single image; set it with --image"),
+    ("spec.tag", "Isthmus uses a single image; set it with --image"),
     ("spec.namespace", "the control plane runs in isthmus-system"),
-    ("spec.revision", "a revision has the settings of the others and an image of its own: --revision, --image"),
-    ("spec.components.ztunnel", "workloads have sidecars"),
-    ("]", "load balancers check the ports that serve"),
+    ("spec.revision", "revisions share all settings and differ only in the image; use --revision and --image"),
+    ("spec.components.ztunnel", "Isthmus uses sidecars and has no ambient mode"),
+    ("]", "load balancers health-check the serving ports"),
 ];
 
 /// What an operator asks for.
@@ -61,8 +61,9 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
     for component in ["base", "pilot"] {
         let enabled = spec.take(&format!("components.{component}.enabled"));
         if enabled.parse::<bool>()? == Some(false) {
-            let hint = "every cluster has its own agent; describe all gateways in one file, or name several with -f";
-            return Err(enabled.refuse("it cannot be left out", hint));
+            let hint =
+                "every cluster needs its own agent; describe all gateways in one file, or pass several files with -f";
+            return Err(enabled.refuse("this component cannot be disabled", hint));
         }
     }
     let (mut unused, mut without_effect) = (Vec::new(), Vec::new());
@@ -75,7 +76,7 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
         cni: cni(&mut spec, &mut unused)?,
     };
     if profile.agent.replicas == Some(0) {
-        return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "write 1 or more"));
+        return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "use 1 or more"));
     }
     let (cluster, mesh_id) = (spec.get("values.global.multiCluster.clusterName")?, spec.get("values.global.meshID")?);
     unused.extend([pilot.leaves(), spec.leaves()].concat());
@@ -88,7 +89,7 @@ fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
     let Some(key) = keys.find(|key| !known.contains(&key.as_str())) else { return Ok(()) };
     let hint = match nearest(key, known.iter().copied()) {
         Some(similar) => format!("did you mean {similar}?"),
-        None => format!("possible are {}", known.join(", ")),
+        None => format!("expected one of {}", known.join(", ")),
     };
     Err(Hint::error(format!("{path}.{key}: unknown field"), hint))
 }
@@ -96,7 +97,7 @@ fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
 fn with_hint(path: String) -> (String, String) {
     let hint =
         HINTS.iter().find(|(part, _)| path.starts_with(part) || (path.ends_with(part) && path.contains(".ports[")));
-    (path, hint.map_or("docs/install/profiles.md lists the fields that are in force", |(_, hint)| hint).to_owned())
+    (path, hint.map_or("docs/install/profiles.md lists the supported fields", |(_, hint)| hint).to_owned())
 }
 
 fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
@@ -113,7 +114,7 @@ fn cni(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Cni> {
             // The plugin is a `#!` line with two paths below it, and kernels read 255 bytes of that.
             let allowed = |it: char| it.is_ascii_alphanumeric() || "_./-".contains(it);
             if !directory.starts_with('/') || !(2..=65).contains(&directory.len()) || !directory.chars().all(allowed) {
-                return Err(given.refuse("it is no usable directory", "write a short absolute path without spaces"));
+                return Err(given.refuse("invalid directory", "use a short absolute path without spaces"));
             }
         }
     }

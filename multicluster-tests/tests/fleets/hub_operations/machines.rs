@@ -9,7 +9,7 @@ use crate::hub_operations::support::{assert_says, column, wipe};
 async fn nodes_are_issued_added_and_replaced_across_interruptions() {
     let mut hub = HubByHand::up(1).await;
     assert_says(&hub.fails("hub add").await, "--address is missing");
-    assert_says(&hub.fails("hub add --address @1").await, "node 1 listens there");
+    assert_says(&hub.fails("hub add --address @1").await, "node 1 already uses this address");
     assert_says(&hub.fails("hub add 2").await, "was not issued here");
     for id in [2, 3, 2] {
         assert_eq!(hub.json(&format!("hub issue --address @{id}")).await["node"], id);
@@ -20,7 +20,7 @@ async fn nodes_are_issued_added_and_replaced_across_interruptions() {
     hub.start("hub-3");
     assert_eq!(column(&hub.json("hub add --address @3").await, "role"), "voter voter voter");
 
-    assert_says(&hub.fails("hub replace 3").await, "node 3 still runs");
+    assert_says(&hub.fails("hub replace 3").await, "node 3 is still running");
     hub.kill("hub-3").await;
     assert_says(&hub.fails("hub remove 2").await, "quorum");
     // It fails after the hub has forgotten node 3, and then while it waits for node 4.
@@ -54,9 +54,9 @@ async fn a_survivor_gives_a_new_hub_whose_nodes_are_restored_only_once() {
     assert_says(&hub.fails("hub backup saved").await, "--stale");
     assert!(!hub.path("saved").exists());
     assert_eq!(hub.json("hub backup saved --stale").await["source"], "stale");
-    assert_says(&hub.fails("hub restore saved --dir new").await, "node 3 still runs");
+    assert_says(&hub.fails("hub restore saved --dir new").await, "node 3 is still running");
     hub.kill("hub-3").await;
-    assert_says(&hub.fails("hub restore saved").await, "hub-1 has data");
+    assert_says(&hub.fails("hub restore saved").await, "hub-1 contains data");
     hub.json("hub restore saved --dir new --member 1=@1:7443,@1:7444 --member 2=@4:7443,@4:7444").await;
 
     let restore_file = fs::read(hub.path("new/hub-1/restore.backup")).unwrap();

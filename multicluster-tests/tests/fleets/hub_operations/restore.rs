@@ -31,7 +31,7 @@ async fn running_agents_fill_a_restored_hub_and_no_request_fails() {
     let loads = [load(&scenario, REVIEWS, 10).await, load(&scenario, SECRET, 10).await];
 
     step("everything is lost");
-    assert_says(&scenario.fails(&["hub", "restore", &file]).await, "hub-1 still runs");
+    assert_says(&scenario.fails(&["hub", "restore", &file]).await, "hub-1 is still running");
     scenario.ok(&["fleet", "kill", "hub-1"]).await;
     std::fs::remove_dir_all(scenario.fleet.layout.hub(1)).unwrap();
     // The importer sees the restored hub before the exporter can repair it.

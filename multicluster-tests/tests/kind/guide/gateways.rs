@@ -87,7 +87,7 @@ pub(super) async fn other_profiles(scenario: &KindScenario) {
     let settings = format!("--set '{gateway}.service.type=ClusterIP' --set '{gateway}.service.ports[1].hostPort=8443'");
     let shown = scenario.sh(&format!("hubctl install --set profile=demo --set tag=1.24.0 {settings} 2>&1")).await;
     for expected in [
-        "warning: spec.tag has no effect here",
+        "warning: spec.tag has no effect in Isthmus",
         "+ Deployment istio-system/istio-egressgateway",
         r#"spec.type: "LoadBalancer" -> "ClusterIP""#,
         "- HorizontalPodAutoscaler istio-system/istio-ingressgateway",

@@ -26,31 +26,31 @@ pub(super) struct Run {
     /// Name of the device in the right namespace.
     #[arg(long, default_value = "wan0")]
     right_device: String,
-    /// Address of the left device with its prefix, such as 10.9.0.1/30; may be given again.
+    /// Address of the left device with its prefix, such as 10.9.0.1/30; may be repeated.
     #[arg(long)]
     left_address: Vec<IpNet>,
     /// Address of the right device with its prefix.
     #[arg(long)]
     right_address: Vec<IpNet>,
-    /// What the left namespace reaches through the link beside the prefixes of its addresses; may be given again.
+    /// Additional prefix that the left namespace routes through the link; may be repeated.
     #[arg(long)]
     left_route: Vec<IpNet>,
-    /// What the right namespace reaches through the link.
+    /// Additional prefix that the right namespace routes through the link.
     #[arg(long)]
     right_route: Vec<IpNet>,
-    /// MTU of both devices, in bytes of IP.
+    /// IP MTU of both devices, in bytes.
     #[arg(long, default_value_t = 1500, value_parser = clap::value_parser!(u16).range(552..))]
     mtu: u16,
-    /// Where to listen for `set`, `show` and `rebind`; it exists as soon as the link is up.
+    /// Path of the control socket for `set`, `show` and `rebind`; created as soon as the link is up.
     #[arg(long)]
     control: PathBuf,
-    /// Makes random decisions the same again; drawn and logged if not given.
+    /// Seed for reproducible random decisions; if omitted, a random seed is chosen and logged.
     #[arg(long)]
     seed: Option<u64>,
-    /// Conditions to start with, in the words of `isthmus-wan set`; may be given again.
+    /// Initial conditions, in the syntax of `isthmus-wan set`; may be repeated.
     #[arg(long, value_name = "WORDS")]
     set: Vec<String>,
-    /// Conditions to start with, as JSON: the fields `both`, `left-to-right`, `right-to-left` and `nat`.
+    /// Initial conditions as JSON, with the fields `both`, `left-to-right`, `right-to-left` and `nat`.
     #[arg(long, value_name = "JSON")]
     spec: Option<String>,
 }
@@ -68,10 +68,9 @@ impl Run {
 
     fn link(&self) -> anyhow::Result<LinkSpec> {
         let mut link: LinkSpec = match &self.spec {
-            Some(json) => LinkSpec::default()
-                .changed(&serde_json::from_str(json).context(
-                    "--spec is no JSON object\n    hint: write it like '{\"both\": {\"delay\": \"40ms\"}}'",
-                )?)?,
+            Some(json) => LinkSpec::default().changed(&serde_json::from_str(json).context(
+                "--spec is not a valid JSON object\n    hint: write it like '{\"both\": {\"delay\": \"40ms\"}}'",
+            )?)?,
             None => LinkSpec::default(),
         };
         for words in &self.set {
@@ -89,9 +88,9 @@ impl Run {
         let socket = Socket::bind(&self.control)?;
         tracing::info!(seed, left = %self.left, right = %self.right, control = %self.control.display(), "ready");
         tokio::select! {
-            _ = terminate.recv() => tracing::info!("SIGTERM: the link goes down"),
-            _ = interrupt.recv() => tracing::info!("SIGINT: the link goes down"),
-            ended = emulator.ended() => ended.context("a device is gone\n    hint: did its namespace end?")?,
+            _ = terminate.recv() => tracing::info!("SIGTERM: shutting down the link"),
+            _ = interrupt.recv() => tracing::info!("SIGINT: shutting down the link"),
+            ended = emulator.ended() => ended.context("a device is gone\n    hint: was its namespace deleted?")?,
             served = serve(socket.listener, handle) => served.context("the control socket failed")?,
         }
         Ok(())

@@ -31,7 +31,7 @@ fn of_direction(link: &LinkSpec, side: Side) -> String {
     let (set, usual) = (fields(link.conditions(side)), fields(&wan::Conditions::default()));
     let set = set.as_object().into_iter().flatten().filter(|(name, value)| usual[name.as_str()] != **value);
     let words: Vec<_> = set.map(|(name, value)| format!("{name}={}", value.to_string().trim_matches('"'))).collect();
-    if words.is_empty() { "a perfect wire".to_owned() } else { words.join(" ") }
+    if words.is_empty() { "no impairments".to_owned() } else { words.join(" ") }
 }
 
 /// The conditions, and the counters.

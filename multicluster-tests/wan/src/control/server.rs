@@ -28,7 +28,7 @@ pub async fn serve(listener: UnixListener, handle: Handle) -> io::Result<()> {
         let handle = handle.clone();
         tokio::spawn(async move {
             if let Err(error) = serve_client(stream, handle).await {
-                tracing::debug!(%error, "a client of the control socket left");
+                tracing::debug!(%error, "a control socket client disconnected");
             }
             drop(permit);
         });
@@ -67,7 +67,7 @@ async fn answer(line: &str, handle: Handle) -> ControlResponse {
         }
         Err(error) => {
             let form = r#"write one line such as {"command": "set", "change": {"both": {"delay": "40ms"}}}"#;
-            refused(format!("not a request: {error}\n    hint: {form}"))
+            refused(format!("invalid request: {error}\n    hint: {form}"))
         }
     }
 }

@@ -65,7 +65,7 @@ impl Pump {
                 Ok(_) => {}
                 Err(error) if is_gone(&error) => return Err(error),
                 Err(error) => {
-                    tracing::debug!(%error, bytes = packet.len(), side = to.as_str(), "the device took no packet");
+                    tracing::debug!(%error, bytes = packet.len(), side = to.as_str(), "cannot write to the device");
                     self.link.handle_refused(to, packet.len());
                 }
             }

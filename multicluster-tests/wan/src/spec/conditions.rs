@@ -84,10 +84,10 @@ impl FromStr for BurstLoss {
         let shares: Vec<Percent> = shares.collect::<Result<_, String>>()?;
         let (enter, leave) = match shares[..] {
             [enter, leave] | [enter, leave, _] | [enter, leave, _, _] => (enter, leave),
-            _ => return Err(format!("`{text}` has {} shares, expected 2 to 4", shares.len())),
+            _ => return Err(format!("`{text}` has {} percentages, expected 2 to 4", shares.len())),
         };
         if leave.is_zero() {
-            return Err("a burst that is never left loses everything".to_owned());
+            return Err("the probability of leaving a burst must be above zero".to_owned());
         }
         let inside = shares.get(2).copied().unwrap_or(Percent::ALL);
         Ok(Self { enter, leave, inside, outside: shares.get(3).copied().unwrap_or_default() })
@@ -178,14 +178,18 @@ impl Conditions {
         let mut found = Vec::new();
         if self.jitter > self.delay {
             let message = format!("{} is more than the delay of {}", self.jitter, self.delay);
-            found.push(Problem::new("jitter", message, "no packet arrives before it was sent: set a delay as well"));
+            found.push(Problem::new("jitter", message, "jitter cannot exceed the delay: set a delay as well"));
         }
         if !self.reorder.is_zero() && self.delay.0.is_zero() {
-            let hint = "a packet overtakes others by skipping the delay: set a delay as well";
+            let hint = "packets are reordered by skipping the delay: set a delay as well";
             found.push(Problem::new("reorder", "there is no delay", hint));
         }
         if self.queue.is_some() && self.rate.is_none() {
-            found.push(Problem::new("queue", "there is no rate", "packets only wait for a rate: set a rate as well"));
+            found.push(Problem::new(
+                "queue",
+                "there is no rate",
+                "packets are queued only on a rate-limited link: set a rate as well",
+            ));
         }
         found
     }
@@ -208,7 +212,7 @@ fn read<T: FromStr<Err = String>>(name: &str, value: &Value) -> Result<Option<T>
         Value::String(text) if text == "off" || text == "none" => return Ok(None),
         Value::String(text) => text.clone(),
         Value::Number(number) => number.to_string(),
-        _ => return Err(Problem::new(name, "expected a text or a number", format_hint(name))),
+        _ => return Err(Problem::new(name, "expected a string or a number", format_hint(name))),
     };
     text.parse().map(Some).map_err(|message| Problem::new(name, message, format_hint(name)))
 }
@@ -268,7 +272,7 @@ mod tests {
             json!({"delay": "40", "los": 1}),
             "delay: `40` is not a duration; write it like 40ms, 1.5s or 200us; los: unknown field",
         );
-        check(json!({"loss": 0.01}), "loss: `0.01` is not a share; write it in percent, like 1% or 0.05%");
+        check(json!({"loss": 0.01}), "loss: `0.01` is not a percentage; write it like 1% or 0.05%");
         check(json!({"jitter": "5ms"}), "jitter: 5ms is more than the delay of 0");
         check(json!({"reorder": "5%"}), "reorder: there is no delay");
         check(json!({"queue": "5kb"}), "queue: there is no rate");
@@ -276,8 +280,8 @@ mod tests {
         check(json!({"mtu": 1380, "icmp": "off"}), "mtu=1380; icmp=false");
         check(json!({"mtu": 500}), "mtu: `500` is not a size between 552 and 65535");
         check(json!({"burst-loss": "1%,25%"}), r#"burst-loss="1% 25% 100% 0%""#);
-        check(json!({"burst-loss": "1%"}), "burst-loss: `1%` has 1 shares, expected 2 to 4");
-        check(json!({"burst-loss": "1% 0%"}), "burst-loss: a burst that is never left loses everything");
+        check(json!({"burst-loss": "1%"}), "burst-loss: `1%` has 1 percentages, expected 2 to 4");
+        check(json!({"burst-loss": "1% 0%"}), "burst-loss: the probability of leaving a burst must be above zero");
         check(json!({"blackhole": "on", "block-udp": true, "block-tcp": null}), "block-udp=true; blackhole=true");
         check(json!({"icmp": 7}), "icmp: `7` is neither true nor false");
         check(json!({"delay": "off", "rate": null, "queue": "none"}), "");

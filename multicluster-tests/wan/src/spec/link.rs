@@ -85,7 +85,7 @@ impl FromStr for NatSpec {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let (side, addresses) = text.split_once(':').ok_or_else(|| format!("`{text}` names no side"))?;
+        let (side, addresses) = text.split_once(':').ok_or_else(|| format!("`{text}` does not specify a side"))?;
         let side = match side {
             "left" => Side::Left,
             "right" => Side::Right,
@@ -94,7 +94,7 @@ impl FromStr for NatSpec {
         let one = |address: &str| address.trim().parse().map_err(|_| format!("`{address}` is not an IPv4 address"));
         let addresses: Vec<Ipv4Addr> = addresses.split(',').map(one).collect::<Result<_, _>>()?;
         if addresses.len() > NAT_ADDRESSES_MAX {
-            return Err(format!("{} addresses, at most {NAT_ADDRESSES_MAX} are taken", addresses.len()));
+            return Err(format!("{} addresses, but the maximum is {NAT_ADDRESSES_MAX}", addresses.len()));
         }
         Ok(Self { side, addresses })
     }
@@ -171,7 +171,7 @@ fn read_nat(value: &Value) -> Result<Option<NatSpec>, Problem> {
         Value::Null => Ok(None),
         Value::String(text) if text == "off" || text == "none" => Ok(None),
         Value::String(text) => text.parse().map(Some).map_err(|message: String| Problem::new("nat", message, hint)),
-        _ => Err(Problem::new("nat", "expected a text", hint)),
+        _ => Err(Problem::new("nat", "expected a string", hint)),
     }
 }
 

@@ -98,7 +98,7 @@ impl FromStr for Percent {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let parts = parse_scaled(text, &[("%", 10_000)])
-            .ok_or_else(|| format!("`{text}` is not a share; write it in percent, like 1% or 0.05%"))?;
+            .ok_or_else(|| format!("`{text}` is not a percentage; write it like 1% or 0.05%"))?;
         match u32::try_from(parts) {
             Ok(parts) if parts <= 1_000_000 => Ok(Self(parts)),
             _ => Err(format!("`{text}` is more than 100%")),

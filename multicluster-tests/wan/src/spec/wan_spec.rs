@@ -173,7 +173,7 @@ mod tests {
         check(json!({"between": ["e", "e"]}), Err(&["between: expected two different clusters"]));
         check(
             json!({"between": ["e", "w"], "dely": "1ms", "e-to-w": {"loss": "2"}}),
-            Err(&["dely: unknown field", "e-to-w.loss: `2` is not a share; write it in percent, like 1% or 0.05%"]),
+            Err(&["dely: unknown field", "e-to-w.loss: `2` is not a percentage; write it like 1% or 0.05%"]),
         );
         let nat = json!({"hides": "north", "addresses": ["192.0.2.1"]});
         check(json!({"between": ["e", "w"], "nat": nat}), Err(&["nat: `hides` names neither of the two clusters"]));

@@ -16,7 +16,7 @@ pub(super) fn render(across: Option<&Value>, division: &Value) -> Option<String>
     }
     let under_way = division["remote_under_way"].as_u64().unwrap_or(0);
     if let Some(limit) = rules.max_requests {
-        parts.push(format!("{under_way} of at most {limit} requests are under way to other clusters"));
+        parts.push(format!("{under_way} of at most {limit} requests to other clusters are in flight"));
     }
     if let (Some(share), Some(local)) = (division["local_share"].as_f64(), division["local"].as_object()) {
         let count = |name: &str| local.get(name).and_then(Value::as_u64).unwrap_or_default();
@@ -48,7 +48,7 @@ mod tests {
         assert_eq!(
             render(Some(&across), &division).expect("something is divided"),
             "the default: local-first; requests spill over below 50 % healthy local endpoints and return after 5 s at 80 %; \
-             3 of at most 20 requests are under way to other clusters; now 50 % stay here, 1 of 4 endpoints are healthy"
+             3 of at most 20 requests to other clusters are in flight; now 50 % stay here, 1 of 4 endpoints are healthy"
         );
         assert_eq!(render(None, &Value::Null), None);
     }

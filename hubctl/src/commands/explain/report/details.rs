@@ -27,7 +27,9 @@ pub(super) fn render(decision: &Map<String, Value>, forwarded: bool) -> String {
     line("mirrors", mirrors(of("mirrors")));
     line(
         "affinity",
-        of("affinity")["hash"].as_u64().map(|hash| format!("hash {hash:016x}: equal requests meet one endpoint")),
+        of("affinity")["hash"]
+            .as_u64()
+            .map(|hash| format!("hash {hash:016x}: requests with the same hash go to the same endpoint")),
     );
     line("limits", Some(timeouts_and_retries(decision, forwarded)));
     text
@@ -35,7 +37,7 @@ pub(super) fn render(decision: &Map<String, Value>, forwarded: bool) -> String {
 
 fn timeouts_and_retries(decision: &Map<String, Value>, forwarded: bool) -> String {
     let number = |value: Option<&Value>| value.and_then(Value::as_u64).unwrap_or_default();
-    let connect = format!("connecting may take {} ms", number(decision.get("connect_timeout")));
+    let connect = format!("connect timeout {} ms", number(decision.get("connect_timeout")));
     let retry = decision.get("retry");
     let attempts = number(retry.and_then(|retry| retry.get("attempts")));
     if !forwarded || attempts == 0 {
@@ -44,8 +46,8 @@ fn timeouts_and_retries(decision: &Map<String, Value>, forwarded: bool) -> Strin
     let (on, per_try) = (retry.and_then(|retry| retry.get("on")), retry.and_then(|retry| retry.get("per_try_timeout")));
     let on: Vec<&str> = on.and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect();
     let what = match retry.and_then(|retry| retry.get("configured")).and_then(Value::as_bool) {
-        Some(true) if !on.is_empty() => format!("what fails with {}", on.join(", ")),
-        _ => "what may be repeated".to_owned(),
+        Some(true) if !on.is_empty() => format!("a request that fails with {}", on.join(", ")),
+        _ => "a request that is safe to repeat".to_owned(),
     };
     let each = per_try.and_then(Value::as_u64).map(|ms| format!(", {ms} ms each")).unwrap_or_default();
     let from = number(retry.and_then(|retry| retry.get("backoff")));
@@ -69,7 +71,7 @@ fn policy(policy: &TrafficPolicy, origin: &Value) -> Option<String> {
         ("connections", pool.max_connections),
         ("waiting requests", pool.max_pending_requests),
         ("requests", pool.max_requests),
-        ("requests a connection", pool.max_requests_per_connection),
+        ("requests per connection", pool.max_requests_per_connection),
         ("retries", pool.max_retries),
     ];
     parts.extend(limits.iter().filter_map(|(what, limit)| Some(format!("at most {} {what}", (*limit)?))));
@@ -85,7 +87,7 @@ pub(in crate::commands) fn balancer(balancer: &Balancer) -> String {
         Balancer::LeastRequest => "least-request".to_owned(),
         Balancer::RoundRobin => "round-robin".to_owned(),
         Balancer::Random => "random".to_owned(),
-        Balancer::Passthrough => "the address that was dialled".to_owned(),
+        Balancer::Passthrough => "the original destination address".to_owned(),
         Balancer::ConsistentHash { key, .. } => match key {
             HashKey::Header(name) => format!("hash of header {name}"),
             HashKey::Cookie { name, .. } => format!("hash of cookie {name}"),
@@ -98,7 +100,7 @@ pub(in crate::commands) fn balancer(balancer: &Balancer) -> String {
 /// The weighted destinations of the rule, if there are several: the decision shows one random choice.
 fn shares(rule: &HttpRule) -> Option<String> {
     let HttpAction::Route(route) = &rule.action else { return None };
-    (route.len() > 1).then(|| format!("{}; one was drawn", destinations(route)))
+    (route.len() > 1).then(|| format!("{}; one was chosen at random", destinations(route)))
 }
 
 /// Destinations of a rule, with their weights if there are several.

@@ -47,7 +47,7 @@ pub(super) fn paths(gateways: &Map<String, Value>, clusters: &[&str]) -> String 
     for (gateway, rows) in gateways {
         let from = format!("  {gateway}");
         let Ok(rows) = Vec::<Path>::deserialize(rows) else {
-            let why = rows["error"].as_str().unwrap_or("its answer is not understood");
+            let why = rows["error"].as_str().unwrap_or("cannot parse its response");
             let none = String::new;
             table.row([from, none(), none(), format!("no: {why}"), none(), none(), none()]);
             continue;

@@ -14,7 +14,7 @@ pub(in crate::commands::explain) struct ServerAuthorization {
 }
 
 impl ServerAuthorization {
-    /// As a document.
+    /// The server's answer as a JSON document.
     pub(in crate::commands::explain) fn document(&self) -> Value {
         match &self.answer {
             Ok(answer) => answer.clone(),
@@ -25,13 +25,13 @@ impl ServerAuthorization {
     pub(super) fn render(&self) -> String {
         let answer = match &self.answer {
             Ok(answer) if answer.get("error").is_none() => answer,
-            Ok(answer) => return format!("{:<9} {} does not say: {}\n", self.role, self.name, answer["error"]),
-            Err(error) => return format!("{:<9} {} does not say: {error}\n", self.role, self.name),
+            Ok(answer) => return format!("{:<9} {} gave no explanation: {}\n", self.role, self.name, answer["error"]),
+            Err(error) => return format!("{:<9} {} gave no explanation: {error}\n", self.role, self.name),
         };
         let denial = ["transport", "authorization"].iter().find_map(|stage| answer[stage]["outcome"]["Err"].as_str());
         let verdict = match denial {
-            Some(denial) => format!("refuses: {denial}"),
-            None => "lets it in".to_owned(),
+            Some(denial) => format!("denies: {denial}"),
+            None => "allows it".to_owned(),
         };
         let mut text = format!("{:<9} {} (revision {}) {verdict}\n", self.role, self.name, answer["revision"]);
         let texts = |name: &str| -> Vec<String> {
@@ -39,7 +39,9 @@ impl ServerAuthorization {
         };
         text.extend(texts("because").iter().map(|sentence| format!("  - {sentence}\n")));
         let providers = answer["authorization"]["ask"].as_array().into_iter().flatten();
-        text.extend(providers.map(|authorizer| format!("  - the provider {} is asked first\n", authorizer["name"])));
+        text.extend(
+            providers.map(|authorizer| format!("  - the provider {} is consulted first\n", authorizer["name"])),
+        );
         for token in answer["tokens"].as_array().into_iter().flatten() {
             text.push_str(&format!(
                 "  - a token of {} is verified ({})\n",

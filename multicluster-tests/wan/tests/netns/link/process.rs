@@ -29,7 +29,7 @@ fn a_wrong_change_is_refused_as_a_whole_and_named() {
     let (done, text) = wan(&["set", "--control", control, "right-to-left", "rate=20mbit"]);
     assert!(done && text.contains("right-to-left: delay=40ms rate=20mbit"), "{text}");
     let (done, text) = wan(&["rebind", "--control", control, "port"]);
-    assert!(!done && text.contains("translates nothing") && text.contains("hint: set nat="), "{text}");
+    assert!(!done && text.contains("has no NAT configured") && text.contains("hint: set nat="), "{text}");
     let (done, text) = wan(&["show", "--control", control, "-o", "json"]);
     let shown: wan::Status = serde_json::from_str(&text).unwrap();
     assert!(done);
@@ -46,7 +46,7 @@ fn invalid_requests_are_rejected_and_the_link_keeps_running() {
         let _ = stream.shutdown(Shutdown::Write);
         let mut answer = String::new();
         let heard = BufReader::new(&stream).read_line(&mut answer);
-        let refused = answer.contains("refused") && answer.contains("not a request") && answer.contains("hint");
+        let refused = answer.contains("refused") && answer.contains("invalid request") && answer.contains("hint");
         assert!(refused || (heard.is_err() && line.len() > 65_536), "{answer}");
     }
     assert_eq!(fixture.status().left_to_right.received.packets, 0);
@@ -76,8 +76,8 @@ fn what_is_missing_is_reported() {
         assert!(!done && text.contains(expect) && text.contains("hint:"), "{left} {more:?}: {text}");
     };
     check("no-such", &[], "cannot open the network namespace /run/netns/no-such");
-    check("/dev/null", &[], "may not enter the network namespace /dev/null");
-    check(&left, &[], "cannot make the TUN device wan0");
+    check("/dev/null", &[], "not allowed to enter the network namespace /dev/null");
+    check(&left, &[], "cannot create the TUN device wan0");
     check(&left, &["--left-device", "w1", "--left-route", "10.0.0.0/8", "--set", "loss=x"], "both.loss");
     let twice = ["--left-device", "w1", "--left-route", "10.0.0.0/8", "--left-route", "10.0.0.0/8"];
     check(&left, &twice, "cannot configure w1");
