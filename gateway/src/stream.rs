@@ -11,9 +11,7 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use mesh::transport::{
-    DecayingByteCount, FlowClass, STALL_MIN, STALL_URGENT, StalledFlow, Transport, stalled_to_reset,
-};
+use mesh::transport::{DecayingByteCount, FlowClass, StalledFlow, Transport, stalled_to_reset};
 use proxy::io::copy::ChunkStream;
 use proxy::transport::hbone::H2Io;
 use quinn::{RecvStream, SendStream, VarInt};
@@ -292,13 +290,8 @@ impl ConnectionFlows {
             0 => None,
             ms => Some(StalledFlow { id: *id, since: self.0.begun + Duration::from_millis(ms - 1) }),
         });
-        let mut stalled: Vec<_> = stalled.collect();
-        // While bytes arrive the window is not used up, and a flow that waits briefly may only have a busy sidecar.
         let last_read = self.0.begun + Duration::from_millis(self.0.last_read.load(Ordering::Relaxed));
-        if now.saturating_duration_since(last_read) < STALL_URGENT {
-            stalled.retain(|flow| now.saturating_duration_since(flow.since) >= STALL_MIN);
-        }
-        let to_reset = stalled_to_reset(stalled, now, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
+        let to_reset = stalled_to_reset(stalled.collect(), last_read, now, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
         to_reset.iter().filter_map(|id| open.get(id)).for_each(|state| state.reset.cancel());
         to_reset.len()
     }
