@@ -34,7 +34,7 @@ pub(crate) use quota::{QuotaCommand, QuotaLimits};
 pub(crate) use register::Register;
 pub(crate) use trust::*;
 
-/// Operates an Isthmus mesh, and plays with one on this machine.
+/// Operate an Isthmus mesh, or try one on this machine.
 #[derive(Debug, Parser)]
 #[command(name = "hubctl", version, arg_required_else_help = true)]
 pub struct Cli {
@@ -53,117 +53,122 @@ impl Cli {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Show everything once: two clusters, traffic between them, failures under load
+    /// Run a demo with two clusters, cross-cluster traffic and failures under load
     Demo(Demo),
-    /// A whole mesh as processes on this machine
+    /// Run and manage a fleet: a complete mesh on this machine
     #[command(subcommand)]
     Fleet(FleetCommand),
-    /// Bring a Kubernetes cluster to a profile, showing first what differs; or put the hub on one
+    /// Print a sample fleet file or sample manifests, or list the samples
+    Sample {
+        /// Name of the sample; omit it to list all samples
+        name: Option<String>,
+    },
+    /// Install or update Isthmus on a Kubernetes cluster after showing a diff, or install the hub
     Install(Install),
-    /// Take Isthmus off a Kubernetes cluster
+    /// Uninstall Isthmus from a Kubernetes cluster
     Uninstall(Uninstall),
-    /// Check that everything on a Kubernetes cluster is in place and ready
+    /// Verify that all components on a Kubernetes cluster are installed and ready
     VerifyInstall(VerifyInstall),
-    /// Collect what helps to understand a failure on a Kubernetes cluster in one archive, without secrets
+    /// Collect logs and diagnostics from a Kubernetes cluster into an archive, without secrets
     BugReport(BugReport),
-    /// The hub itself
+    /// Manage hub nodes, backups and certificates
     #[command(subcommand)]
     Hub(HubCommand),
-    /// Who changed what at the hub, newest first
+    /// Show the hub's audit log, newest entry first
     Audit(Audit),
-    /// How much each cluster may store at the hub
+    /// Manage how much each cluster may store in the hub
     #[command(subcommand)]
     Quota(QuotaCommand),
-    /// Join tokens
+    /// Create, list and revoke join tokens
     #[command(subcommand)]
     Token(TokenCommand),
-    /// Make a cluster a member, with the line that `token create` printed
+    /// Join a cluster to the mesh, using the command line printed by `token create`
     JoinCluster(JoinCluster),
-    /// Outside Kubernetes: register a proxy with the agent of this machine, and print its secret credential
+    /// Register a proxy outside Kubernetes with the local agent, and print the proxy's secret credential
     Register(Register),
-    /// Member clusters and their leases
+    /// List member clusters and their leases
     Clusters,
-    /// One cluster's membership
+    /// Manage a cluster's membership
     #[command(subcommand)]
     Cluster(ClusterCommand),
-    /// The CAs of clusters
+    /// Manage cluster CAs and revocations
     #[command(subcommand)]
     Trust(TrustCommand),
-    /// Let a cluster's share as a destination fall to zero, without a failed request; its own requests go on
+    /// Gradually move traffic away from a cluster without failing requests; its outbound requests continue
     Drain(Drain),
-    /// End a drain: the cluster gets its share again, at once
+    /// Stop draining a cluster and restore its traffic immediately
     Undrain(Undrain),
-    /// Every proxy: whether it is connected to its agent, and whether it runs the newest configuration
+    /// Show whether each proxy is connected to its agent and has the latest configuration
     ProxyStatus(ProxyStatus),
-    /// Services of the mesh: addresses, ports, who exports them
+    /// List the services in the mesh with their addresses, ports and exporting clusters
     Services,
-    /// Exports, cluster by cluster
+    /// List the exported services of each cluster
     Exports,
-    /// East-west gateways, cluster by cluster
+    /// List the east-west gateways of each cluster
     Gateways {
-        /// Ports of the gateways at which clients without a sidecar reach services of other clusters
+        /// List the gateway ports through which clients without a sidecar reach services in other clusters
         #[arg(long)]
         listeners: bool,
     },
-    /// Send real probes over every hop, from both ends, and name the one that fails
+    /// Probe every hop from both ends and report which hop fails
     Check,
-    /// Find what is wrong with configuration as a whole: in files, or in the clusters with files on top
+    /// Analyze configuration for problems: in files, in clusters, or in clusters with files applied on top
     Analyze(Analyze),
-    /// Tell where a request would go and whether it would be let in, and why
+    /// Explain where a request would be routed, whether it would be allowed, and why
     Explain(Explain),
-    /// Routes that a proxy runs: hosts, rules, destinations
+    /// List a proxy's routes: hosts, rules and destinations
     Routes(Proxy),
-    /// What a proxy asks of clients: mTLS, tokens, authorization, limits; and what its workload may reach
+    /// List a proxy's policies: mTLS, JWT, authorization, limits, and the hosts that its workload may reach
     Policies(Proxy),
-    /// Who reaches workloads without mTLS, and would be refused by STRICT
+    /// List clients that connect without mTLS and would be rejected in STRICT mode
     PlainText(PlainText),
-    /// Endpoints that a proxy knows, with load and ejection
+    /// List a proxy's endpoints with their load and ejection state
     Endpoints(Proxy),
-    /// Print manifests with sidecars added to their pods, for namespaces where the webhook does not add them
+    /// Print manifests with the sidecar injected, for namespaces without automatic injection
     Inject(Inject),
-    /// The versions of hubctl, and of the agents and proxies of each cluster
+    /// Show the versions of hubctl and of each cluster's agents and proxies
     Version {
-        /// Only that of hubctl
+        /// Show only the version of hubctl
         #[arg(long)]
         client: bool,
     },
-    /// Print the completion script of a shell: `source <(hubctl completions bash)`
+    /// Print a shell completion script: `source <(hubctl completions bash)`
     Completions {
-        /// Which shell
+        /// Shell to generate completions for
         shell: clap_complete::Shell,
     },
 }
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ClusterCommand {
-    /// Leave the mesh: exports first, so that nobody uses them any more, then everything else; the name stays reserved for its CA
+    /// Remove a cluster from the mesh, withdrawing its exports first; the cluster's name stays reserved for its CA
     Leave(Leave),
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Leave {
-    /// The cluster's name
+    /// Cluster name
     pub(crate) name: String,
-    /// Also if services are gone with it
+    /// Leave even if services would disappear from the mesh
     #[arg(long)]
     pub(crate) force: bool,
     #[command(flatten)]
     pub(crate) credential: CredentialArgs,
 }
 
-/// Who speaks.
+/// Selects the credential that the command authenticates with.
 #[derive(Debug, Args)]
 pub(crate) struct CredentialArgs {
-    /// Speak as the cluster itself, with what its agent has in this data directory, and not as an operator
+    /// Authenticate as the cluster instead of as an operator, using the credential in this agent data directory
     #[arg(long, value_name = "DIR")]
     pub(crate) data: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Drain {
-    /// The cluster's name
+    /// Cluster name
     pub(crate) name: String,
-    /// The time in which its share falls to zero, such as 60s or 5m
+    /// Time over which the cluster's share of traffic falls to zero, such as 60s or 5m
     #[arg(long, default_value = "60s", value_parser = parse_duration)]
     pub(crate) over: u64,
     #[command(flatten)]
@@ -172,7 +177,7 @@ pub(crate) struct Drain {
 
 #[derive(Debug, Args)]
 pub(crate) struct Undrain {
-    /// The cluster's name
+    /// Cluster name
     pub(crate) name: String,
     #[command(flatten)]
     pub(crate) credential: CredentialArgs,
@@ -180,47 +185,47 @@ pub(crate) struct Undrain {
 
 #[derive(Debug, Args)]
 pub(crate) struct PlainText {
-    /// Only the workloads of this cluster
+    /// Show only workloads in this cluster
     pub(crate) cluster: Option<String>,
-    /// Only the workloads of this namespace
+    /// Show only workloads in this namespace
     #[arg(short, long)]
     pub(crate) namespace: Option<String>,
-    /// Leave out clients whose last connection ended longer ago, such as 10m
+    /// Show only clients that were connected within this period, such as 10m
     #[arg(long, value_parser = parse_duration)]
     pub(crate) since: Option<u64>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct ProxyStatus {
-    /// Only those of this cluster
+    /// Show only this cluster
     pub(crate) cluster: Option<String>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Demo {
-    /// Leave the fleet running
+    /// Leave the fleet running after the demo
     #[arg(long)]
     pub(crate) keep: bool,
-    /// Write the figures to this file
+    /// Write the measurements to this file as JSON
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
-    /// Requests per second while things fail
+    /// Requests per second during the failure tests
     #[arg(long, default_value_t = 200)]
     pub(crate) rate: u32,
-    /// Stop after the first cross-cluster answers
+    /// Stop after the first cross-cluster responses, skipping the failure tests
     #[arg(long)]
     pub(crate) no_failures: bool,
-    /// What the fleet stands on
+    /// Network mode
     #[arg(long, value_enum, default_value = "auto")]
     pub(crate) ground: DemoNetworkMode,
-    /// What was measured so far, for the half that runs inside the fleet's network
+    /// Measurements so far, passed to the part of the demo that runs inside the fleet's network
     #[arg(long, hide = true)]
     pub(crate) inside: Option<String>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum DemoNetworkMode {
-    /// The best one that this machine allows
+    /// Use netns if this machine allows it, otherwise loopback
     Auto,
     /// Loopback addresses and explicit proxies
     Loopback,
@@ -230,59 +235,60 @@ pub(crate) enum DemoNetworkMode {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum TokenCommand {
-    /// Make a single-use token and print the line that joins the cluster
+    /// Create a single-use join token and print the `join-cluster` command that uses it
     Create {
-        /// The cluster's name
+        /// Name of the cluster that will join
         #[arg(long)]
         cluster: String,
-        /// Its trust domain [default: `<cluster>.<mesh>`]
+        /// Trust domain of the cluster [default: `<cluster>.<mesh>`]
         #[arg(long)]
         trust_domain: Option<String>,
-        /// How long it can be used, such as 15m
+        /// How long the token is valid, such as 15m
         #[arg(long, default_value = "15m", value_parser = parse_duration)]
         ttl: u64,
-        /// Let a new CA take the name or trust domain of a cluster that left, and with it all that is exported to it
+        /// Allow a new CA to take over the name or trust domain of a cluster that left, including access to everything
+        /// exported to that cluster
         #[arg(long)]
         reuse_name: bool,
     },
-    /// All tokens, without their secrets
+    /// List all tokens, without their secrets
     List,
-    /// Make a token unusable
+    /// Revoke a token
     Revoke {
-        /// Its id, as `token list` shows it
+        /// Token ID, as shown by `token list`
         id: String,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct JoinCluster {
-    /// The cluster's name, as in the token
+    /// Cluster name; must match the token
     pub(crate) name: String,
-    /// Join listeners of the hub
+    /// Addresses of the hub's join listeners
     #[arg(long, value_delimiter = ',', required = true)]
     pub(crate) hub: Vec<String>,
-    /// The token
+    /// Join token
     #[arg(long)]
     pub(crate) token: String,
-    /// The hash of the hub's root, `sha256:…`
+    /// Hash of the hub's root certificate, `sha256:…`
     #[arg(long)]
     pub(crate) ca_hash: String,
-    /// The trust domain, if the token is for another than `<cluster>.<mesh>`
+    /// Trust domain, if the token was created for one other than `<cluster>.<mesh>`
     #[arg(long)]
     pub(crate) trust_domain: Option<String>,
-    /// The agent's data directory: the cluster joins without Kubernetes
+    /// Join without Kubernetes, using this directory as the agent's data directory
     #[arg(long, required_unless_present = "context", value_name = "DIR")]
     #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "image", "dry_run", "helm_values", "timeout"])]
     pub(crate) data: Option<PathBuf>,
-    /// The context of the cluster: agent, gateways and DNS shim are installed there, and join
+    /// Kubeconfig context of the cluster on which to install the agent, gateways and DNS shim
     #[arg(long, value_name = "NAME")]
     pub(crate) context: Option<String>,
     #[command(flatten)]
     pub(crate) gateways: GatewayOptions,
-    /// Namespaces in which the agent may read the Secrets that Gateways and DestinationRules name
+    /// Namespaces in which the agent may read Secrets referenced by Gateways and DestinationRules
     #[arg(long, value_name = "NAMESPACE", value_delimiter = ',')]
     pub(crate) secrets_in: Vec<mesh::model::Namespace>,
-    /// Leave the cluster's DNS as it is
+    /// Do not change the cluster's DNS configuration
     #[arg(long)]
     pub(crate) no_dns: bool,
     #[command(flatten)]
@@ -291,12 +297,12 @@ pub(crate) struct JoinCluster {
 
 #[derive(Debug, Args)]
 pub(crate) struct Analyze {
-    /// Files of YAML documents; `-` is standard input
+    /// YAML files to analyze; `-` reads standard input
     pub(crate) files: Vec<PathBuf>,
-    /// The cluster that the files are for
+    /// Analyze this cluster, with the files applied on top
     #[arg(long, value_name = "NAME")]
     pub(crate) cluster: Option<String>,
-    /// Every cluster, and what does not fit between them
+    /// Analyze every cluster, including inconsistencies between clusters
     #[arg(long, conflicts_with = "cluster")]
     pub(crate) all_clusters: bool,
 }
@@ -309,30 +315,30 @@ pub(crate) struct Proxy {
 
 #[derive(Debug, Args)]
 pub(crate) struct Explain {
-    /// `<cluster>/<workload>`, `<cluster>/<pod>` or `<cluster>/<ingress or egress gateway>`
+    /// Source of the request: `<cluster>/<workload>`, `<cluster>/<pod>` or `<cluster>/<ingress or egress gateway>`
     #[arg(long, required_unless_present = "name")]
     pub(crate) from: Option<String>,
-    /// A URL or `<host>:<port>`, as the workload or the gateway's client would name it; `udp://<host>:<port>` is a port of
-    /// UDP. Only `<service>.<namespace>:<port>` without a scheme is short for `<service>.<namespace>.svc.clusterset.local`,
-    /// the service of all clusters
+    /// Destination as the workload or the gateway's client would write it: a URL, `<host>:<port>`, or
+    /// `udp://<host>:<port>` for UDP. Without a scheme, `<service>.<namespace>:<port>` is short for the multi-cluster
+    /// service `<service>.<namespace>.svc.clusterset.local`
     #[arg(long, required_unless_present = "name")]
     pub(crate) to: Option<String>,
-    /// A name in DNS: what the shim of the cluster answers, of every cluster without `--from`
+    /// Explain how the DNS shim answers this name, in the cluster of `--from` or otherwise in every cluster
     #[arg(long, value_name = "NAME", conflicts_with_all = ["to", "method", "path", "headers", "sni"])]
     pub(crate) name: Option<String>,
-    /// The type of record to ask for: A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY
+    /// DNS record type: A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY
     #[arg(long = "type", value_name = "TYPE", default_value = "A", requires = "name")]
     pub(crate) kind: String,
     /// HTTP method
     #[arg(short = 'X', long = "request", value_name = "METHOD")]
     pub(crate) method: Option<String>,
-    /// Path with its query
+    /// Request path, including the query string
     #[arg(long)]
     pub(crate) path: Option<String>,
     /// Request header `name: value`
     #[arg(short = 'H', long = "header")]
     pub(crate) headers: Vec<String>,
-    /// The name in the ClientHello: a connection that speaks TLS, which the proxy does not read
+    /// Explain a TLS connection with this server name (SNI), which the proxy does not decrypt
     #[arg(long, value_name = "NAME", conflicts_with_all = ["method", "path", "headers"])]
     pub(crate) sni: Option<String>,
 }

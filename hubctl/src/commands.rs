@@ -23,6 +23,7 @@ mod quota;
 mod register;
 mod revision;
 mod revocation;
+mod sample;
 mod token;
 mod trust;
 mod uninstall;
@@ -84,6 +85,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Endpoints(options) => proxy::endpoints(context, &options.workload).await,
         Command::Inject(options) => inject::run(options),
         Command::Version { client } => version::run(context, client).await,
+        Command::Sample { name } => sample::run(context, name.as_deref()),
         Command::Completions { shell } => completions::run(shell),
     }
 }

@@ -24,26 +24,27 @@ pub(crate) const ENV_FLEET_IS_DEFAULT: &str = "ISTHMUS_FLEET_IS_DEFAULT";
 const ENV_CONTEXT: &str = "ISTHMUS_CONTEXT";
 
 /// Where the help lists the options that every command has, apart from its own.
-const GLOBAL: &str = "Options of every command";
+const GLOBAL: &str = "Global options";
 
 /// The options that every command has.
 #[derive(Debug, Clone, clap::Args)]
 pub(crate) struct Context {
-    /// The operator's credential, as `hub init` wrote it [default: the fleet's, else the one of `install hub`]
+    /// Operator credential file, as written by `hub init` [default: the fleet's credential, otherwise the credential
+    /// from `install hub`]
     #[arg(long, global = true, help_heading = GLOBAL, env = ENV_OPERATOR, value_name = "FILE")]
     pub(crate) operator: Option<PathBuf>,
-    /// The directory of a fleet [default: the only one that runs]
+    /// Fleet directory [default: the only running fleet]
     #[arg(long, global = true, help_heading = GLOBAL, env = ENV_FLEET, value_name = "DIR")]
     pub(crate) fleet: Option<PathBuf>,
-    /// Contexts of the kubeconfig, one for each cluster [default: without a fleet, those that were joined from here] [env:
+    /// Kubeconfig contexts, one per cluster [default: without a fleet, the contexts joined from this machine] [env:
     /// ISTHMUS_CONTEXT]
     // Commands that need exactly one define the same id, with a help of their own.
     #[arg(id = "context", long, global = true, help_heading = GLOBAL, value_name = "NAME", value_delimiter = ',')]
     pub(crate) contexts: Vec<String>,
-    /// A file that says where processes listen which were started by hand
+    /// File that lists the addresses of manually started processes
     #[arg(long = "installation", global = true, help_heading = GLOBAL, value_name = "FILE")]
     pub(crate) installation_file: Option<PathBuf>,
-    /// How to print results
+    /// Output format
     #[arg(short, long, global = true, help_heading = GLOBAL, value_enum, default_value = "table")]
     pub(crate) output: Format,
     /// The file that [`Context::operator`] has read.
@@ -63,12 +64,13 @@ impl Context {
     /// The installation that was named; else a fleet that runs; else the clusters that were joined from here.
     pub(crate) async fn installation(&self) -> Result<Installation> {
         self.find_installation().await?.ok_or_else(|| {
-            let hint = "name the clusters with --context or --installation, or start a fleet with `hubctl fleet up -f deploy/fleets/two-clusters.yaml`";
-            Hint::error("no fleet runs, and no cluster was joined from here", hint)
+            let hint = "select the clusters with --context or --installation, or start a fleet with `hubctl sample \
+                        two-clusters | hubctl fleet up -f -`";
+            Hint::error("no fleet is running, and no cluster was joined from this machine", hint)
         })
     }
 
-    /// The same; `None` if nothing is named and nothing is there.
+    /// Like `installation`, but returns `None` if no installation is named or found.
     pub(crate) async fn find_installation(&self) -> Result<Option<Installation>> {
         if let Some(fleet) = self.selected_fleet()? {
             return Installation::of_fleet(fleet).await.map(Some);
@@ -85,7 +87,7 @@ impl Context {
         Ok(name_clusters(self.named_contexts(), recorded::clusters()?))
     }
 
-    /// Whether there is one, without asking it.
+    /// Whether an installation is named or found, without contacting it.
     pub(crate) fn has_installation(&self) -> bool {
         let recorded = || recorded::clusters().is_ok_and(|clusters| !clusters.is_empty());
         matches!(self.selected_fleet(), Ok(Some(_)))
@@ -102,8 +104,8 @@ impl Context {
                 return Ok(None);
             }
             return Err(Hint::error(
-                "--installation cannot stand beside --context or --fleet",
-                "leave one of them out",
+                "--installation cannot be combined with --context or --fleet",
+                "omit one of the options",
             ));
         }
         match select(&self.contexts, self.fleet.as_ref().map(|path| path.clone().into()), from_environment)? {
@@ -155,9 +157,9 @@ impl Context {
         }
         home::operator()?.ok_or_else(|| {
             let hint = format!(
-                "name the operator's credential with --operator or {ENV_OPERATOR}, or start a fleet, or install a hub"
+                "pass the operator's credential with --operator or {ENV_OPERATOR}, start a fleet, or install a hub"
             );
-            Hint::error("no hub to talk to: no fleet runs, and no hub was installed from here", hint)
+            Hint::error("no hub found: no fleet is running, and no hub was installed from this machine", hint)
         })
     }
 
@@ -167,7 +169,7 @@ impl Context {
     }
 }
 
-/// What the options name.
+/// The installation that the options select.
 #[derive(Debug, PartialEq, Eq)]
 enum Selected {
     Fleet,
@@ -175,13 +177,13 @@ enum Selected {
     Nothing,
 }
 
-/// An option counts more than the environment. `fleet` is the option or, without it, the variable.
+/// An option takes precedence over the environment. `fleet` is the option or, without it, the variable.
 fn select(contexts: &[String], fleet: Option<OsString>, from_environment: Option<OsString>) -> Result<Selected> {
     match (contexts, fleet) {
         ([], None) => Ok(Selected::Nothing),
         ([], Some(_)) => Ok(Selected::Fleet),
         (_, fleet) if fleet.is_none() || fleet == from_environment => Ok(Selected::Contexts),
-        _ => Err(Hint::error("--context and --fleet name two installations", "leave one of them out")),
+        _ => Err(Hint::error("--context and --fleet select different installations", "omit one of the options")),
     }
 }
 

@@ -78,7 +78,7 @@ pub(crate) async fn run(options: Demo) -> Result<u8> {
         std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
     }
     if options.keep && matches!(outcome, Ok(0)) {
-        clock.print(&format!("the fleet stays in {}", directory.display()));
+        clock.print(&format!("the fleet is still running in {}", directory.display()));
         print_next_steps(&options, &directory)?;
         return outcome;
     }
@@ -135,7 +135,7 @@ async fn start(options: &Demo, directory: &Path, clock: Clock, figures: &mut Dem
     let fleet = up(request, &|step| clock.print(step)).await?;
     figures.up_s = clock.seconds() - began;
     let processes = fleet.plan().processes().iter().filter(|process| process.kind != ProcessKind::Pause).count();
-    clock.print(&format!("{processes} processes serve; the mesh has converged"));
+    clock.print(&format!("{processes} processes are ready; the mesh has converged"));
     Ok(fleet)
 }
 
@@ -148,7 +148,7 @@ async fn clean_up(directory: &Path, clock: Clock) -> Result<()> {
         return Ok(());
     }
     let downed = down::down(directory, &block::registry(), down::GRACE).await?;
-    clock.print(&format!("cleaned up: {} processes ended, {} removed", downed.ended, directory.display()));
+    clock.print(&format!("cleaned up: {} processes stopped, {} removed", downed.ended, directory.display()));
     Ok(())
 }
 
@@ -158,23 +158,14 @@ fn print_next_steps(options: &Demo, directory: &Path) -> Result<()> {
     let executable = std::env::current_exe().context("the path of the running executable is unknown")?;
     let binaries = executable.parent().context("the executable has no directory")?;
     let fleet = options.keep.then_some(directory);
-    output::text(&next_steps(binaries, &checkout(), fleet))
+    output::text(&next_steps(binaries, fleet))
 }
 
-/// The checkout that cargo runs this in; without cargo, the working directory.
-fn checkout() -> PathBuf {
-    let package = std::env::var_os("CARGO_MANIFEST_DIR").map(PathBuf::from);
-    package.as_deref().and_then(Path::parent).unwrap_or(Path::new("")).to_owned()
-}
-
-fn next_steps(binaries: &Path, checkout: &Path, fleet: Option<&Path>) -> String {
-    let mut lines = format!("\nGo on playing:\n  export PATH=\"{}:$PATH\"\n", binaries.display());
+fn next_steps(binaries: &Path, fleet: Option<&Path>) -> String {
+    let mut lines = format!("\nNext steps:\n  export PATH=\"{}:$PATH\"\n", binaries.display());
     match fleet {
         Some(directory) => lines.push_str(&format!("  export ISTHMUS_FLEET={}\n", directory.display())),
-        None => {
-            let file = checkout.join("deploy/fleets/two-clusters.yaml");
-            lines.push_str(&format!("  hubctl fleet up -f {}\n", file.display()));
-        }
+        None => lines.push_str("  hubctl sample two-clusters | hubctl fleet up -f -\n"),
     }
     for line in [
         "fleet status",
@@ -199,20 +190,16 @@ mod tests {
     use crate::cli::Cli;
 
     #[test]
-    fn the_next_steps_name_existing_commands_and_an_existing_example() {
-        let checkout = Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("a workspace");
-        let text = next_steps(Path::new("/t/debug"), checkout, None);
+    fn the_next_steps_name_existing_commands_and_need_no_checkout() {
+        let text = next_steps(Path::new("/t/debug"), None);
         assert!(text.contains("  export PATH=\"/t/debug:$PATH\"\n"), "{text}");
-        let commands: Vec<_> = text.lines().filter_map(|line| line.strip_prefix("  hubctl ")).collect();
-        assert!(commands.first().is_some_and(|line| line.starts_with("fleet up -f ")), "{text}");
+        let commands: Vec<_> = text.split("  hubctl ").skip(1).flat_map(|line| line.split(" | hubctl ")).collect();
+        assert_eq!(commands[..2], ["sample two-clusters", "fleet up -f -\n"]);
         for line in commands {
-            let words = std::iter::once("hubctl").chain(line.split(' '));
+            let words = std::iter::once("hubctl").chain(line.split_whitespace());
             Cli::try_parse_from(words).unwrap_or_else(|error| panic!("hubctl {line}: {error}"));
-            if let Some(file) = line.strip_prefix("fleet up -f ") {
-                assert!(Path::new(file).exists(), "{file}");
-            }
         }
-        let kept = next_steps(Path::new("/t/debug"), checkout, Some(Path::new("/tmp/f")));
+        let kept = next_steps(Path::new("/t/debug"), Some(Path::new("/tmp/f")));
         assert!(kept.contains("  export ISTHMUS_FLEET=/tmp/f\n") && !kept.contains("fleet up"), "{kept}");
     }
 }

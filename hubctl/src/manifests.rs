@@ -32,8 +32,7 @@ pub(crate) fn read(files: &[PathBuf]) -> Result<Vec<SourceText>> {
         }
         let inside = files_of(path, &["yaml", "yml", "json"]);
         if inside.is_empty() {
-            let hint =
-                "name files, or a directory with files that end in .yaml, .yml or .json; those below it are not read";
+            let hint = "pass files, or a directory with .yaml, .yml or .json files; subdirectories are not read";
             return Err(Hint::error(format!("there is no manifest in {}", path.display()), hint));
         }
         for path in inside {
@@ -55,7 +54,8 @@ fn files_of(directory: &Path, ends: &[&str]) -> Vec<PathBuf> {
     files
 }
 
-fn read_one(path: &Path) -> Result<SourceText> {
+/// Reads one file as text; `-` is standard input.
+pub(crate) fn read_one(path: &Path) -> Result<SourceText> {
     let (source, input): (String, Box<dyn Read>) = if path == Path::new("-") {
         ("standard input".to_owned(), Box::new(std::io::stdin()))
     } else {
@@ -89,7 +89,7 @@ pub(crate) fn parse_each(texts: &[SourceText], purpose: Purpose) -> Reading {
     }
     all.errors.extend(twice.err().into_iter().flat_map(|errors| errors.0));
     if !all.others.is_empty() {
-        note(&format!("passed over, as they do not configure the mesh: {}", count_kinds(&all.others)));
+        note(&format!("skipped objects that do not configure the mesh: {}", count_kinds(&all.others)));
     }
     all
 }
@@ -104,9 +104,9 @@ fn count_kinds(objects: &[Value]) -> String {
 /// The error that lists the mistakes in files.
 pub(crate) fn refusal(errors: &[ManifestError]) -> anyhow::Error {
     let lines: Vec<String> = errors.iter().map(|error| format!("\n{error}")).collect();
-    let count = if errors.len() == 1 { "one mistake".to_owned() } else { format!("{} mistakes", errors.len()) };
-    let hint = "mend the fields named above; docs/config has a page per kind";
-    Hint::error(format!("refused, with {count}; nothing was changed:{}", lines.concat()), hint)
+    let count = if errors.len() == 1 { "1 error".to_owned() } else { format!("{} errors", errors.len()) };
+    let hint = "fix the fields listed above; docs/config has a page for each kind";
+    Hint::error(format!("rejected with {count}; nothing was changed:{}", lines.concat()), hint)
 }
 
 /// `newer` on top of `older`: an object of the same key is replaced.
@@ -208,12 +208,13 @@ mod tests {
             text("b.yaml", format!("# head\n{}", service("db", 1).replace("spec", "spce"))),
         ];
         let message = crate::failure::describe(&parse(&texts).expect_err("refused"));
-        assert!(message.starts_with("error: refused, with 2 mistakes; nothing was changed:\n"), "{message}");
+        assert!(message.starts_with("error: rejected with 2 errors; nothing was changed:\n"), "{message}");
         assert!(message.contains("\na.yaml:1 (document 1): Service default/web: spec.ports[0].port: "), "{message}");
         assert!(message.contains("\nb.yaml:1 (document 1): Service default/db: spce: unknown field"), "{message}");
         let twice = [text("a.yaml", service("web", 1)), text("b.yaml", service("web", 2))];
         assert!(
-            crate::failure::describe(&parse(&twice).expect_err("refused")).contains("the same object stands in a.yaml")
+            crate::failure::describe(&parse(&twice).expect_err("refused"))
+                .contains("the same object is already defined in a.yaml")
         );
     }
 

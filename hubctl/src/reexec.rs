@@ -84,6 +84,7 @@ fn needs_fleet_network(command: &Command) -> bool {
         Command::Trust(TrustCommand::Peers(_)) => true,
         Command::Demo(_)
         | Command::Analyze(_)
+        | Command::Sample { .. }
         | Command::Completions { .. }
         | Command::Version { client: true }
         | Command::Install(_)

@@ -65,7 +65,7 @@ impl Fleet {
         let directory = std::path::absolute(directory)?;
         let layout = Layout::new(directory);
         let text = std::fs::read(layout.state()).map_err(|_| {
-            let hint = "start one with `hubctl fleet up -f deploy/fleets/two-clusters.yaml`";
+            let hint = "start one with `hubctl sample two-clusters | hubctl fleet up -f -`";
             Hint::error(format!("there is no fleet in {}", layout.root().display()), hint)
         })?;
         let state = identity::versioned::decode(&text).with_context(|| format!("{}", layout.state().display()))?;
@@ -81,12 +81,12 @@ impl Fleet {
                 directories.push(last);
                 let names: Vec<_> = directories.iter().map(|path| path.display().to_string()).collect();
                 let hint = format!("choose one with --fleet: {}", names.join(", "));
-                Err(Hint::error("several fleets run", hint))
+                Err(Hint::error("several fleets are running", hint))
             }
             (None, _) => {
                 let hint =
-                    "start one with `hubctl fleet up -f deploy/fleets/two-clusters.yaml`, or name it with --fleet";
-                Err(Hint::error("no fleet runs", hint))
+                    "start one with `hubctl sample two-clusters | hubctl fleet up -f -`, or select one with --fleet";
+                Err(Hint::error("no fleet is running", hint))
             }
         }
     }
@@ -116,7 +116,7 @@ impl Fleet {
         })
     }
 
-    /// The same, with a sidecar.
+    /// Like `pod`, but requires the pod to have a sidecar.
     pub fn meshed_pod(&self, reference: &str) -> Result<(&ClusterPlan, &PodPlan)> {
         let (cluster, pod) = self.pod(reference)?;
         if !pod.mesh {
@@ -141,8 +141,8 @@ impl Fleet {
     /// Starts a process that does not run.
     pub fn spawn(&self, process: &ProcessPlan) -> Result<PidRecord> {
         if let Some(record) = self.record(&process.name).filter(PidRecord::is_alive) {
-            let hint = format!("end it first with `hubctl fleet kill {}`", process.name);
-            return Err(Hint::error(format!("{} runs already as {}", process.name, record.pid), hint));
+            let hint = format!("stop it first with `hubctl fleet kill {}`", process.name);
+            return Err(Hint::error(format!("{} is already running as {}", process.name, record.pid), hint));
         }
         spawn(&self.launch(process)?)
     }
@@ -170,7 +170,7 @@ impl Fleet {
         match holder {
             Some(claim) if claim.instance != self.state.instance => {
                 let message = format!("the fleet's addresses were taken over by {}", claim.directory.display());
-                Err(Hint::error(message, "remove this fleet with `hubctl fleet down` and start it anew"))
+                Err(Hint::error(message, "remove this fleet with `hubctl fleet down` and start it again"))
             }
             _ => Ok(()),
         }
@@ -180,7 +180,7 @@ impl Fleet {
     pub async fn signal(&self, name: &str, signal: Signal) -> Result<PidRecord> {
         let process = self.process(name)?;
         let record = self.record(&process.name).filter(PidRecord::is_alive).ok_or_else(|| {
-            Hint::error(format!("{name} does not run"), format!("start it with `hubctl fleet start {name}`"))
+            Hint::error(format!("{name} is not running"), format!("start it with `hubctl fleet start {name}`"))
         })?;
         record.signal(signal)?;
         let deadline = Instant::now() + Duration::from_secs(5);

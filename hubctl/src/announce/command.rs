@@ -10,7 +10,7 @@ use crate::cli::{
 /// How a command finds what it changes.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum Target<'a> {
-    /// By the operator's credential.
+    /// The hub that the operator's credential points to.
     Hub,
     /// Every cluster of the installation.
     Clusters,
@@ -22,7 +22,7 @@ pub(super) enum Target<'a> {
     Agents(&'a [PathBuf]),
     /// The directory that `hub init` wrote.
     HubFiles(&'a Path),
-    /// The command line says it all.
+    /// A description taken from the command line alone.
     Described(String),
 }
 
@@ -76,6 +76,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::Endpoints(_)
         | Command::Inject(_)
         | Command::Version { .. }
+        | Command::Sample { .. }
         | Command::Completions { .. } => None,
     }
 }

@@ -8,79 +8,79 @@ use fleet::call::CallProtocol;
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum FleetCommand {
-    /// Bring a fleet up
+    /// Start a fleet
     Up(Up),
-    /// End all processes of a fleet and remove its directory
+    /// Stop all processes of a fleet and remove its directory
     Down {
-        /// The fleet's directory [default: --fleet, or the only one]
+        /// Fleet directory [default: --fleet, or the only fleet]
         directory: Option<PathBuf>,
     },
-    /// The fleets of this user
+    /// List the current user's fleets
     List,
-    /// Processes, whether they run and whether they serve
+    /// Show whether each process is running and ready
     Status,
     /// Send a signal to a process
     Kill {
-        /// The process, as `fleet status` names it
+        /// Process name, as shown by `fleet status`
         process: String,
-        /// KILL, TERM, STOP, CONT, …
+        /// Signal to send: KILL, TERM, STOP, CONT, …
         #[arg(long, default_value = "KILL")]
         signal: String,
     },
-    /// Start a process that was killed, and wait until it serves
+    /// Restart a process that was killed, and wait until it is ready
     Start {
-        /// The process, as `fleet status` names it
+        /// Process name, as shown by `fleet status`
         process: String,
     },
-    /// Print what a process wrote
+    /// Print the log of a process
     Logs {
-        /// The process, as `fleet status` names it
+        /// Process name, as shown by `fleet status`
         process: String,
-        /// Go on printing
+        /// Keep printing new log lines
         #[arg(short, long)]
         follow: bool,
     },
-    /// Apply manifests to a cluster: all of them or none; wait until its proxies have them
+    /// Apply manifests to a cluster, all or none, and wait until its proxies have the new configuration
     Apply(Apply),
-    /// Delete what manifests name from a cluster
+    /// Delete the objects listed in manifests from a cluster
     Delete(Manifests),
-    /// Run a command as if it were in a workload: in its namespaces, or with proxy variables that lead to its sidecar
+    /// Run a command as a workload: in its network namespace, or with proxy variables that point to its sidecar
     Exec {
-        /// `<cluster>/<workload>` or `<cluster>/<pod>`; on the ground netns also any other namespace, such as `node`
+        /// `<cluster>/<workload>` or `<cluster>/<pod>`; in netns mode also any other network namespace, such as `node`
         workload: String,
-        /// The command
+        /// Command to run
         #[arg(required = true, trailing_var_arg = true, allow_hyphen_values = true)]
         command: Vec<String>,
     },
     /// Call a service from a workload
     Call(Call),
-    /// Forward a local port to a workload's view of a service
+    /// Forward a local port to a service, connecting as a workload
     Forward {
         /// `<cluster>/<workload>` or `<cluster>/<pod>`
         workload: String,
         /// `<service>.<namespace>:<port>`
         target: String,
-        /// Where to listen
+        /// Local address to listen on
         #[arg(long, default_value = "127.0.0.1:0")]
         local: SocketAddr,
     },
-    /// Emulated links between clusters: what is set, what passed, and changes while they run
+    /// Inspect and change the emulated WAN links between clusters
     #[command(subcommand)]
     Wan(WanCommand),
-    /// The second half of `fleet up`, inside the management namespace
+    /// Run the second half of `fleet up` inside the management namespace
     #[command(hide = true)]
     Finish {
-        /// Seconds that each step may take
+        /// Timeout of each step, in seconds
         #[arg(long)]
         patience: u64,
     },
-    /// What leads pods without a sidecar to what is behind the addresses of services, on the ground `netns`
+    /// Route Service addresses to endpoints for pods without a sidecar, in netns mode
     #[command(hide = true)]
     KubeProxy {
-        /// The cluster
+        /// Cluster name
         cluster: String,
     },
-    /// The echo server that workloads run by default
+    /// Run the echo server, the default application of workloads
     #[command(hide = true)]
     Echo {
         /// `name=protocol:address`
@@ -91,65 +91,67 @@ pub(crate) enum FleetCommand {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum WanCommand {
-    /// What is set on a link, and its counters
+    /// Show the settings and counters of a link
     Show {
-        /// The cluster at one end, or `hub` [default: all links]
+        /// Cluster at one end of the link, or `hub` [default: all links]
         #[arg(requires = "right")]
         left: Option<String>,
-        /// The cluster at the other end
+        /// Cluster at the other end of the link
         right: Option<String>,
     },
-    /// Change a link: `delay=40ms loss=1%` for both directions, `east-to-west rate=20mbit` for one; `<condition>=off` puts it back
+    /// Change a link: `delay=40ms loss=1%` for both directions, `east-to-west rate=20mbit` for one; `<condition>=off`
+    /// restores the default
     Set {
-        /// The cluster at one end, or `hub`
+        /// Cluster at one end of the link, or `hub`
         left: String,
-        /// The cluster at the other end
+        /// Cluster at the other end of the link
         right: String,
-        /// Conditions, as `isthmus-wan set --help` lists them
+        /// Link conditions, as listed by `isthmus-wan set --help`
         #[arg(required = true)]
         words: Vec<String>,
     },
-    /// Let translated flows leave with another port or address
+    /// Simulate NAT rebinding: give translated flows a new source port or address
     Rebind {
-        /// The cluster at one end, or `hub`
+        /// Cluster at one end of the link, or `hub`
         left: String,
-        /// The cluster at the other end
+        /// Cluster at the other end of the link
         right: String,
-        /// `port` or `address`
+        /// What to change: `port` or `address`
         what: String,
     },
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct Up {
-    /// The fleet file
+    /// Path to the fleet file, or `-` for standard input
     #[arg(short, long)]
     pub(crate) file: PathBuf,
-    /// What the fleet stands on
+    /// Network mode
     ///
-    /// [default: the one that the file names, else loopback]
+    /// [default: `ground` in the fleet file, otherwise loopback]
     #[arg(long, value_enum)]
     pub(crate) ground: Option<NetworkModeArg>,
-    /// The fleet's directory: new or empty [default: one named after the fleet, under the temporary directory]
+    /// Fleet directory, which must be new or empty [default: a directory named after the fleet, under the temporary
+    /// directory]
     #[arg(long)]
     pub(crate) dir: Option<PathBuf>,
-    /// Leave everything in place if it does not come up
+    /// Do not clean up if the fleet fails to start
     #[arg(long)]
     pub(crate) keep_on_failure: bool,
-    /// On kind: the image of the nodes [default: kind's own]
+    /// Node image, in kind mode [default: kind's default image]
     #[arg(long, value_name = "IMAGE", env = fleet::kind::ENV_NODE_IMAGE, hide_env_values = true)]
     pub(crate) node_image: Option<String>,
-    /// On kind: give all clusters the same ranges for pods and Services
+    /// Give all clusters the same pod and Service CIDRs, in kind mode
     #[arg(long)]
     pub(crate) equal_cidrs: bool,
-    /// On kind: only make the clusters and load the image, to install by hand
+    /// Only create the clusters and load the image, so that you can install manually, in kind mode
     #[arg(long)]
     pub(crate) no_install: bool,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
 pub(crate) enum NetworkModeArg {
-    /// Loopback addresses and explicit proxies; no privileges, and no boundary between local users
+    /// Loopback addresses and explicit proxies; needs no privileges, and does not isolate local users from each other
     Loopback,
     /// A network namespace per pod, gateway, agent, hub node and DNS shim; needs root, or user namespaces
     Netns,
@@ -169,9 +171,9 @@ impl From<NetworkModeArg> for fleet::NetworkMode {
 
 #[derive(Debug, Args)]
 pub(crate) struct Manifests {
-    /// The cluster
+    /// Cluster name
     pub(crate) cluster: String,
-    /// A file of YAML documents; `-` is standard input
+    /// YAML file; `-` reads standard input
     #[arg(short, long, required = true)]
     pub(crate) file: Vec<PathBuf>,
 }
@@ -183,7 +185,7 @@ pub(crate) struct Apply {
     /// Apply nothing if analysis finds an error
     #[arg(long)]
     pub(crate) strict: bool,
-    /// Do not wait until the agent and its proxies have taken it
+    /// Do not wait for the agent and its proxies to apply the change
     #[arg(long)]
     pub(crate) no_wait: bool,
 }
@@ -192,7 +194,7 @@ pub(crate) struct Apply {
 pub(crate) struct Call {
     /// `<cluster>/<workload>` or `<cluster>/<pod>`
     pub(crate) workload: String,
-    /// What to call
+    /// URL to call
     pub(crate) url: String,
     /// HTTP method
     #[arg(short = 'X', long = "request")]
@@ -200,16 +202,16 @@ pub(crate) struct Call {
     /// Request header `name: value`
     #[arg(short = 'H', long = "header")]
     pub(crate) headers: Vec<String>,
-    /// Request body; `@file` reads one
+    /// Request body; `@file` reads it from a file
     #[arg(short, long)]
     pub(crate) data: Option<String>,
-    /// http1, h2, grpc or tcp
+    /// Protocol: http1, h2, grpc or tcp
     #[arg(long, default_value = "http1")]
     pub(crate) protocol: CallProtocol,
-    /// Print status and headers too
+    /// Also print the response status and headers
     #[arg(short, long)]
     pub(crate) include: bool,
-    /// Seconds that the call may take
+    /// Timeout of the call, in seconds
     #[arg(long, default_value_t = 30)]
     pub(crate) timeout: u64,
 }

@@ -6,11 +6,11 @@ use super::examples::EXAMPLES;
 
 /// Commands by what they are for. The others come last.
 const GROUPS: [(&str, &[&str]); 5] = [
-    ("Try it on this machine", &["demo", "fleet"]),
+    ("Try it on this machine", &["demo", "fleet", "sample"]),
     ("Install", &["install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"]),
-    ("Look at the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
+    ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
     ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "audit"]),
-    ("Find a fault", &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "bug-report"]),
+    ("Troubleshoot", &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "bug-report"]),
 ];
 
 /// The command line with that help.

@@ -10,7 +10,7 @@ mod logs;
 mod run;
 mod wan;
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
@@ -66,11 +66,19 @@ fn default_directory(name: &str) -> PathBuf {
     block::registry().join("fleets").join(name)
 }
 
+/// Reads a fleet file; `-` is standard input.
+fn read_fleet_file(path: &Path) -> Result<FleetFile> {
+    if path == Path::new("-") {
+        return Ok(FleetFile::parse(&crate::manifests::read_one(path)?.text)?);
+    }
+    Ok(FleetFile::load(path)?)
+}
+
 async fn bring_up(options: Up) -> Result<u8> {
-    let mut file = FleetFile::load(&options.file)?;
+    let mut file = read_fleet_file(&options.file)?;
     file.ground = options.ground.map_or(file.ground, Into::into);
     if file.ground != NetworkMode::Kind && (options.equal_cidrs || options.no_install) {
-        let message = format!("--equal-cidrs and --no-install have no effect on the ground {}", file.ground);
+        let message = format!("--equal-cidrs and --no-install have no effect with --ground {}", file.ground);
         return Err(Hint::error(message, "add --ground kind"));
     }
     let binaries = handle::find_binaries()?;
@@ -87,7 +95,7 @@ async fn bring_up(options: Up) -> Result<u8> {
     let fleet = tokio::select! {
         fleet = up::up(request, &progress) => fleet?,
         _ = interrupted => {
-            note("interrupted; taking down what was started");
+            note("interrupted; stopping the processes that were started");
             down::down(&directory, &registry, down::GRACE).await?;
             return Ok(1);
         }
@@ -120,10 +128,10 @@ async fn take_down(context: &Context, directory: Option<PathBuf>) -> Result<u8> 
     };
     let downed = down::down(&directory, &block::registry(), down::GRACE).await?;
     if downed.clusters > 0 {
-        note(&format!("{} clusters of kind deleted", downed.clusters));
+        note(&format!("{} kind clusters deleted", downed.clusters));
     }
     note(&format!(
-        "{} processes ended ({} killed), {} removed",
+        "{} processes stopped ({} killed), {} removed",
         downed.ended,
         downed.killed,
         downed.directory.display()
@@ -190,7 +198,7 @@ async fn kill(context: &Context, process: &str, signal: &str) -> Result<u8> {
     let fleet = context.fleet()?;
     if let Some(container) = kind::container(&fleet, process) {
         fleet::kind::signal(&fleet, &container, parsed).await?;
-        note(&format!("sent {} to {process}; the kubelet starts it again if it ends", signal.to_uppercase()));
+        note(&format!("sent {} to {process}; the kubelet restarts it if it exits", signal.to_uppercase()));
         return Ok(0);
     }
     let record = fleet.signal(process, parsed).await?;

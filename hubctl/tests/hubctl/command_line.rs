@@ -24,7 +24,7 @@ fn wrong_usage_is_two_and_failure_is_one() {
     assert_eq!(
         stderr,
         "error: there is no fleet in /nonexistent\n\
-         hint: start one with `hubctl fleet up -f deploy/fleets/two-clusters.yaml`\n"
+         hint: start one with `hubctl sample two-clusters | hubctl fleet up -f -`\n"
     );
 }
 
@@ -37,7 +37,7 @@ fn a_fleet_file_with_errors_starts_nothing_and_reports_them_all() {
     let path = |path: &std::path::Path| path.to_str().expect("UTF-8").to_owned();
     let (code, stdout, stderr) = hubctl(&["fleet", "up", "-f", &path(&file), "--dir", &path(&fleet)]);
     assert_eq!((code, stdout.as_str()), (Some(1), ""));
-    assert!(stderr.starts_with("error: the fleet file has 2 mistakes:\n  hub.nodes: "), "{stderr}");
+    assert!(stderr.starts_with("error: the fleet file has 2 errors:\n  hub.nodes: "), "{stderr}");
     assert!(stderr.contains("clusters[0].name: cluster name \"East\" is not valid"), "{stderr}");
     assert!(!fleet.exists(), "something was started");
 }
@@ -82,7 +82,7 @@ fn analysis_names_what_is_wrong_and_ends_with_one_for_errors_only() {
     let (code, stdout, stderr) = hubctl(&["analyze", &routes, &service]);
     assert_eq!(code, Some(1), "{stderr}");
     let subset = "Error [IST0101] (VirtualService default/reviews) spec.http[0].route[0].destination.subset: \
-                  no DestinationRule of reviews has a subset \"v3\"\n  hint: ";
+                  no DestinationRule for reviews defines subset \"v3\"\n  hint: ";
     assert!(stdout.contains(subset), "{stdout}");
     assert!(stdout.contains("Info [IST0118] (Service default/reviews) spec.ports: "), "{stdout}");
     let (code, stdout, _) = hubctl(&["analyze", &service, "-o", "json"]);
@@ -91,12 +91,12 @@ fn analysis_names_what_is_wrong_and_ends_with_one_for_errors_only() {
     let refused = write("refused.yaml", "apiVersion: v1\nkind: Service\nmetadata: {name: x}\nspce: {}\n");
     let (code, stdout, stderr) = hubctl(&["analyze", &refused]);
     assert_eq!((code, stdout.as_str()), (Some(1), ""));
-    assert!(stderr.starts_with("error: refused, with one mistake; nothing was changed:\n"), "{stderr}");
+    assert!(stderr.starts_with("error: rejected with 1 error; nothing was changed:\n"), "{stderr}");
     assert!(stderr.contains("refused.yaml:1 (document 1): Service default/x: spce: unknown field"), "{stderr}");
     let account = write("account.yaml", "apiVersion: v1\nkind: ServiceAccount\nmetadata: {name: x}\n");
     let (code, stdout, stderr) = hubctl(&["analyze", &refused, &account, &service]);
     assert!(code == Some(1) && stdout.contains("IST0118"), "a refused object hides nothing: {stdout}");
-    assert!(stderr.contains("with one mistake") && stderr.contains("mesh: 1 ServiceAccount\n"), "{stderr}");
+    assert!(stderr.contains("with 1 error") && stderr.contains("mesh: 1 ServiceAccount\n"), "{stderr}");
     let (code, _, stderr) = hubctl(&["analyze", &write("empty.yaml", "# nothing\n")]);
     assert!(code == Some(1) && stderr.contains("there is nothing to analyze"), "{stderr}");
     assert_eq!(hubctl(&["analyze"]).0, Some(1));
@@ -111,7 +111,7 @@ fn snapshot(file: &str, actual: &str) {
     let expected = std::fs::read_to_string(&path).unwrap_or_default();
     assert!(
         expected == actual,
-        "{file} is out of date; ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test hubctl writes it anew"
+        "{file} is out of date; ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test hubctl regenerates it"
     );
 }
 
@@ -163,7 +163,7 @@ fn documents_are_the_same_in_json_and_yaml() {
 fn a_drain_reports_what_it_cannot_do() {
     let (code, _, stderr) = hubctl(&["drain", "east", "--data", "/nonexistent"]);
     assert_eq!(code, Some(1));
-    assert!(stderr.contains("/nonexistent is no data directory of an agent that has joined"), "{stderr}");
+    assert!(stderr.contains("/nonexistent is not the data directory of an agent that has joined"), "{stderr}");
     assert!(stderr.contains("hint: "), "{stderr}");
     assert_eq!(hubctl(&["drain", "east", "--over", "1x"]).0, Some(2));
 }
