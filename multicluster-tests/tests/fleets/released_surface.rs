@@ -5,14 +5,17 @@
 //! `ISTHMUS_WRITE_SURFACE=<commit>` writes them. Use it only to record a new release.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use fleet::http::{get, get_json};
 use fleet::plan::{ProcessKind, port};
 use fleet::{Fleet, FleetFile};
-use multicluster_tests::{Released, binaries, step};
+use multicluster_tests::{Released, binaries, eventually, step};
 use serde_json::Value;
+use tokio::io::AsyncWriteExt as _;
+use tokio::net::TcpStream;
 
 /// Name of a document (a command line, `access log`, `metrics of hub`, …) and the keys in it.
 type Surface = BTreeMap<String, BTreeSet<String>>;
@@ -144,8 +147,11 @@ async fn command_lines_work(release: Released) {
             continue;
         }
         let kind = format!("{:?}", process.kind).to_lowercase();
-        let admin = std::net::SocketAddr::new(process.address.ip(), port::ADMIN);
+        let admin = SocketAddr::new(process.address.ip(), port::ADMIN);
         let within = Duration::from_secs(5);
+        if matches!(process.kind, ProcessKind::Gateway) {
+            fail_a_handshake(admin).await;
+        }
         let index = get_json(admin, "/debug", within).await.unwrap_or_else(|error| panic!("{}: {error}", process.name));
         for path in index["paths"].as_array().expect("a list").iter().filter_map(Value::as_str) {
             surface.entry(format!("admin routes of {kind}")).or_default().insert(path.to_owned());
@@ -164,6 +170,19 @@ async fn command_lines_work(release: Released) {
         }
     }
     compare(release, "surface.json", &surface);
+}
+
+/// The counters of rejected connections have no series until a gateway has rejected one.
+async fn fail_a_handshake(admin: SocketAddr) {
+    let mut client = TcpStream::connect((admin.ip(), port::HBONE)).await.expect("the gateway listens");
+    client.write_all(b"not a ClientHello\r\n").await.expect("written");
+    eventually("the gateway counts the failed handshake", Duration::from_secs(20), async || {
+        let (_, text) = get(admin, "/metrics", Duration::from_secs(5)).await.map_err(|error| error.to_string())?;
+        let text = String::from_utf8_lossy(&text);
+        let series = ["isthmus_gateway_refused_connections_total{", "isthmus_listener_shed_total{"];
+        series.iter().find(|series| !text.contains(**series)).map_or(Ok(()), |series| Err(format!("no {series}")))
+    })
+    .await;
 }
 
 #[test]
