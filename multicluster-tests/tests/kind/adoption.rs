@@ -1,12 +1,15 @@
 //! docs/migrate/namespaces.md, beside a real Istio with Envoy.
 
-use fleet::kind::{KindOptions, run};
+use fleet::kind::KindOptions;
 use fleet::load::LoadProcess;
 use multicluster_tests::{KindScenario, step};
 
 use crate::support::{RATE, assert_none_failed, assert_nothing_is_left, shell_blocks, until_rolled_out};
 
 const PAGE: &str = include_str!("../../../docs/migrate/namespaces.md");
+/// Holds a shell command that installs Istio in sidecar mode. The command can use `$context` and `$cluster`.
+const INSTALL_VARIABLE: &str = "ISTHMUS_INSTALL_ISTIO";
+const DEFAULT_INSTALL: &str = r#"istioctl install --context "$context" --set profile=minimal --skip-confirmation"#;
 const URL: &str = "http://reviews.back:9080/";
 const STRICT: &str =
     "{apiVersion: security.istio.io/v1, kind: PeerAuthentication, metadata: {name: all, namespace: back},
@@ -20,9 +23,10 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
     let empty = KindOptions { no_install: true, ..KindOptions::default() };
     let scenario = KindScenario::up("{name: test, clusters: [{name: east}]}", empty).await;
     step("Istio");
-    let mut istio = tokio::process::Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/neighbours/istio.sh"));
-    istio.args(["kind-east", "isthmus-test-east"]).env("KUBECONFIG", scenario.fleet.layout.kubeconfig());
-    run(&mut istio, "").await.expect("it is installed");
+    let install = std::env::var(INSTALL_VARIABLE).unwrap_or_else(|_| DEFAULT_INSTALL.to_owned());
+    if let Err(error) = scenario.try_sh(&format!("context=kind-east cluster=isthmus-test-east\n{install}")).await {
+        panic!("cannot install Istio: {error}\nhint: put istioctl on PATH, or set {INSTALL_VARIABLE} to a command");
+    }
     scenario.kubectl_apply("east", include_str!("adoption.yaml")).await;
     for namespace in ["front", "early", "back"] {
         until_rolled_out(&scenario, "east", namespace).await;
@@ -31,11 +35,11 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
     let (before, of_istio) = (scenario.sh(OF_ISTIO).await, load(&scenario, "front").await);
 
     step("beside it");
-    scenario.sh(shell_blocks(PAGE, "Install beside it")[0]).await;
+    scenario.sh(shell_blocks(PAGE, "Install Isthmus alongside Istio")[0]).await;
     assert_eq!(containers_of_new_pod(&scenario, "front").await, "istio-init istio-proxy");
     scenario.sh("east label namespace back isthmus.dev/injection=enabled").await;
     assert_eq!(containers_of_new_pod(&scenario, "back").await, "isthmus-capture isthmus-sidecar", "with both labels");
-    change(&scenario, "Move a namespace", "early").await;
+    change(&scenario, "Migrate a namespace", "early").await;
     scenario.until(&call("early"), "reviews-").await;
     let of_isthmus = load(&scenario, "early").await;
 
@@ -57,14 +61,14 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
         assert!(teapot.contains("418"), "{teapot}");
     }
     scenario.sh("east -n back wait --for=condition=Programmed virtualservice/reviews --timeout=60s").await;
-    change(&scenario, "Move a namespace", "back").await;
+    change(&scenario, "Migrate a namespace", "back").await;
     assert_none_failed("from Istio while the server moves", of_istio).await;
 
     step("STRICT");
     let listed = scenario.sh("! hubctl plain-text --namespace back").await;
     println!("{listed}");
     assert!(listed.contains("front/web-") && !listed.contains("early/"), "{listed}");
-    change(&scenario, "Move a namespace", "front").await;
+    change(&scenario, "Migrate a namespace", "front").await;
     scenario.until("hubctl plain-text --namespace back --since 2s && echo nobody", "nobody").await;
     scenario.kubectl_apply("east", STRICT).await;
     scenario.sh("east -n back wait --for=condition=Programmed peerauthentication/all --timeout=60s").await;
@@ -75,10 +79,10 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
     step("leave again");
     scenario.sh("east -n back delete peerauthentication/all").await;
     scenario.until(&plain, "reviews-").await;
-    change(&scenario, "Leave again", "back").await;
+    change(&scenario, "Roll back to Istio", "back").await;
     assert_none_failed("from Isthmus while the server moves and returns", of_isthmus).await;
     for namespace in ["front", "early"] {
-        change(&scenario, "Leave again", namespace).await;
+        change(&scenario, "Roll back to Istio", namespace).await;
     }
     scenario.sh("hubctl uninstall --context kind-east --hub").await;
     assert_nothing_is_left(&scenario, "east").await;

@@ -65,7 +65,9 @@ async fn pods_are_captured_by_their_node(scenario: &KindScenario) {
     step("annotations");
     scenario.sh("east wait --for=condition=Ready pod/excluded --timeout=120s").await;
     scenario.try_sh(&call_from("excluded")).await.expect_err("without the sidecar it reaches no other cluster");
-    scenario.until("east get pod mistaken -o 'jsonpath={.status.initContainerStatuses[0]}'", "is no port").await;
+    scenario
+        .until("east get pod mistaken -o 'jsonpath={.status.initContainerStatuses[0]}'", "is not a valid port")
+        .await;
     scenario.sh("east delete pod excluded mistaken").await;
 }
 
@@ -84,16 +86,17 @@ async fn a_pod_that_the_plugin_missed_waits_for_the_node_agent(scenario: &KindSc
     assert_eq!(scenario.sh("east get pod late -o 'jsonpath={.status.phase}'").await, "Pending");
     scenario.sh(&place("null")).await;
     scenario.until(&call_from("late"), FROM_WEST).await;
-    assert!(scenario.sh(CNI_LOG).await.contains("captured a pod that waited"));
+    assert!(scenario.sh(CNI_LOG).await.contains("captured a waiting pod"));
     scenario.sh("east delete pod late").await;
 }
 
 async fn the_mesh_works_where_all_else_is_denied(scenario: &KindScenario) {
     step("default-deny");
     for cluster in ["east", "west"] {
-        scenario
-            .sh(&format!("multicluster-tests/neighbours/network-policy.sh kind-{cluster} isthmus-test-{cluster}"))
-            .await;
+        // kind's own network enforces NetworkPolicy if the kernel has CONFIG_NFT_QUEUE. Other machines need this command.
+        if let Ok(install) = std::env::var("ISTHMUS_INSTALL_NETWORK_POLICY") {
+            scenario.sh(&format!("context=kind-{cluster} cluster=isthmus-test-{cluster}\n{install}")).await;
+        }
         for namespace in ["default", "isthmus-system", "isthmus-cni"] {
             scenario.kubectl_apply(cluster, &DENY_ALL.replace("NAMESPACE", namespace)).await;
         }
