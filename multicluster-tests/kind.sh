@@ -9,4 +9,5 @@ cd "$(dirname "$0")/.."
 . multicluster-tests/tools.sh
 need_kind
 need_helm
+export ISTHMUS_LATENCY_BUDGETS=1
 exec cargo test --workspace --profile "${ISTHMUS_PROFILE:-test}" --test kind -- --test-threads 1 --nocapture "$@"

@@ -59,8 +59,7 @@ fn assert_thresholds(what: &str, records: &[RequestRecord], kill: &std::ops::Ran
         summary.errors
     );
     assert_eq!(judged.failed_later, 0, "{what}: {:?}", summary.errors);
-    let limit = Duration::from_millis(2500) + machine;
-    assert!(longest <= limit, "{what}: a request waited {longest:?}, not {limit:?} at most");
+    crate::check_latency(&format!("{what}: the longest request"), longest, Duration::from_millis(2500) + machine);
 }
 
 /// `fleet call|exec|apply|delete|logs|status` and the commands that ask proxies. West exports `reviews` with the ports of

@@ -20,6 +20,7 @@ use tokio::time::Instant;
 
 mod association;
 mod baseline;
+mod budget;
 mod calls;
 mod cases;
 mod certificates;
@@ -41,6 +42,7 @@ mod released;
 mod tools;
 pub use association::Association;
 pub use baseline::BaselineLoad;
+pub use budget::check_latency;
 pub use calls::{
     CallOutcome, assert_at_most, assert_only_in_flight_failed, assert_share, call_many, call_once, count_by,
 };

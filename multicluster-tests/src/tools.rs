@@ -19,6 +19,10 @@ pub fn require_tool(name: &str, package: &str) {
     if found(name) {
         return;
     }
+    let _lock = lock_installations();
+    if found(name) {
+        return;
+    }
     eprintln!("installing {package} for {name}");
     let install = format!("apt-get update -qq && apt-get install -y -qq --no-install-recommends {package}");
     let output = sh(&install);
@@ -50,11 +54,7 @@ pub fn python(packages: &[&str]) -> PathBuf {
     if ready.exists() {
         return python;
     }
-    let parent = directory.parent().expect("a directory in the cache");
-    std::fs::create_dir_all(parent).expect("the cache is writable");
-    // Tests run side by side in several processes: one of them installs, the others wait.
-    let lock = std::fs::File::create(parent.join("LOCK")).expect("the cache is writable");
-    lock.lock().expect("the lock of the cache");
+    let _lock = lock_installations();
     if !ready.exists() {
         eprintln!("installing {} from PyPI into {}", packages.join(", "), directory.display());
         let here = directory.display();
@@ -76,6 +76,7 @@ pub fn python_package_binary(python: &Path, name: &str) -> String {
 pub fn conda_binary(package: &str, name: &str) -> PathBuf {
     let directory = cache().join("conda").join(package.replace('=', "-"));
     let program = directory.join("bin").join(name);
+    let _lock = lock_installations();
     if !program.exists() {
         eprintln!("installing {package} from conda-forge into {}", directory.display());
         let output = sh(&format!(
@@ -89,6 +90,14 @@ pub fn conda_binary(package: &str, name: &str) -> PathBuf {
         );
     }
     program
+}
+
+/// Tests run side by side: one of them installs, and the others wait until it drops this lock.
+fn lock_installations() -> std::fs::File {
+    std::fs::create_dir_all(cache()).expect("the cache is writable");
+    let lock = std::fs::File::create(cache().join("install.lock")).expect("the cache is writable");
+    lock.lock().expect("the lock of the cache");
+    lock
 }
 
 fn names<'a>(packages: &[&'a str]) -> Vec<&'a str> {

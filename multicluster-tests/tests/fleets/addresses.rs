@@ -8,7 +8,9 @@ use fleet::call::parse_url;
 use fleet::http::get_json;
 use fleet::load::summarize;
 use fleet::plan::port;
-use multicluster_tests::{BaselineLoad, LOCAL_SERVICE, LOCAL_WORKLOAD, REVIEWS, Scenario, eventually, step};
+use multicluster_tests::{
+    BaselineLoad, LOCAL_SERVICE, LOCAL_WORKLOAD, REVIEWS, Scenario, check_latency, eventually, step,
+};
 use playground::load::{Load, RunningLoad, Via};
 use rustix::process::Signal;
 
@@ -102,7 +104,8 @@ async fn requests_go_on_while_gateways_move_to_other_addresses() {
             learnt.saturating_sub(moved).as_secs_f64(),
         );
         assert_eq!(summary.failed, 0, "{:?}\n{}", summary.errors, scenario.logs());
-        assert!(summary.longest_ms <= 2_500.0 + machine.as_secs_f64() * 1e3, "{summary:?}, {machine:?}");
+        let longest = Duration::from_secs_f64(summary.longest_ms / 1e3);
+        check_latency("the longest request", longest, Duration::from_millis(2500) + machine);
     }
 }
 

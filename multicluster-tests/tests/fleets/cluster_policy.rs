@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use fleet::call::parse_url;
 use fleet::load::{RequestRecord, summarize};
-use multicluster_tests::{REVIEWS, Scenario, assert_only_in_flight_failed, assert_share, eventually, step};
+use multicluster_tests::{
+    REVIEWS, Scenario, assert_only_in_flight_failed, assert_share, check_latency, eventually, step,
+};
 use playground::load::{Load, RunningLoad, Via};
 use rustix::process::Signal;
 
@@ -108,7 +110,7 @@ async fn requests_leave_at_once_and_return_after_the_time(scenario: &Scenario) {
     };
     let home = (0..60).find(half_home).map(|half| Duration::from_millis(half * 500)).unwrap();
     println!("the other cluster served after {away:?}; requests returned {home:?} after the sidecar was back");
-    assert!(away < Duration::from_secs(1), "the other cluster served only after {away:?}");
+    check_latency("the first response from the other cluster", away, Duration::from_secs(1));
     assert!(home >= Duration::from_secs(7), "requests returned after {home:?}, before the 8 s were over");
     assert!(share(&records, "east", end - Duration::from_secs(3), end) > 99.0, "all of them are back at the end");
 }

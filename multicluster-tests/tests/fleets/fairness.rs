@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use fleet::load::{Summary, summarize};
-use multicluster_tests::{BaselineLoad, Flows, LOCAL_SERVICE, REVIEWS, Scenario};
+use multicluster_tests::{BaselineLoad, Flows, LOCAL_SERVICE, REVIEWS, Scenario, check_latency};
 use playground::load::{Load, Via};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
@@ -82,7 +82,8 @@ fn assert_served(what: &str, alone: &Summary, (loaded, machine): &(Summary, Dura
         "{what}: p50 {:.1} ms, p99 {:.1} ms of {bound:.0}; alone p50 {:.1} ms, p99 {:.1} ms",
         loaded.p50_ms, loaded.p99_ms, alone.p50_ms, alone.p99_ms
     );
-    assert!(loaded.p99_ms < bound, "{what}: {loaded:?}, bound {bound}, alone {alone:?}");
+    let [p99, bound] = [loaded.p99_ms, bound].map(|milliseconds| Duration::from_secs_f64(milliseconds / 1e3));
+    check_latency(&format!("{what}: p99"), p99, bound);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
