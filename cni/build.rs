@@ -2,6 +2,6 @@
 
 fn main() {
     // The older tag, because it also holds for the libraries that libraries need.
-    println!("cargo::rustc-link-arg-bins=-Wl,--disable-new-dtags,-rpath,$ORIGIN");
+    println!("cargo::rustc-link-arg-bin=isthmus-cni=-Wl,--disable-new-dtags,-rpath,$ORIGIN");
     println!("cargo::rerun-if-changed=build.rs");
 }

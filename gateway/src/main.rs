@@ -8,7 +8,7 @@ use clap::Parser;
 
 /// Run an east-west, ingress or egress gateway.
 #[derive(Debug, Parser)]
-#[command(version, about)]
+#[command(name = "isthmus-gateway", version, about)]
 struct Arguments {
     /// Path of the configuration file (YAML).
     #[arg(long)]

@@ -37,7 +37,8 @@ const BINARIES: [&str; 8] = [
 #[test]
 fn binaries_never_depend_on_each_other() {
     for (package, dependencies) in arrows() {
-        if package == "isthmus-multicluster-tests" {
+        // These two exist to bring all binaries together.
+        if package == "isthmus-multicluster-tests" || package == "isthmus" {
             continue;
         }
         for binary in BINARIES {

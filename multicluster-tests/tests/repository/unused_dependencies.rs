@@ -50,7 +50,10 @@ fn no_package_names_a_dependency_that_it_does_not_use() {
     let mut unused = Vec::new();
     for package in items(&metadata["packages"]).filter(|package| package["source"].is_null()) {
         let manifest = PathBuf::from(package["manifest_path"].as_str().expect("a path"));
-        let code = code(manifest.parent().expect("a directory"));
+        // The package `isthmus` compiles the binaries of other packages.
+        let binaries = items(&package["targets"]).filter(|target| target["kind"][0] == "bin");
+        let sources = binaries.map(|target| Path::new(target["src_path"].as_str().expect("a path")));
+        let code: String = sources.chain([&*manifest]).map(|file| code(file.parent().expect("a directory"))).collect();
         // The key of cargo-machete, for dependencies that only generated code uses.
         let ignored = &package["metadata"]["cargo-machete"]["ignored"];
         for dependency in items(&package["dependencies"]) {

@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# Tests the README's `cargo install` command against this repository's last commit, and runs the installed demo:
+# multicluster-tests/install.sh [OPTION OF CARGO INSTALL ...]
+#
+# It builds for release, which is too slow for CI. `--debug --target-dir target` reuses the dependencies of a dev build.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+read -ra install < <(grep -m1 '^cargo install --git ' README.md | sed "s|<repository URL>|file://$PWD|")
+"${install[@]}" --root "$work/prefix" "$@"
+
+mkdir "$work/empty"
+cd "$work/empty"
+export PATH=$work/prefix/bin:/usr/sbin:/usr/bin:/sbin:/bin
+unset CARGO CARGO_MANIFEST_DIR
+hubctl demo | tee demo.log
+
+# The demo ends with commands to try next.
+sed -n 's/^  \(hubctl .*\)/\1/p' demo.log | grep -v '^hubctl check' >next.sh
+grep -q 'fleet up' next.sh
+export ISTHMUS_FLEETS=$work/fleets
+bash -euxo pipefail next.sh || { hubctl fleet down; exit 1; }
+echo "the installed binaries work without a checkout"
