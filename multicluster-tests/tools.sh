@@ -1,6 +1,15 @@
 # shellcheck shell=bash
 # What the heavier tiers need beside cargo. Scripts read this file in the root of the workspace.
 
+# Puts a tool that is written in Rust on the PATH: conda-forge's build, or else one built from crates.io.
+need_crate() { # NAME VERSION
+  local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/$1-$2
+  PATH=$prefix/bin:$PATH
+  [ -x "$prefix/bin/$1" ] && return
+  command -v micromamba >/dev/null && micromamba create -q -y -p "$prefix" -c conda-forge "$1=$2" >&2 && return
+  (unset CARGO_TARGET_DIR && cargo install --quiet --debug --locked --root "$prefix" "$1" --version "$2")
+}
+
 # Puts Helm 4 on the PATH: one that is there, conda-forge's, or one built from its Go module.
 need_helm() {
   local tools=${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-tools
