@@ -80,6 +80,11 @@ impl Part {
             Self::Instructions => "instructions",
         }
     }
+
+    /// The page that shows the part's tables, relative to the repository.
+    pub(crate) fn page(self) -> &'static str {
+        if self == Self::Instructions { "docs/development/benchmarks.md" } else { "docs/benchmarks.md" }
+    }
 }
 
 impl Arguments {

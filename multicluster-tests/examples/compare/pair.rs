@@ -68,9 +68,9 @@ struct Tables {
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let mut tables = Tables {
-        saturated: Table::new("64 requests in flight"),
-        paced: Table::new("1,000 requests a second on 16 connections"),
-        bulk: Table::new("one download"),
+        saturated: Table::detail("64 requests in flight"),
+        paced: Table::detail("1,000 requests a second on 16 connections"),
+        bulk: Table::detail("one download"),
         each: Table::detail("each proxy, 64 requests in flight"),
     };
     let mut memory = Table::new("resident MiB");

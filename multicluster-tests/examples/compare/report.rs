@@ -145,7 +145,8 @@ impl Report {
             write(directory, "json", &format!("{json}\n"));
             self.svg.iter().for_each(|svg| write(directory, "svg", svg));
         }
-        if let Some(page) = docs.map(|docs| docs.with_extension("md")) {
+        if arguments.write_docs {
+            let page = repository().join(part.page());
             let text =
                 replace_between_markers(&std::fs::read_to_string(&page).expect("the page"), part.name(), &markdown);
             std::fs::write(&page, text.expect("the page has the part's markers")).expect("written");
@@ -177,12 +178,12 @@ mod tests {
 
     #[test]
     fn the_docs_have_a_place_for_each_part_and_keep_the_rest() {
-        let page = std::fs::read_to_string(repository().join("docs/benchmarks.md")).expect("the page");
         for part in <Part as clap::ValueEnum>::value_variants() {
+            let page = std::fs::read_to_string(repository().join(part.page())).expect("the page");
             let new = replace_between_markers(&page, part.name(), "new\n").expect("markers");
             assert!(
                 new.contains("-->\nnew\n<!--")
-                    && new.starts_with("# Benchmarks")
+                    && new.starts_with("# Benchmark")
                     && new.ends_with(&page[page.len() - 20..])
             );
         }

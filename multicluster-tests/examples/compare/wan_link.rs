@@ -26,7 +26,7 @@ struct Case {
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let mut tables = [Table::new("80 ms"), Table::detail("bulk alone, each proxy")];
-    let mut more = Table::new("Isthmus");
+    let mut more = Table::detail("Isthmus");
     let links = arguments.rate.iter().flat_map(|rate| arguments.loss.iter().map(move |loss| (rate, loss)));
     let links: Vec<_> = links.map(|(rate, loss)| (format!("{rate}, loss {loss}"), rate, loss)).collect();
     let tunnels: Vec<_> =

@@ -13,7 +13,7 @@ const COMMAND: &str = "regenerate it with `ISTHMUS_WRITE_DOCS=1 cargo test --wor
 
 /// Compares a generated page with the committed one, or writes it.
 fn generated(page: &str, expected: &str) {
-    let path = source::root().join("docs").join(page);
+    let path = crate::sources::root().join("docs").join(page);
     if std::env::var_os(WRITE).is_some() {
         std::fs::write(&path, expected).expect("written");
     }

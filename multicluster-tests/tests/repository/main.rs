@@ -6,4 +6,7 @@ mod cycles;
 mod docs_reference;
 mod installed_configuration;
 mod layering;
+mod links;
+mod security_page;
+mod sources;
 mod unused_dependencies;

@@ -1,4 +1,4 @@
-//! Checks the documentation: examples are valid and compile, tables match the code, links resolve.
+//! Checks the documentation: examples are valid and compile, tables match the code.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -87,7 +87,10 @@ fn generated(page: &str, expected: &str) {
         std::fs::write(&path, expected).unwrap();
     }
     let actual = std::fs::read_to_string(&path).unwrap_or_default();
-    assert!(actual == expected, "{page} is out of date; {WRITE}=1 cargo test --workspace --test config writes it anew");
+    assert!(
+        actual == expected,
+        "{page} is out of date; regenerate it with {WRITE}=1 cargo test --workspace --test config"
+    );
 }
 
 #[test]
@@ -98,15 +101,21 @@ fn the_support_table_is_that_of_the_code() {
 #[test]
 fn the_table_of_codes_is_that_of_the_code() {
     let mut text = String::from(
-        "# Analysis\n\n`hubctl analyze` and `hubctl fleet apply` say what is wrong with objects that are valid one by one. Codes are stable. `IST…` are \
-         Istio's, with\nIstio's names; `ISM…` are ours. Made from `crates/config/src/analyze/codes.rs` \
-         (`ISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config`).\n\n```\nError [IST0101] (VirtualService default/reviews) \
-         spec.http[0].route[0].destination.subset: no DestinationRule of reviews has a subset \"v3\"\n  hint: add it to spec.subsets of a \
-         DestinationRule for the host; until then such requests get 503\n```\n\nWith `-o json` a finding is an object with `cluster`, `code`, `severity`, \
-         `object`, `path`, `message` and `hint`. `hubctl analyze` ends with 1 when a\nfile is refused or a finding is an error, else with 0. `hubctl \
-         fleet apply` prints findings and applies nevertheless; `--strict` refuses.\n\nSome of Istio's codes have no meaning here: IST0134 (a \
-         ServiceEntry without addresses gets an automatic one), IST0102, IST0103 and others about\ninjection.\n\n| code | name | severity | found \
-         when |\n|---|---|---|---|\n",
+        "# Analysis messages\n\n`hubctl analyze` and `hubctl fleet apply` report problems in configuration that \
+         passes validation, such as a route to a\nsubset that does not exist. Each problem is reported as a \
+         finding:\n\n```text\nError [IST0101] (VirtualService default/reviews) \
+         spec.http[0].route[0].destination.subset: no DestinationRule for reviews defines subset \"v3\"\n  \
+         hint: add the subset to spec.subsets of a DestinationRule for the host; until then, these requests get \
+         503\n```\n\nWith `-o json`, each finding is an object with the keys `cluster`, `code`, `severity`, \
+         `object`, `path`, `message` and\n`hint`.\n\n`hubctl analyze` exits with status 1 if a file is rejected \
+         or a finding is an error, and with status 0 otherwise.\n`hubctl fleet apply` prints the findings and \
+         still applies the objects; with `--strict`, it rejects them instead.\n\n## Codes\n\nCodes are stable. \
+         Codes that start with `IST` are Istio's and keep Istio's names. Codes that start with `ISM` \
+         are\nspecific to Isthmus.\n\nSome Istio codes do not apply to Isthmus: IST0134 (a ServiceEntry without \
+         addresses is assigned one automatically), and\nIST0102, IST0103 and the other codes about \
+         injection.\n\n<!-- Generated from crates/config/src/analyze/codes.rs. To \
+         regenerate:\nISTHMUS_WRITE_DOCS=1 cargo test --workspace --test config -->\n\n| Code | Name | Severity \
+         | Description |\n|---|---|---|---|\n",
     );
     for info in codes::ALL {
         let severity = match info.severity {
@@ -117,19 +126,4 @@ fn the_table_of_codes_is_that_of_the_code() {
         text.push_str(&format!("| {} | {} | {severity} | {} |\n", info.code, info.name, info.meaning));
     }
     generated("reference/analysis.md", &text);
-}
-
-#[test]
-fn links_resolve() {
-    for page in pages(&docs()) {
-        let text = std::fs::read_to_string(&page).unwrap();
-        let directory = page.parent().unwrap();
-        for target in text.split("](").skip(1).filter_map(|rest| rest.split(')').next()) {
-            let file = target.split('#').next().unwrap_or_default();
-            if file.is_empty() || file.contains("://") || file.contains(' ') {
-                continue;
-            }
-            assert!(directory.join(file).exists(), "{}: {target}", page.display());
-        }
-    }
 }

@@ -6,7 +6,8 @@ use std::fmt::Write as _;
 use syn::visit::{self, Visit};
 use syn::{Expr, ExprMethodCall, FieldValue, ItemImpl, ItemMod, ItemStruct, Local, Member, Pat, Type};
 
-use crate::docs_reference::source::{doc, items, name_of, root, structs, text};
+use crate::docs_reference::source::{doc, items, name_of, structs, text};
+use crate::sources::root;
 
 const INTRODUCTION: &str = "\
 # Metrics

@@ -1,14 +1,10 @@
 //! Reads items and their doc comments from source files.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
 
 use syn::{Attribute, Expr, ExprLit, GenericArgument, Item, ItemStruct, Lit, LitStr, PathArguments, PathSegment, Type};
 
-/// The root of the workspace.
-pub(crate) fn root() -> PathBuf {
-    std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
-}
+use crate::sources::root;
 
 /// The items of a file, whose path begins at the root of the workspace.
 pub(crate) fn items(file: &str) -> Vec<Item> {
