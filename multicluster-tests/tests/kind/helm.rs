@@ -58,7 +58,7 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     assert!(scenario.sh(&curl("web", "reviews")).await.contains(FROM_WEST));
 
     step("remove it");
-    scenario.sh(&typed(shell_blocks(PAGE, "Remove it")[0])).await;
+    scenario.sh(&typed(shell_blocks(PAGE, "Uninstall")[0])).await;
     for cluster in ["east", "west"] {
         assert_nothing_is_left(&scenario, cluster).await;
     }

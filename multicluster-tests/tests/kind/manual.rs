@@ -1,9 +1,9 @@
-//! The commands of docs/install/kubernetes.md, typed as they stand there, on clusters with equal address ranges.
+//! The commands of docs/getting-started/kind.md, run as written, on clusters with equal address ranges.
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, manual};
+use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, tutorial};
 
 #[tokio::test]
 async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behind() {
@@ -11,7 +11,7 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     let scenario = KindScenario::up(EMPTY, empty).await;
 
     step("join two clusters");
-    let answer = scenario.sh(manual("Join two clusters")[0]).await;
+    let answer = scenario.sh(tutorial("Join two clusters")[0]).await;
     assert!(answer.contains("\"pod\":\"reviews-") && answer.contains(FROM_WEST), "{answer}");
     assert!(answer.contains("spiffe://east.mesh/ns/default/sa/web"), "west sees who calls:\n{answer}");
 
@@ -38,7 +38,7 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     }
 
     step("remove it");
-    scenario.sh(manual("Remove it")[0]).await;
+    scenario.sh(tutorial("Uninstall Isthmus")[0]).await;
     for cluster in ["east", "west"] {
         assert_nothing_is_left(&scenario, cluster).await;
     }

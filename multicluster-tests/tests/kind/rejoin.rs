@@ -8,7 +8,7 @@ use crate::support::{FROM_WEST, curl, manual, two_clusters};
 #[tokio::test]
 async fn a_lost_cluster_returns_with_its_ca_or_with_one_that_the_others_accept() {
     let scenario = two_clusters().await;
-    let blocks = manual("A cluster is lost and joins again");
+    let blocks = manual("Recover a lost cluster");
     let [backup, restore, join_anew, accept] = blocks.try_into().expect("four blocks");
     let west = scenario.fleet.cluster("west").expect("it is planned");
     let call = curl("web", "reviews");

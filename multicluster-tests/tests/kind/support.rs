@@ -54,7 +54,12 @@ pub(crate) fn manual(heading: &str) -> Vec<&'static str> {
     shell_blocks(include_str!("../../../docs/install/kubernetes.md"), heading)
 }
 
-/// Those of a section of any page.
+/// The shell blocks of a section of docs/getting-started/kind.md.
+pub(crate) fn tutorial(heading: &str) -> Vec<&'static str> {
+    shell_blocks(include_str!("../../../docs/getting-started/kind.md"), heading)
+}
+
+/// The shell blocks of a section of any page.
 pub(crate) fn shell_blocks(page: &'static str, heading: &str) -> Vec<&'static str> {
     let mut sections = page.split("\n## ");
     let section = sections.find(|section| section.starts_with(heading)).expect("the heading is there");
