@@ -196,16 +196,16 @@ if grep isthmus <<<"$complaints"; then fail "systemd complains about the units";
 refuses 'hub.json' on east hubctl register default/web-1 --service-account web --agent localhost
 
 step "docs/install/packages.md"
-manual east "The hub"
+manual east "Start the hub"
 eventually prints '^HTTP/1.1 200' get east "${address[east]}" 15020 /readyz
 for pair in east:web west:reviews; do
   cluster=${pair%:*} app=${pair#*:}
-  manual east "A token" "cluster=$cluster"
+  manual east "Create a join token" "cluster=$cluster"
   hand_over east "$cluster" join-cluster
-  manual "$cluster" "A cluster" "cluster=$cluster"
-  manual "$cluster" "A workload" "app=$app" "app_address=${address[$app]}"
+  manual "$cluster" "Join a cluster" "cluster=$cluster"
+  manual "$cluster" "Register a workload" "app=$app" "app_address=${address[$app]}"
   hand_over "$cluster" "$app" "$app.json"
-  manual "$app" "Its sidecar" "app=$app" "agent=${address[$cluster]}"
+  manual "$app" "Start the sidecar" "app=$app" "agent=${address[$cluster]}"
   docker cp "$work/unpacked/isthmus-playground" "$run-$app:/usr/local/bin" >/dev/null
   on "$app" systemd-run --quiet --uid nobody /usr/local/bin/isthmus-playground echo --port http=http:127.0.0.1:9080
 done
@@ -221,13 +221,13 @@ prints 'Permission denied' on east runuser -u isthmus-dns -- cat /etc/isthmus/ga
 prints 'Permission denied' on east runuser -u isthmus-agent -- cat /var/lib/isthmus-hub/tls/hub-ca.key
 # The restarts below show that web-1 still has its secret.
 refuses 'NAMESPACE/NAME' on east hubctl register ../web-1 --service-account web --agent localhost
-refuses 'is no host' on east hubctl register default/web-1 --service-account web --agent localhost:15012
+refuses 'invalid host' on east hubctl register default/web-1 --service-account web --agent localhost:15012
 refuses 'belongs to another user' on east hubctl register default/web-1 --service-account web --agent localhost
 
 step "capture, on both sides"
 for pair in east:web west:reviews; do
   on "${pair#*:}" sh -c "echo nameserver ${address[${pair%:*}]} >/etc/resolv.conf"
-  manual "${pair#*:}" Capture
+  manual "${pair#*:}" "Enable traffic capture"
 done
 eventually prints "$as_web" get web "$reviews" 9080 /
 prints 'dport.* 22\b' on web nft list table inet isthmus

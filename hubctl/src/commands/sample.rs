@@ -1,4 +1,4 @@
-//! `hubctl sample [NAME]`: the files of `deploy/fleets` and `deploy/samples`, for users who have no checkout.
+//! `hubctl sample [NAME]`: the fleet files and manifests in `deploy`, for users who have no checkout.
 
 use anyhow::Result;
 use fleet::Hint;
@@ -10,7 +10,6 @@ use crate::output::{self, Table};
 /// A file that is compiled into `hubctl`.
 #[derive(Debug, Serialize)]
 struct Sample {
-    /// The file name without `.yaml`.
     name: &'static str,
     description: &'static str,
     #[serde(skip)]
@@ -18,23 +17,27 @@ struct Sample {
 }
 
 macro_rules! sample {
-    ($directory:literal, $name:literal, $description:literal) => {
+    ($name:literal, $file:literal, $description:literal) => {
         Sample {
             name: $name,
             description: $description,
-            text: include_str!(concat!("../../../deploy/", $directory, "/", $name, ".yaml")),
+            text: include_str!(concat!("../../../deploy/", $file, ".yaml")),
         }
     };
 }
 
-const SAMPLES: [Sample; 7] = [
-    sample!("fleets", "two-clusters", "Fleet file: two clusters and one exported service"),
-    sample!("fleets", "three-clusters", "Fleet file: three clusters, a restricted export and an unmeshed workload"),
-    sample!("fleets", "istio-everyday", "Fleet file: Bookinfo's services, with ingress and egress gateways"),
-    sample!("fleets", "wan", "Fleet file: two clusters joined by an emulated WAN"),
-    sample!("samples", "reviews", "Manifests: a server, its Service and a ServiceExport"),
-    sample!("samples", "web", "Manifests: a client with curl"),
-    sample!("samples", "canary", "Manifests: a weighted route between two versions of reviews"),
+const SAMPLES: [Sample; 11] = [
+    sample!("two-clusters", "fleets/two-clusters", "Fleet file: two clusters and one exported service"),
+    sample!("three-clusters", "fleets/three-clusters", "Fleet file: three clusters, with a restricted export"),
+    sample!("istio-everyday", "fleets/istio-everyday", "Fleet file: Bookinfo, with ingress and egress gateways"),
+    sample!("wan", "fleets/wan", "Fleet file: two clusters joined by an emulated WAN"),
+    sample!("reviews", "samples/reviews", "Manifests: a server, its Service and a ServiceExport"),
+    sample!("web", "samples/web", "Manifests: a client with curl"),
+    sample!("canary", "samples/canary", "Manifests: a weighted route between two versions of reviews"),
+    sample!("network-policy-member", "network-policies/member", "NetworkPolicies for isthmus-system"),
+    sample!("network-policy-hub", "network-policies/hub", "NetworkPolicies for the hub"),
+    sample!("network-policy-cni", "network-policies/cni", "NetworkPolicies for the node agents of the CNI plugin"),
+    sample!("network-policy-workloads", "network-policies/workloads", "NetworkPolicies for a namespace with sidecars"),
 ];
 
 /// Prints the sample with this name, or lists all samples.
@@ -64,13 +67,15 @@ mod tests {
     #[test]
     fn every_file_in_deploy_is_a_sample() {
         let deploy = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
-        let files = ["fleets", "samples"].iter().flat_map(|directory| deploy.join(directory).read_dir().unwrap());
+        let files = ["fleets", "samples", "network-policies"]
+            .iter()
+            .flat_map(|directory| deploy.join(directory).read_dir().unwrap());
         let files = files.map(|entry| entry.unwrap().path());
         let files: Vec<_> = files.filter(|path| path.extension().is_some_and(|end| end == "yaml")).collect();
         assert_eq!(files.len(), SAMPLES.len());
         for path in files {
-            let sample = find(path.file_stem().unwrap().to_str().unwrap()).unwrap();
-            assert_eq!(sample.text, std::fs::read_to_string(&path).unwrap());
+            let text = std::fs::read_to_string(&path).unwrap();
+            assert!(SAMPLES.iter().any(|sample| sample.text == text), "{}", path.display());
         }
     }
 

@@ -105,7 +105,7 @@ async fn the_mesh_works_where_all_else_is_denied(scenario: &KindScenario) {
     scenario.until(&format!("{} 2>&1 || true", call_from("first")), "curl: (").await;
 
     step("the policies of the page");
-    scenario.sh("east apply -f deploy/network-policies/hub.yaml").await;
+    scenario.sh("hubctl sample network-policy-hub | east apply -f -").await;
     for cluster in ["east", "west"] {
         scenario.sh(&format!("context=kind-{cluster}\n{}", shell_blocks(PAGE, "NetworkPolicy")[0])).await;
     }
