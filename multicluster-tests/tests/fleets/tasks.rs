@@ -1,8 +1,8 @@
 //! Runs the commands of the task pages and of the one-machine guide, and compares their output with the page.
 //!
 //! All `sh` blocks of a page run in one Bash session, in an empty directory. Every line of a `console` block must be a
-//! line of the output of the preceding `sh` block, in any order. `...` matches any text, and the amount of white space is
-//! ignored. Blocks in other languages, and all blocks under the heading "On Kubernetes", are skipped.
+//! line of the output of the preceding `sh` block, in any order. `...` matches any text, and the amount of white space
+//! is ignored. Blocks in other languages, and all blocks under the heading "On Kubernetes", are skipped.
 
 use std::fs::{self, File, Permissions};
 use std::os::unix::fs::PermissionsExt;
