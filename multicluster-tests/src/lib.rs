@@ -38,6 +38,7 @@ mod mixed;
 mod namespace_runtime;
 mod netns;
 mod partition;
+mod registry;
 mod released;
 mod tools;
 pub use association::Association;
@@ -60,6 +61,7 @@ pub use memory::Memory;
 pub use mixed::{Flow, FlowKind, MixedLoad, MixedLoadReport};
 pub use namespace_runtime::NamespaceRuntime;
 pub use netns::{network_file, require_netns, run_in_namespace, with_netns_fleet};
+pub use registry::PrivateRegistry;
 pub use released::Released;
 pub use tools::{ExternalServer, cargo_metadata, conda_binary, python, python_package_binary, require_tool};
 
@@ -202,6 +204,7 @@ pub const PROGRAMS_VARIABLE: &str = "ISTHMUS_TEST_PROGRAMS";
 pub fn binaries() -> PathBuf {
     static BUILT: OnceLock<PathBuf> = OnceLock::new();
     let built = BUILT.get_or_init(|| {
+        registry::reserve_released_blocks();
         // Those that somebody else has built.
         if let Some(directory) = std::env::var_os(PROGRAMS_VARIABLE) {
             return directory.into();

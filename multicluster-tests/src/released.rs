@@ -11,6 +11,7 @@ use identity::{ClusterCa, files};
 use serde_json::Value;
 use tokio::time::Instant;
 
+use crate::registry::{RELEASED_BLOCKS, released_registry};
 use crate::{Scenario, binaries, eventually};
 
 /// The stored data of one released commit; see `data/released/README.md`.
@@ -37,13 +38,16 @@ impl Released {
         std::fs::create_dir(&root).expect("a directory");
         let unpacked = Command::new("tar").arg("-xzf").arg(self.file("fleet.tgz")).arg("-C").arg(&root).status();
         assert!(unpacked.expect("tar runs").success(), "the archive does not unpack");
-        let registry = block::registry();
+        // The first call reserves the block.
+        crate::binaries();
+        let registry = released_registry();
         for path in files_below(&root) {
             replace_placeholders(&path, &root, &registry);
         }
         renew_certificates(&root);
         let fleet = Fleet::open(&root).expect("fleet.json is read");
         let state = &fleet.state;
+        assert!(RELEASED_BLOCKS.contains(&state.plan.block), "block {} is not reserved", state.plan.block);
         eventually("the fleet's address block is free", Duration::from_secs(300), async || {
             match block::claim_block(&registry, &root, &state.instance, state.plan.block) {
                 Ok(Some(_)) => Ok(()),

@@ -2,17 +2,17 @@
 
 use std::process::Command;
 
-use multicluster_tests::binaries;
+use multicluster_tests::{PrivateRegistry, binaries};
 use tempfile::TempDir;
 
 /// A user with fleets of their own, which end with the test.
-struct User(TempDir);
+struct User(TempDir, PrivateRegistry);
 
 impl User {
     /// Whether it succeeded, and its standard error.
     fn hubctl(&self, line: &str) -> (bool, String) {
         let mut hubctl = Command::new(binaries().join("hubctl"));
-        hubctl.args(line.split(' ')).current_dir(&self.0).env("ISTHMUS_FLEETS", self.0.path().join("claims"));
+        hubctl.args(line.split(' ')).current_dir(&self.0).env("ISTHMUS_FLEETS", self.1.path());
         let output = hubctl.env_remove("ISTHMUS_FLEET").output().expect("hubctl runs");
         (output.status.success(), String::from_utf8_lossy(&output.stderr).into_owned())
     }
@@ -33,7 +33,7 @@ impl Drop for User {
 
 #[test]
 fn a_fleet_that_is_in_the_way_is_named_and_one_that_crashed_is_cleared() {
-    let user = User(tempfile::tempdir().expect("a directory"));
+    let user = User(tempfile::tempdir().expect("a directory"), PrivateRegistry::new(2));
     std::fs::write(user.0.path().join("f.yaml"), "{name: f, hub: {nodes: 1}, clusters: [{name: a}]}").expect("a file");
     user.check("fleet up -f f.yaml --dir one", true, "ready");
     user.check("fleet up -f f.yaml --dir one", false, "the fleet f is already running");

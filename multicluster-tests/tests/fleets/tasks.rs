@@ -9,8 +9,8 @@ use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-use fleet::block::{self, Claim};
-use multicluster_tests::{binaries, require_tool};
+use fleet::block;
+use multicluster_tests::{PrivateRegistry, binaries, require_tool};
 use tempfile::TempDir;
 
 /// The time limit for a page, as an argument of `timeout`. It ends `until` loops whose condition never holds.
@@ -78,31 +78,21 @@ fn missing_lines<'a>(steps: &[Step<'a>], output: &str) -> Vec<&'a str> {
 /// The directories and the address block for one page. Dropping it takes down any fleet that is still running.
 struct Sandbox {
     root: TempDir,
-    /// The block's claim in the registry that the other tests use.
-    claim: Claim,
+    /// Pages rely on `hubctl` finding exactly one fleet.
+    registry: PrivateRegistry,
 }
 
 impl Sandbox {
-    /// Pages rely on `hubctl` finding exactly one fleet, so each page needs a private registry. Registries do not
-    /// coordinate, and two fleets that start together would choose the same addresses. The sandbox therefore claims a
-    /// block in the shared registry, and marks every other block as taken in the private registry.
     fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
-        for name in ["work", "tmp", "registry"] {
+        for name in ["work", "tmp"] {
             fs::create_dir(root.path().join(name)).unwrap();
         }
         // When the tests run as root, PostgreSQL runs as `nobody` and must reach its files in `tmp`.
         for path in [root.path().to_owned(), root.path().join("tmp")] {
             fs::set_permissions(path, Permissions::from_mode(0o755)).unwrap();
         }
-        // These claims stay valid while the test process runs. `hubctl` does not list them, because they have no fleet.
-        let instance = format!("{:032x}", rand::random::<u128>());
-        let claim = block::claim(&block::registry(), &root.path().join("no-fleet"), &instance).unwrap();
-        for other in (0..=u8::MAX).filter(|other| *other != claim.block) {
-            let taken = serde_json::to_vec(&Claim { block: other, ..claim.clone() }).unwrap();
-            fs::write(root.path().join(format!("registry/{other}")), taken).unwrap();
-        }
-        Self { root, claim }
+        Self { root, registry: PrivateRegistry::new(1) }
     }
 
     fn path(&self, name: &str) -> PathBuf {
@@ -114,7 +104,7 @@ impl Sandbox {
         let mut command = Command::new("timeout");
         command.args(["--kill-after=10s", TIME_LIMIT, program]).current_dir(self.path("work")).stdin(Stdio::null());
         command.env("PATH", format!("{}:{}", binaries().display(), std::env::var("PATH").unwrap()));
-        command.env(block::ENV_REGISTRY, self.path("registry")).env("TMPDIR", self.path("tmp"));
+        command.env(block::ENV_REGISTRY, self.registry.path()).env("TMPDIR", self.path("tmp"));
         command.env_remove("ISTHMUS_FLEET").env_remove("ISTHMUS_OPERATOR").env_remove("ISTHMUS_CONTEXT");
         command
     }
@@ -124,7 +114,6 @@ impl Drop for Sandbox {
     fn drop(&mut self) {
         // This fails if the page has already taken its fleet down.
         let _ = self.command("hubctl").args(["fleet", "down"]).output();
-        let _ = block::release(&block::registry(), self.claim.block, &self.claim.instance);
     }
 }
 
