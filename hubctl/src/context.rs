@@ -7,7 +7,8 @@ use std::sync::{Arc, OnceLock};
 
 use anyhow::Result;
 use fleet::kind::KindCluster;
-use fleet::{Fleet, Hint, NetworkMode, handle};
+use fleet::{Fleet, NetworkMode, handle};
+use hint::Hint;
 use hub_client::{HubClient, OperatorCredential};
 
 use crate::installation::{Installation, NamedContext, recorded};

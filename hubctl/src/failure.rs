@@ -1,6 +1,6 @@
 //! Formats errors for people: what failed, why, and what to do about it.
 
-use fleet::Hint;
+use hint::Hint;
 use hub_client::HubError;
 
 /// `error: <what>: <why>` and, if some cause has one, `hint: <what to do>` on a line of its own.

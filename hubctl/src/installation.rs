@@ -17,11 +17,12 @@ use std::net::IpAddr;
 use std::path::Path;
 
 use ::fleet::kind::KindCluster;
-use ::fleet::{Fleet, Hint, NetworkMode};
+use ::fleet::{Fleet, NetworkMode};
 use ::mesh::model::ClusterName;
 use anyhow::Result;
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
+use hint::Hint;
 
 use crate::manifests;
 

@@ -9,8 +9,9 @@ use config::analyze::ClusterManifests;
 use federation_crds::{
     FILE_MAX, Manifest, ManifestError, ManifestKey, Purpose, Reading, decode, read_manifests, validate_manifest_set,
 };
+use fleet::Fleet;
 use fleet::plan::ClusterPlan;
-use fleet::{Fleet, Hint};
+use hint::Hint;
 use mesh::model::{ClusterName, MeshId, MeshInfo, TrustDomain, Workload};
 use serde_json::Value;
 

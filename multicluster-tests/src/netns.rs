@@ -12,7 +12,7 @@ use crate::Scenario;
 /// Fails the test, with a hint, where `ground: netns` is not supported.
 pub fn require_netns() {
     if let Err(why) = NetworkMode::Netns.check() {
-        let hint = why.downcast_ref::<fleet::Hint>().map(|why| why.hint.clone()).unwrap_or_default();
+        let hint = why.downcast_ref::<hint::Hint>().map(|why| why.hint.clone()).unwrap_or_default();
         panic!("the netns tier cannot run here: {why:#}\nhint: {hint}");
     }
     assert!(

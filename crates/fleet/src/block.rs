@@ -11,9 +11,9 @@ use std::os::unix::fs::{DirBuilderExt, MetadataExt};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use serde::{Deserialize, Serialize};
 
-use crate::hint::Hint;
 use crate::layout::Layout;
 use crate::plan::port;
 use crate::process::{PidRecord, processes_of_instance};

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use hint::Hint;
 use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::http::get_json;
 use crate::plan::{ClusterPlan, Plan, ServicePlan, at};
 use crate::wait::POLL_INTERVAL;

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use rustix::process::Signal;
 use tokio::time::Instant;
 
 use crate::block::{self, Claim};
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::kind::KindCluster;
 use crate::plan::ProcessKind;
 use crate::process::{PidRecord, processes_of_instance};

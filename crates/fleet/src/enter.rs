@@ -7,9 +7,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use hint::Hint;
 
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::network::{self, NODE, Namespace};
 use crate::network_mode::{self, NetworkMode};
 use crate::plan::ProcessPlan;

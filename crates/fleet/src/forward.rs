@@ -64,9 +64,9 @@ pub fn parse_target(text: &str) -> Result<(String, u16)> {
         _ => host.to_owned(),
     };
     let parsed = text.rsplit_once(':').and_then(|(host, port)| Some((full(host), port.parse().ok()?)));
-    parsed.filter(|(host, _)| !host.is_empty()).ok_or_else(|| {
-        crate::hint::Hint::error(format!("invalid target {text:?}"), "write <service>.<namespace>:<port>")
-    })
+    parsed
+        .filter(|(host, _)| !host.is_empty())
+        .ok_or_else(|| hint::Hint::error(format!("invalid target {text:?}"), "write <service>.<namespace>:<port>"))
 }
 
 #[cfg(test)]

@@ -8,12 +8,12 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use rustix::process::Signal;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
 use crate::block;
-use crate::hint::Hint;
 use crate::layout::Layout;
 use crate::netns_setup;
 use crate::plan::{ClusterPlan, Plan, PodPlan, ProcessKind, ProcessPlan};

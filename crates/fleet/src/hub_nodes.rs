@@ -5,10 +5,10 @@ use std::net::Ipv4Addr;
 use std::time::Duration;
 
 use anyhow::Result;
+use hint::Hint;
 use rustix::process::Signal;
 
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::network_mode::NetworkMode;
 use crate::plan::HubNode;
 use crate::{config, netns_setup, network};

@@ -28,7 +28,6 @@ pub mod enter;
 pub mod file;
 pub mod forward;
 pub mod handle;
-pub mod hint;
 pub mod http;
 pub mod hub_nodes;
 pub mod kind;
@@ -47,6 +46,5 @@ pub mod wait;
 
 pub use file::FleetFile;
 pub use handle::Fleet;
-pub use hint::Hint;
 pub use network_mode::NetworkMode;
 pub use plan::Plan;

@@ -3,10 +3,10 @@
 mod clusters;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use wan::{ControlError, Request, Status, WanSpec, parse_change, send_request};
 
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::network;
 
 pub use clusters::in_clusters;

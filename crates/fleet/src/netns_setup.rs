@@ -1,11 +1,11 @@
 //! Creates and connects the namespaces of a fleet with `ground: netns`, as planned by [`crate::network`].
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use tokio::io::AsyncWriteExt;
 use tokio::time::Instant;
 
 use crate::handle::Fleet;
-use crate::hint::Hint;
 use crate::network::{self, Namespace, NamespaceRole};
 use crate::plan::ProcessKind;
 use crate::process::write_atomic;

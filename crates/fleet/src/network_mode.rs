@@ -4,9 +4,9 @@ use std::fmt;
 use std::process::{Command, Stdio};
 
 use anyhow::Result;
+use hint::Hint;
 use serde::{Deserialize, Serialize};
 
-use crate::hint::Hint;
 use crate::process::path_with_sbin;
 
 /// The network mode of a fleet.

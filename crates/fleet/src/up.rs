@@ -6,6 +6,7 @@ use std::process::Stdio;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use hub_client::{HubClient, InitRequest, JoinConfig, Member, OperatorCredential};
 use mesh::model::ClusterName;
 use tokio::io::AsyncBufReadExt;
@@ -15,7 +16,6 @@ use crate::converge::wait_converged;
 use crate::down::{GRACE, down};
 use crate::file::FleetFile;
 use crate::handle::{Fleet, State};
-use crate::hint::Hint;
 use crate::kind::{self, KindOptions};
 use crate::layout::Layout;
 use crate::network_mode::{NetworkMode, is_root};

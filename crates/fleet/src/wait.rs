@@ -4,10 +4,10 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
+use hint::Hint;
 use tokio::net::TcpStream;
 use tokio::time::Instant;
 
-use crate::hint::Hint;
 use crate::http;
 use crate::layout::Layout;
 use crate::plan::{ProcessPlan, ReadyCheck};

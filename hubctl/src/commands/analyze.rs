@@ -3,7 +3,7 @@
 use anyhow::Result;
 use config::analyze::ClusterManifests;
 use federation_crds::{Purpose, Reading};
-use fleet::Hint;
+use hint::Hint;
 use mesh::model::ClusterName;
 
 use crate::cli::Analyze;

@@ -10,7 +10,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 
 use crate::cli::CertificateCommand;
 use crate::context::Context;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use ::mesh::model::ClusterName;
 use anyhow::{Context as _, Result};
 use api::hub::{DrainClusterRequest, Kind, LeaveClusterRequest, ReadRequest};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::{HubClient, member_client};
 use serde_json::json;
 use tonic::Code;

@@ -16,7 +16,8 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use fleet::kind::KindOptions;
 use fleet::up::{self, UpRequest};
-use fleet::{Fleet, FleetFile, Hint, NetworkMode, block, down, handle, process};
+use fleet::{Fleet, FleetFile, NetworkMode, block, down, handle, process};
+use hint::Hint;
 
 use crate::cli::{FleetCommand, Up};
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! `hubctl inject`: adds sidecars to manifests, where no webhook does it.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use injection::{Capture, NamespacePolicy, ObjectOutcome, Options, inject_object};
 use serde_json::Value;
 

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::{InitRequest, Member, OperatorCredential};
 use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use anyhow::Result;
 use api::hub::CreateTokenRequest;
 use config::mesh_config::ROOT_NAMESPACE;
-use fleet::Hint;
+use hint::Hint;
 use hub_client::OperatorCredential;
 use injection::Revision;
 use k8s_openapi::api::apps::v1::Deployment;

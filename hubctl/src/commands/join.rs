@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use hub_client::JoinConfig;
 use k8s_openapi::api::core::v1::{ConfigMap, Node};
 use kube::Client;

@@ -3,7 +3,7 @@
 use std::os::unix::fs::MetadataExt as _;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use hub_client::MemberFile;
 use identity::bootstrap::{Registration, register_with_agent};
 

@@ -1,7 +1,7 @@
 //! `hubctl uninstall --revision`.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use injection::{ISTIO_REVISION_LABEL, REVISION_LABEL, Revision};
 use k8s_openapi::api::core::v1::{Namespace, Pod};
 use kube::api::{Api, ListParams};

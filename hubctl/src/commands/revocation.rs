@@ -10,8 +10,8 @@ mod subject;
 use ::mesh::model::ClusterName;
 use anyhow::{Context as _, Result};
 use api::hub::LeaveClusterRequest;
-use fleet::Hint;
 use futures_util::future::join_all;
+use hint::Hint;
 use identity::revocation_list::{Entry, Subject};
 use serde_json::json;
 

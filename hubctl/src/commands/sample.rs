@@ -1,7 +1,7 @@
 //! `hubctl sample [NAME]`: the files of `deploy/fleets` and `deploy/samples`, for users who have no checkout.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde::Serialize;
 
 use crate::context::Context;

@@ -7,7 +7,7 @@ mod status;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use identity::bootstrap::CredentialFile;
 use identity::files;
 use k8s_openapi::ByteString;

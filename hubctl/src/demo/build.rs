@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 
 use super::Clock;
 

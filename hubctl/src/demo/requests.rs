@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use fleet::Fleet;
 use fleet::call::Call;
 use fleet::echo::EchoAnswer;
-use fleet::{Fleet, Hint};
+use hint::Hint;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::time::Instant;

@@ -6,8 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use api::hub::{AddMemberRequest, StatusResponse};
-use fleet::Hint;
 use futures_util::future::join_all;
+use hint::Hint;
 use hub_client::{HubClient, HubError, OperatorCredential, distinct};
 
 use super::membership::{Membership, Node, Nodes, for_clients};

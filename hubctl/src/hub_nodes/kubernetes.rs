@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use kube::Client;
 use tokio::time::Instant;
 

@@ -4,7 +4,8 @@ use std::net::{Ipv4Addr, SocketAddrV4};
 
 use anyhow::{Context as _, Result};
 use fleet::plan::{HubNode, at, port};
-use fleet::{Fleet, Hint, hub_nodes};
+use fleet::{Fleet, hub_nodes};
+use hint::Hint;
 
 use super::machines::Machines;
 use super::membership::{Addresses, Membership, Node, Nodes};

@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_state::backup::RESTORE_FILE;
 use identity::files;
 use mesh::model::MeshId;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use api::hub as pb;
-use fleet::Hint;
+use hint::Hint;
 use hub_client::{Advertised, Member};
 pub(crate) use hub_state::backup::{Addresses, Node};
 

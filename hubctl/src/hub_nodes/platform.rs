@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use fleet::layout::Layout;
-use fleet::{Fleet, Hint, hub_nodes};
+use fleet::{Fleet, hub_nodes};
+use hint::Hint;
 
 use super::kubernetes::Kubernetes;
 use super::local_fleet::LocalFleet;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 
 use super::{Backend, Cluster, Installation, Listener, Pod};
 

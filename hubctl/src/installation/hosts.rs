@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde::Deserialize;
 use serde_json::Value;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 

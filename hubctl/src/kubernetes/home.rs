@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::Advertised;
 use identity::files;
 use mesh::model::MeshId;

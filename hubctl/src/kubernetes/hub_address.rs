@@ -1,7 +1,7 @@
 //! Where the voters of a hub are reached from outside its cluster.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use k8s_openapi::api::core::v1::{Node, Service};
 
 use super::home::Address;

@@ -3,7 +3,7 @@
 //! A Secret would not do: it holds 1 MiB, and a pod that lost its volume later would restore itself again.
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_state::backup::RESTORE_FILE;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::{Api, AttachParams, PostParams};

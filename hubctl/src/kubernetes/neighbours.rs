@@ -1,7 +1,7 @@
 //! Who else manages parts of a cluster: Istio, and Helm.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
 use k8s_openapi::api::core::v1::ServiceAccount;
 use kube::api::{Api, ListParams};

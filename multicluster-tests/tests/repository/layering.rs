@@ -106,7 +106,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 18] = [
+    let below: [(&str, &[&str]); 19] = [
         ("isthmus-mesh", &[]),
         ("isthmus-telemetry", &["isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
@@ -116,6 +116,7 @@ fn libraries_point_down_only() {
         ("isthmus-identity", &["isthmus-mesh"]),
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
+        ("isthmus-hint", &[]),
         ("isthmus-injection", &[]),
         ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),
         // ADR 5: every process next to a captured workload opens sockets through one crate.

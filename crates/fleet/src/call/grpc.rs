@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::str::FromStr;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use hyper_util::rt::TokioIo;
 use tokio_stream::StreamExt;
 use tonic::metadata::MetadataMap;
@@ -13,7 +14,6 @@ use tonic::{Code, Request, Status};
 use super::{Call, ConnectError, Reply, Stream, connect_over};
 use crate::echo::pb::echo_client::EchoClient;
 use crate::echo::pb::{EchoRequest, EchoResponse};
-use crate::hint::Hint;
 
 pub(super) async fn send(call: &Call, stream: impl Stream) -> Result<Reply> {
     let channel = channel(call, stream).await?;

@@ -3,9 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use hint::Hint;
 
 use super::Fleet;
-use crate::hint::Hint;
 use crate::layout::ANNOTATIONS;
 use crate::network_mode::NetworkMode;
 use crate::plan::{PodPlan, ProcessKind, ProcessPlan};

@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use rustix::process::Signal;
 use serde_json::Value;
 use tokio::time::Instant;
@@ -14,7 +15,6 @@ use super::cluster::KindCluster;
 use super::objects::{APP, WORKLOAD_LABEL};
 use super::tool::run;
 use crate::handle::{Fleet, Status};
-use crate::hint::Hint;
 use crate::plan::{ProcessKind, ProcessPlan};
 use crate::process::ProcessState;
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use anyhow::Result;
+use hint::Hint;
 
 use crate::file::{FleetFile, HUB};
-use crate::hint::Hint;
 
 /// Environment variable with the image of the nodes.
 pub const ENV_NODE_IMAGE: &str = "ISTHMUS_KIND_NODE_IMAGE";

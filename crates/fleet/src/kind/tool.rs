@@ -3,10 +3,9 @@
 use std::process::Stdio;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use tokio::io::AsyncWriteExt;
 use tokio::process::Command;
-
-use crate::hint::Hint;
 
 /// Runs a command with `input` as its standard input, and returns its standard output.
 ///

@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use serde_json::Value;
 
-use crate::hint::Hint;
 use crate::process::write_atomic;
 
 /// The result for an object.

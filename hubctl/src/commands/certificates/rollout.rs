@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 use api::hub::{ListCertificatesRequest, ListCertificatesResponse as Report, SetRootsRequest};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::{Code, HubClient, HubError};
 use tokio::time::Instant;
 

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use api::hub::ListCertificatesResponse as Report;
-use fleet::Hint;
+use hint::Hint;
 
 use super::authority::Authority;
 use super::progress::{Party, Step, unknown_roots};

@@ -1,7 +1,7 @@
 //! `hubctl explain --name`: what the DNS shims answer, and why.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::{Value, json};
 
 use super::{ADMIN_TIMEOUT, escape};

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::Hint;
 use fleet::wait::POLL_INTERVAL;
+use hint::Hint;
 use serde_json::Value;
 use tokio::time::Instant;
 

@@ -10,7 +10,8 @@ use federation_crds::Manifest;
 use fleet::kind::KindCluster;
 use fleet::manifests::{self as directory, Applied, SliceChanges};
 use fleet::plan::ClusterPlan;
-use fleet::{Fleet, Hint, NetworkMode};
+use fleet::{Fleet, NetworkMode};
+use hint::Hint;
 use serde_json::Value;
 
 use super::acknowledge::{self, Expectations, Expected};

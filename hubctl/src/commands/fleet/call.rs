@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use fleet::Fleet;
 use fleet::call::{Call, CallProtocol, Reply, parse_url};
 use fleet::kind::ExplicitProxy;
-use fleet::{Fleet, Hint};
+use hint::Hint;
 use hyper::Method;
 use hyper::header::HeaderMap;
 use serde_json::{Value, json};

@@ -4,7 +4,8 @@ use std::io::{Read, Seek, SeekFrom};
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::{Fleet, Hint};
+use fleet::Fleet;
+use hint::Hint;
 
 use crate::output;
 

@@ -2,7 +2,8 @@
 
 use ::wan::{Request, WanSpec};
 use anyhow::Result;
-use fleet::{Fleet, Hint, link, network};
+use fleet::{Fleet, link, network};
+use hint::Hint;
 use serde_json::{Value, json};
 
 use crate::cli::WanCommand;

@@ -5,7 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
 use api::hub::BackupRequest;
-use fleet::Hint;
+use hint::Hint;
 use hub_state::backup::Backup;
 use hub_state::{Key, Kind, State};
 use identity::files;

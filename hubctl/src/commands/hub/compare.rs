@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::json;
 use tokio::time::Instant;
 

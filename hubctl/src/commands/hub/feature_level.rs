@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use api::hub::Member;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::json;
 
 use crate::context::Context;

@@ -1,7 +1,7 @@
 //! `hubctl hub issue`, `add`, `promote`, `remove` and `replace`.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::json;
 
 use crate::cli::{AddNode, IssueNode, NamedNode, NodeAddress, NodeDirectories, ReplaceNode, Timeout};

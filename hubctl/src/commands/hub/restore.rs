@@ -3,7 +3,7 @@
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::{Member, OPERATOR_ACCOUNT};
 use hub_state::HistoryId;
 use hub_state::backup::{Backup, Metadata, Source};

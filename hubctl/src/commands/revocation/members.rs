@@ -6,8 +6,9 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use fleet::kind::KindCluster;
-use fleet::{Fleet, Hint, NetworkMode};
+use fleet::{Fleet, NetworkMode};
 use futures_util::future::join_all;
+use hint::Hint;
 use kube::Api;
 use mesh::model::SYSTEM_NAMESPACE;
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use anyhow::Result;
-use fleet::Hint;
 use futures_util::future::join_all;
+use hint::Hint;
 use identity::revocation_list::{MAX_ANNOUNCED_BYTES, RevocationList, Subject};
 use mesh::model::{ClusterName, SpiffeId};
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
-use fleet::Hint;
+use hint::Hint;
 use hub_client::ca_rotation::{REQUEST_FILE, REQUEST_SECRET, Request, STATUS_FILE, STATUS_SECRET, Status};
 use identity::{ProvidedCa, files, versioned};
 use k8s_openapi::ByteString;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant, SystemTime};
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use hub_client::ca_rotation::{Options, Phase, Request, Status};
 use identity::ProvidedCa;
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use k8s_openapi::api::core::v1::ResourceRequirements;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

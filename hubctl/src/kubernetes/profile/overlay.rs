@@ -1,7 +1,7 @@
 //! The spec of an IstioOperator: a profile, the files over it, and `--set` over those.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::{Value, json};
 
 use crate::manifests::SourceText;

@@ -4,7 +4,7 @@ use anyhow::Result;
 use config::analyze::codes;
 use config::mesh_config::MeshConfig;
 use federation_crds::{Manifest, nearest};
-use fleet::Hint;
+use hint::Hint;
 use mesh::model::{ClusterName, MeshId};
 use serde_json::{Map, Value, json};
 

@@ -1,4 +1,6 @@
-//! Errors with a hint for the reader.
+//! The error type for failures that a user can fix: a message, and a hint that says what to do.
+//!
+//! This crate prints nothing. `hubctl` looks for a [`Hint`] among the causes of an error and prints both parts.
 
 use std::fmt;
 
