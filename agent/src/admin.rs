@@ -16,13 +16,13 @@ use tokio::sync::watch;
 use crate::exports::conditions::{conditions, invalid};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
-use crate::federation::Federation;
 use crate::kubernetes::status::InForce;
 use crate::kubernetes::watch::Objects;
 use crate::leadership::Leadership;
-use crate::peer_trust::PeerTrust;
-use crate::revocations;
 use crate::source::Files;
+use crate::trust::federation::Federation;
+use crate::trust::peer_trust::PeerTrust;
+use crate::trust::revocations;
 
 /// The state that `/debug` shows.
 #[derive(Clone)]

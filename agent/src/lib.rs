@@ -13,28 +13,22 @@
 //!
 //! Start with [`compile`] (what comes out), `config::compile` and [`imports`] (what goes in), then [`run`] (the wiring).
 
-pub mod ca;
 pub mod compile;
 pub mod config;
 pub mod exports;
 pub mod imports;
 pub mod listeners;
-pub mod peer_trust;
 pub mod source;
+pub mod trust;
 
 mod admin;
-mod authority;
 mod facts;
-mod federation;
 mod hub;
 mod kubernetes;
 mod leadership;
 mod metrics;
-mod own_svid;
 mod publish;
 mod revisions;
-mod revocations;
-mod rotation;
 mod run;
 mod shares;
 mod state;

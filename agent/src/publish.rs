@@ -12,15 +12,15 @@ use mesh::model::{ClusterName, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::authority::LiveAuthority;
 use crate::compile::{Compiler, Recompiled, Sources, WorkloadRegistration};
 use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
 use crate::metrics::Metrics;
-use crate::peer_trust::PeerTrust;
 use crate::revisions::RevisionAllocator;
 use crate::source::Content;
+use crate::trust::authority::LiveAuthority;
+use crate::trust::peer_trust::PeerTrust;
 
 /// How often the registrations are read.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);

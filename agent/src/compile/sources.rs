@@ -9,8 +9,8 @@ use mesh::model::{ClusterName, MeshInfo, Namespace, Revocations, ServiceName};
 
 use crate::imports::AcceptedFacts;
 use crate::listeners::ServicePortKey;
-use crate::peer_trust::PeerTrust;
 use crate::source::Content;
+use crate::trust::peer_trust::PeerTrust;
 
 /// The state of the agent, as far as proxies depend on it.
 #[derive(Debug, Clone)]

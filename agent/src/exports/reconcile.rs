@@ -18,14 +18,14 @@ use super::quota::{self, Reasons};
 use super::refused::RefusedExports;
 use super::signed_exports::{SignedExports, SignedExportsError};
 use super::{ExportChange, name_of, plan_exports};
-use crate::authority::LiveAuthority;
 use crate::facts::{HubMirror, now_ms};
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
-use crate::peer_trust::PeerTrust;
 use crate::source::Content;
 use crate::state;
+use crate::trust::authority::LiveAuthority;
+use crate::trust::peer_trust::PeerTrust;
 use config::local::LocalCluster;
 
 /// At most one publication of counts per export in this time, and the period of the timer.

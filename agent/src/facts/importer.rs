@@ -15,8 +15,8 @@ use crate::config::Acceptance;
 use crate::imports::AcceptancePolicy;
 use crate::leadership::Leadership;
 use crate::metrics::Metrics;
-use crate::peer_trust::PeerTrust;
 use crate::state::StateError;
+use crate::trust::peer_trust::PeerTrust;
 
 /// How often files that operators write (acceptance) are read.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);

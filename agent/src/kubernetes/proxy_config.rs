@@ -22,7 +22,7 @@ use tokio::time::Instant;
 use tokio_stream::{Stream, StreamExt as _};
 use tokio_util::sync::CancellationToken;
 
-use crate::authority::Authority;
+use crate::trust::authority::Authority;
 
 /// Name of the ConfigMap that holds the proxy configuration.
 pub(crate) const NAME: &str = "isthmus-proxy";

@@ -25,7 +25,6 @@ use super::token_review::TokenReviewer;
 use super::trust::TrustObjects;
 use super::watch::{Objects, last_valid};
 use super::{accepted, properties, proxy_config, webhook};
-use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::config::{Config, GatewayConfig};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
@@ -33,6 +32,7 @@ use crate::leadership::{Leadership, while_leading};
 use crate::metrics::Metrics;
 use crate::source::Content;
 use crate::state::{Replicated, replicate};
+use crate::trust::authority::{Authority, LiveAuthority, with_current};
 
 /// Why an agent cannot work in a cluster.
 #[derive(Debug, thiserror::Error)]

@@ -24,9 +24,9 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
 use super::status::InForce;
-use crate::authority::{Authority, LiveAuthority, with_current};
 use crate::leadership::while_leading;
-use crate::own_svid::{self, ACCOUNT};
+use crate::trust::authority::{Authority, LiveAuthority, with_current};
+use crate::trust::own_svid::{self, ACCOUNT};
 
 /// Lifetime of the certificate.
 const CERTIFICATE_TTL: Duration = Duration::from_secs(24 * 3600);

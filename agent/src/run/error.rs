@@ -29,7 +29,7 @@ pub enum RunError {
     State(#[from] StateError),
     /// It is unknown who is revoked.
     #[error(transparent)]
-    Revocations(#[from] crate::revocations::RevocationsError),
+    Revocations(#[from] crate::trust::revocations::RevocationsError),
     /// A listener cannot be opened.
     #[error("field `listen.{field}`: cannot listen on {address}\nhint: is another agent running there?")]
     Listen {

@@ -65,7 +65,7 @@ impl Agent {
         let exporter = Exporter {
             trust: watch::channel(Arc::default()).1,
             cluster: "east".parse().expect("valid"),
-            authority: watch::channel(Arc::new(crate::authority::Authority::new(Arc::clone(ca)))).1,
+            authority: watch::channel(Arc::new(crate::trust::authority::Authority::new(Arc::clone(ca)))).1,
             content: content.subscribe(),
             group_labels: BTreeSet::new(),
             local: local.subscribe(),

@@ -61,7 +61,11 @@ const SECTIONS: [Section; 8] = [
     },
     Section { title: "Ingress and egress gateways", introduction: "", files: &["gateway/src/edge.rs"] },
     Section { title: "DNS shims", introduction: "", files: &["dns/src/metrics.rs"] },
-    Section { title: "Agents", introduction: "", files: &["agent/src/metrics.rs", "agent/src/rotation/status.rs"] },
+    Section {
+        title: "Agents",
+        introduction: "",
+        files: &["agent/src/metrics.rs", "agent/src/trust/rotation/status.rs"],
+    },
     Section { title: "Hub", introduction: "", files: &["hub/src/metrics.rs", "hub/src/trust/metrics.rs"] },
 ];
 

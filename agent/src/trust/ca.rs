@@ -12,9 +12,9 @@ use mesh::model::{SYSTEM_NAMESPACE, SpiffeId, TrustDomain};
 use tokio::sync::watch;
 use tonic::{Request, Response, Status};
 
-use crate::authority::LiveAuthority;
 use crate::kubernetes::token_review::{ReviewError, TokenRefusal, TokenReviewer};
-use crate::peer_trust::PeerTrust;
+use crate::trust::authority::LiveAuthority;
+use crate::trust::peer_trust::PeerTrust;
 
 /// A CSR is a few hundred bytes.
 const MAX_CSR: usize = 16 * 1024;

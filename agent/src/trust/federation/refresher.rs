@@ -19,9 +19,9 @@ use super::fetch::fetch;
 use super::store::{self, Stored};
 use crate::facts::{RemoteFacts, now_ms};
 use crate::leadership::Leadership;
-use crate::peer_trust::PeerTrust;
 use crate::source::Content;
 use crate::state::StateError;
+use crate::trust::peer_trust::PeerTrust;
 
 const OF_MESH: &str = "the trust domain belongs to this mesh or is listed in trustDomainAliases; hint: a federated \
      trust domain needs a distinct name";

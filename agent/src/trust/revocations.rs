@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::peer_trust::PeerTrust;
+use crate::trust::peer_trust::PeerTrust;
 
 /// Part of the time that a revocation takes.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);

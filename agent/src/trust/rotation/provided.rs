@@ -5,8 +5,8 @@ use std::time::{Duration, SystemTime};
 
 use identity::{ClusterCa, ProvidedCa};
 
-use crate::authority::Authority;
 use crate::imports::AcceptedFacts;
+use crate::trust::authority::Authority;
 
 /// A check takes several signatures, so the same files are checked again only after this time.
 const CHECK_INTERVAL: Duration = Duration::from_secs(30);

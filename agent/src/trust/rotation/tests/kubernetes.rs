@@ -9,12 +9,12 @@ use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::*;
-use crate::authority::{LiveAuthority, store};
 use crate::kubernetes::replica::AgentReplica;
 use crate::kubernetes::state::StateSecrets;
 use crate::kubernetes::testing::ApiServer;
 use crate::kubernetes::trust::TrustObjects;
-use crate::rotation::{CaMetrics, Rotator, Site};
+use crate::trust::authority::{LiveAuthority, store};
+use crate::trust::rotation::{CaMetrics, Rotator, Site};
 
 struct Agent {
     authority: LiveAuthority,
@@ -53,7 +53,7 @@ async fn start(server: &ApiServer, pod: &str) -> Agent {
         leadership: replica.leadership.clone(),
         metrics: CaMetrics::default(),
     };
-    let deliver = crate::authority::with_current(authority.clone(), move |now| {
+    let deliver = crate::trust::authority::with_current(authority.clone(), move |now| {
         let bundle = hub_client::sign_bundle(&now.ca, &name("east"), now.serial, now.roots()).unwrap();
         hub.send_replace(Some(Arc::new(mirror(1, vec![resource(Kind::Bundle, "east", "", &bundle)]))));
         snapshots.send_replace(Some(Arc::new(snapshot(1, now.serial))));

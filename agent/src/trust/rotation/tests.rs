@@ -70,7 +70,7 @@ fn a_proxy_is_waited_for_until_it_has_the_bundle_and_a_new_certificate() {
     let proxy = |ca: &ClusterCa, acked_revision| ClientState {
         node: "sidecar~default/web".to_owned(),
         identity: String::new(),
-        certificate: Arc::from(crate::own_svid::issue(ca, Duration::from_secs(60)).unwrap().chain()[0].as_ref()),
+        certificate: Arc::from(crate::trust::own_svid::issue(ca, Duration::from_secs(60)).unwrap().chain()[0].as_ref()),
         level: 1,
         progress: [(discovery::Kind::Mesh, SyncProgress { acked_revision, ..SyncProgress::default() })].into(),
     };

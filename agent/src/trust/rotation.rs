@@ -1,4 +1,4 @@
-//! Connects the state machine of [`crate::authority`] to the world: operator, proxies, replicas, hub and other clusters.
+//! Connects the state machine of [`crate::trust::authority`] to the world: operator, proxies, replicas, hub and other clusters.
 //! It also acknowledges the rotations of others.
 
 mod acknowledgements;

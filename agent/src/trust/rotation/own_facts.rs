@@ -8,8 +8,8 @@ use identity::{ClusterCa, IssueError, TrustBundle};
 use mesh::model::ClusterName;
 use prost::Message as _;
 
-use crate::authority::Authority;
 use crate::facts::HubMirror;
+use crate::trust::authority::Authority;
 
 /// The resources of one cluster at the hub.
 #[derive(Clone, Copy)]

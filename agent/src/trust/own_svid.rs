@@ -8,7 +8,7 @@ use mesh::model::SpiffeId;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::authority::{Authority, LiveAuthority};
+use crate::trust::authority::{Authority, LiveAuthority};
 
 /// The system account of agents.
 pub(crate) const ACCOUNT: &str = "agent";

@@ -7,7 +7,7 @@ use hub_client::ca_rotation::{Blocker, Progress, Status};
 use mesh::model::ClusterName;
 use prometheus_client::metrics::gauge::Gauge;
 
-use crate::authority::Authority;
+use crate::trust::authority::Authority;
 
 const DAY: u64 = 24 * 3600;
 /// Days before the end of the CA from which it is warned of, once a day.

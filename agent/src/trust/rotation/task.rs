@@ -19,13 +19,13 @@ use super::proxies::{Proxies, Rotating};
 use super::replicas::Reports;
 use super::site::{Failure, Site};
 use super::status::{self, CaMetrics};
-use crate::authority::step::{self, Observed, Step};
-use crate::authority::{Authority, store};
 use crate::facts::{HubMirror, RemoteFacts};
 use crate::hub::{BACKOFF, wait_for_retry};
 use crate::imports::AcceptedFacts;
 use crate::leadership::Leadership;
-use crate::peer_trust::PeerTrust;
+use crate::trust::authority::step::{self, Observed, Step};
+use crate::trust::authority::{Authority, store};
+use crate::trust::peer_trust::PeerTrust;
 
 /// The pause between rounds.
 const INTERVAL: Duration = Duration::from_millis(500);
