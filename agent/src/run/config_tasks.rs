@@ -1,0 +1,92 @@
+//! Starts the tasks that read the cluster's objects and compile them into snapshots for proxies.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use discovery::server::Server;
+use tokio::sync::watch;
+
+use super::channels::PublisherSenders;
+use super::restored::{Allocators, manifests_path};
+use super::sendable::sendable;
+use super::wiring::Wiring;
+use crate::admin::DebugState;
+use crate::kubernetes::start::{AgentState, Cluster, ClusterView};
+use crate::publish::{Publisher, read_registrations};
+use crate::source::{self, Content, ContentSenders, Files};
+
+/// Starts the tasks on Kubernetes, and publishes the first complete view of the cluster. Returns `None` if the agent
+/// shuts down before there is a view.
+pub(super) async fn follow_cluster(wiring: &Wiring<'_>, cluster: &Cluster, senders: ContentSenders) -> Option<()> {
+    let Wiring { config, receivers, stop, .. } = wiring;
+    cluster.start_properties(&config.cluster, &wiring.mesh_id, stop);
+    let state = AgentState {
+        snapshots: receivers.snapshots.clone(),
+        in_force: receivers.compiled.clone(),
+        facts: receivers.facts.clone(),
+        signed_exports: receivers.signed_exports.clone(),
+        local: receivers.local.clone(),
+    };
+    let view = sendable(cluster.start(config, &wiring.authority, state, wiring.metrics.clone(), stop)).await?;
+    let trust_domain = wiring.trust_domain.clone();
+    let compile = move |view: &ClusterView, current: &Content| view.compile(current, &trust_domain);
+    let first = compile(&view.borrow(), &Content::default());
+    first.into_iter().for_each(|first| senders.publish(first));
+    tokio::spawn(senders.follow(view, compile));
+    Some(())
+}
+
+/// Starts the tasks that poll and parse the manifest directory.
+pub(super) fn follow_directory(
+    wiring: &Wiring<'_>,
+    directory: &Path,
+    files_tx: watch::Sender<Arc<Files>>,
+    senders: ContentSenders,
+) {
+    let (files, trust_domain) = (wiring.receivers.files.clone(), wiring.trust_domain.clone());
+    tokio::spawn(source::follow(directory.to_owned(), manifests_path(wiring.config), files_tx, wiring.stop.clone()));
+    tokio::spawn(senders.follow(files, move |files, current| current.updated(files, &trust_domain)));
+}
+
+/// Publishes the first snapshot, then starts the task that publishes the later snapshots.
+pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, allocators: Allocators) {
+    let Wiring { config, receivers, .. } = wiring;
+    let mut publisher = Publisher {
+        trust: receivers.trust.clone(),
+        mesh_id: wiring.mesh_id.clone(),
+        cluster: config.cluster.clone(),
+        authority: wiring.authority.clone(),
+        data_dir: config.data_dir.clone(),
+        content: receivers.content.clone(),
+        facts: receivers.facts.clone(),
+        snapshots: senders.snapshots,
+        findings: senders.findings,
+        compiled: senders.compiled,
+        in_force: senders.in_force,
+        revisions: allocators.revisions,
+        listeners: allocators.listeners.shared(wiring.leadership.clone()),
+        metrics: wiring.metrics.clone(),
+        last: None,
+    };
+    // The first snapshot is complete before the first client can connect.
+    publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));
+    tokio::spawn(publisher.run(wiring.stop.clone()));
+}
+
+/// The inputs and outputs of these tasks, as `/debug` shows them.
+pub(super) fn debug_state(wiring: &Wiring<'_>, server: &Server) -> DebugState {
+    let receivers = &wiring.receivers;
+    DebugState {
+        files: receivers.files.clone(),
+        local: receivers.local.clone(),
+        findings: receivers.findings.clone(),
+        in_force: receivers.in_force.clone(),
+        compiled: receivers.compiled.clone(),
+        signed_exports: receivers.signed_exports.clone(),
+        facts: receivers.facts.clone(),
+        snapshots: receivers.snapshots.clone(),
+        clients: server.clients(),
+        objects: wiring.cluster.map(Cluster::objects),
+        leadership: wiring.leadership.clone(),
+    }
+}
