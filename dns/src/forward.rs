@@ -4,6 +4,7 @@ mod cache;
 mod exchange;
 mod health;
 mod lifetime;
+mod query_options;
 
 use std::collections::HashMap;
 use std::io;
@@ -20,11 +21,10 @@ use cache::{Cache, CacheLookup, Key};
 use health::Health;
 
 pub use lifetime::CacheConfig;
+pub(crate) use query_options::{Flags, UDP_PAYLOAD};
 
 /// Maximum queries in flight to upstreams; further ones get SERVFAIL at once.
 pub const MAX_FORWARDS: usize = 512;
-/// The EDNS payload size announced to upstreams and clients: not fragmented on common paths (DNS flag day 2020).
-pub(crate) const UDP_PAYLOAD: u16 = 1232;
 /// Attempts per server before the query fails; the first datagram may be lost.
 const ROUNDS: usize = 2;
 /// The timeout of all attempts together; clients wait 5 s.
@@ -44,14 +44,6 @@ pub enum ForwardError {
     /// No server answered.
     #[error("no name server answered")]
     Failed(#[source] Option<Arc<io::Error>>),
-}
-
-/// The client's header flags that are forwarded.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Flags {
-    pub(crate) recursion_desired: bool,
-    pub(crate) checking_disabled: bool,
-    pub(crate) dnssec_ok: bool,
 }
 
 type Outcome = Result<Arc<Message>, ForwardError>;

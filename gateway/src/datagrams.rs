@@ -5,127 +5,20 @@
 //! before it, and the others on the stream. Over TCP all go on the stream. On the wire a datagram begins with the index
 //! of its stream (the quarter stream id of RFC 9297, section 2.1).
 
-use std::collections::BTreeMap;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::Duration;
 
 use bytes::{Buf, Bytes, BytesMut};
 use proxy::io::copy::{CopyOutcome, Side};
-use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, put_capsule, put_varint, take_varint};
+use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, put_capsule};
 use proxy::udp::drop_oldest::DropOldestQueue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
-use tokio_util::task::AbortOnDropHandle;
 
 use crate::metrics::{DatagramLabels, Metrics};
+use crate::side_channel::{FlowDatagrams, SendOutcome};
 use crate::stream::TunnelIo;
-use crate::transport::{DATAGRAMS_UNSENT, congestion_window};
 
-/// Datagrams of one flow that wait for its local side; the oldest is dropped.
-const QUEUE_CAPACITY: usize = 64;
-/// How long a datagram may wait for its connection to send it; a packet of a voice call is useless later.
-const MAX_QUEUE_DELAY: Duration = Duration::from_millis(200);
-/// Bytes that may wait however slow the connection is.
-const MIN_QUEUED_BYTES: u64 = 4096;
 /// Bytes that are read at once.
 const CHUNK: usize = 16 * 1024;
-
-/// The datagrams of one QUIC connection, by the stream that they belong to.
-#[derive(Debug)]
-pub(crate) struct DatagramDemux {
-    connection: quinn::Connection,
-    /// Never held across an await.
-    flows: Mutex<BTreeMap<u64, Arc<DropOldestQueue>>>,
-    /// Aborted on drop, because it keeps the connection open.
-    _receiving: AbortOnDropHandle<()>,
-}
-
-impl DatagramDemux {
-    /// Dispatches the datagrams of a connection, until it ends or the last reference is dropped.
-    pub(crate) fn spawn(connection: quinn::Connection) -> Arc<Self> {
-        Arc::new_cyclic(|own: &Weak<Self>| {
-            let (own, from) = (own.clone(), connection.clone());
-            let receiving = tokio::spawn(async move {
-                while let Ok(datagram) = from.read_datagram().await {
-                    let Some(own) = own.upgrade() else { return };
-                    own.dispatch(datagram);
-                }
-            });
-            Self { connection, flows: Mutex::default(), _receiving: AbortOnDropHandle::new(receiving) }
-        })
-    }
-
-    /// The datagrams of one flow, until the guard is dropped.
-    pub(crate) fn register(self: &Arc<Self>, stream: u64) -> FlowDatagrams {
-        let queue = Arc::new(DropOldestQueue::new(QUEUE_CAPACITY));
-        self.flows().insert(stream, Arc::clone(&queue));
-        FlowDatagrams { demux: Arc::clone(self), stream, queue }
-    }
-
-    /// Drops datagrams of unknown streams.
-    fn dispatch(&self, mut datagram: Bytes) {
-        let queue = take_varint(&mut datagram).and_then(|stream| self.flows().get(&stream).cloned());
-        if let Some(queue) = queue {
-            queue.put(datagram);
-        }
-    }
-
-    fn flows(&self) -> MutexGuard<'_, BTreeMap<u64, Arc<DropOldestQueue>>> {
-        self.flows.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// The datagrams of one flow.
-#[derive(Debug)]
-pub(crate) struct FlowDatagrams {
-    demux: Arc<DatagramDemux>,
-    stream: u64,
-    queue: Arc<DropOldestQueue>,
-}
-
-impl FlowDatagrams {
-    /// Sends a datagram on the side channel, if it fits.
-    fn send(&self, payload: &[u8]) -> SendOutcome {
-        let connection = &self.demux.connection;
-        let Some(most) = connection.max_datagram_size() else { return SendOutcome::UseStream };
-        let mut datagram = BytesMut::with_capacity(payload.len() + 8);
-        put_varint(self.stream, &mut datagram);
-        datagram.extend_from_slice(payload);
-        if datagram.len() > most {
-            return SendOutcome::UseStream;
-        }
-        let waiting = DATAGRAMS_UNSENT.saturating_sub(connection.datagram_send_buffer_space()) as u64;
-        let most_waiting = || {
-            let (window, rtt) = (congestion_window(connection), connection.rtt());
-            mesh::transport::max_queued_datagram_bytes(window, rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
-        };
-        // The first test saves the connection's locks in the second.
-        if waiting > MIN_QUEUED_BYTES && waiting > most_waiting() {
-            return SendOutcome::Dropped;
-        }
-        match connection.send_datagram(datagram.freeze()) {
-            Ok(()) => SendOutcome::Sent,
-            Err(_) => SendOutcome::UseStream,
-        }
-    }
-}
-
-impl Drop for FlowDatagrams {
-    fn drop(&mut self) {
-        self.demux.flows().remove(&self.stream);
-    }
-}
-
-/// The result of sending a datagram.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum SendOutcome {
-    /// It was sent.
-    Sent,
-    /// The queue is so long that it would arrive too late.
-    Dropped,
-    /// It is too long for the path, or the peer accepts none.
-    UseStream,
-}
 
 /// Relays a UDP flow.
 pub(crate) struct DatagramRelay<'a> {
@@ -147,7 +40,7 @@ impl DatagramRelay<'_> {
         let (tunnel_reader, tunnel_writer) = tokio::io::split(tunnel);
         let (closed_by, error) = {
             let to_tunnel = self.relay_to_tunnel(local_reader, tunnel_writer, &mut bytes_to_tunnel);
-            let side_channel = self.datagrams.as_ref().map(|datagrams| &*datagrams.queue);
+            let side_channel = self.datagrams.as_ref().map(FlowDatagrams::received);
             let from_tunnel =
                 relay_from_tunnel(tunnel_reader, side_channel, local_writer, self.metrics, &mut bytes_from_tunnel);
             tokio::pin!(to_tunnel, from_tunnel);
@@ -272,6 +165,7 @@ fn next_capsule(capsules: &mut CapsuleDecoder) -> io::Result<Option<Capsule>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::side_channel::QUEUE_CAPACITY;
 
     #[tokio::test]
     async fn datagrams_that_came_before_the_end_go_before_it() {

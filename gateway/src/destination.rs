@@ -2,14 +2,16 @@
 //!
 //! [`quic`] and [`tcp`] accept the connections; their streams are served alike.
 
+mod connect;
 pub(crate) mod quic;
+mod reply;
 pub(crate) mod tcp;
 mod unmeshed;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use api::tunnel::{Accepted, Reply};
+use api::tunnel::Accepted;
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::transport::{EndpointCandidate, Transport, TunnelMode, TunnelRequest};
@@ -19,12 +21,10 @@ use proxy::policy::open_flow::UntilDenied;
 use proxy::transport::tunnel;
 use quinn::VarInt;
 use tokio::io::AsyncWriteExt;
-use tokio::net::TcpStream;
 use tokio::time::timeout;
 
 use crate::context::Context;
 use crate::datagrams::DatagramRelay;
-use crate::endpoints::ActiveStream;
 use crate::flow;
 use crate::metrics::TransportKindLabels;
 use crate::quota::{HEADER_TIMEOUT, QuotaPermit};
@@ -32,11 +32,9 @@ use crate::record::FlowRecord;
 use crate::stream::{ConnectionFlows, TunnelIo};
 use crate::unready_pods::{self, PodInUse};
 use crate::withdrawal::until_withdrawn;
+use connect::{ConnectedEndpoint, dial};
+use reply::{send_reply_and_close, write_reply};
 
-/// How long one endpoint may take to accept a connection.
-const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
-/// How many endpoints are tried for one stream.
-const DIAL_ATTEMPTS: usize = 3;
 /// How long refusing a stream may take.
 const REFUSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often slow readers are checked for.
@@ -164,15 +162,6 @@ enum Admitted {
     Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse),
 }
 
-/// An endpoint that accepted the connection.
-struct ConnectedEndpoint {
-    candidate: EndpointCandidate,
-    stream: TcpStream,
-    /// The flow consists of capsules.
-    has_datagrams: bool,
-    active_stream: ActiveStream,
-}
-
 async fn admit(
     context: &Context,
     peer: &PeerIdentity,
@@ -224,23 +213,6 @@ async fn admit(
 
 fn denial_message(request: &TunnelRequest) -> String {
     format!("{} port {}", request.service, request.port)
-}
-
-/// Connects to the first endpoint, or the next if that one fails.
-async fn dial(context: &Context, candidates: Vec<EndpointCandidate>) -> Result<ConnectedEndpoint, (Denial, String)> {
-    let mut last = (Denial::NoEndpoint, String::new());
-    for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
-        let active_stream = context.endpoints.begin_stream(candidate.address);
-        let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
-            Ok(Ok(stream)) => return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream }),
-            Ok(Err(error)) => error.to_string(),
-            Err(_) => "timed out".to_owned(),
-        };
-        context.endpoints.record_failure(candidate.address, Instant::now());
-        tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "cannot reach the endpoint");
-        last = (Denial::EndpointUnreachable, format!("{} at {}: {why}", candidate.endpoint, candidate.address));
-    }
-    Err(last)
 }
 
 async fn forward_flow(
@@ -305,17 +277,4 @@ fn flipped(outcome: CopyOutcome) -> CopyOutcome {
 pub(crate) fn aborted_outcome(why: impl Into<String>) -> CopyOutcome {
     let error = std::io::Error::other(why.into());
     CopyOutcome { a_to_b: 0, b_to_a: 0, closed_by: Side::Us, error: Some(error) }
-}
-
-/// Replies and ends the stream.
-async fn send_reply_and_close(io: &mut TunnelIo, reply: &Reply) {
-    if write_reply(io, reply).await.is_ok() {
-        let _ = io.shutdown().await;
-        io.wait_until_acked().await;
-    }
-}
-
-async fn write_reply(io: &mut TunnelIo, reply: &Reply) -> Result<(), String> {
-    let frame = tunnel::to_frame(reply).map_err(|error| error.to_string())?;
-    io.write_all(&frame).await.map_err(|error| error.to_string())
 }

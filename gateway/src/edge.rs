@@ -7,11 +7,13 @@
 
 mod client_auth;
 mod connection;
+mod connection_info;
 mod debug;
 mod directory;
 mod forwarded;
 mod listeners;
 mod requests;
+mod servers;
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex};

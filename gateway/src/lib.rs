@@ -45,6 +45,7 @@ mod clusters;
 mod datagrams;
 mod paths;
 mod renewal;
+mod side_channel;
 mod stream;
 mod transport;
 

@@ -18,7 +18,7 @@ use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;
 
-use crate::datagrams::{DatagramDemux, FlowDatagrams};
+use crate::side_channel::{DatagramDemux, FlowDatagrams};
 use crate::transport::{CONNECTION_WINDOW_MAX, STREAM_WINDOW};
 
 /// The application error code of a stream that was reset.

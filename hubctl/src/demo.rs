@@ -4,9 +4,12 @@
 //! exports, then kills one component after another under load and counts failures. It prints only what it measured.
 
 mod build;
+mod clock;
 mod failures;
 mod in_namespace;
+mod report;
 mod requests;
+mod scenario;
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -15,49 +18,16 @@ use anyhow::{Context as _, Result};
 use fleet::plan::ProcessKind;
 use fleet::up::{UpRequest, up};
 use fleet::{Fleet, FleetFile, NetworkMode, block, down, handle};
-use serde::{Deserialize, Serialize};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::cli::{Demo, DemoNetworkMode};
 use crate::output;
+use clock::Clock;
+use report::DemoReport;
+use scenario::run_scenario;
 
 /// The fleet that the demo runs; also a committed example.
 const FLEET: &str = include_str!("../../deploy/fleets/two-clusters.yaml");
-
-/// What `--json` writes.
-#[derive(Debug, Clone, Default, Serialize, Deserialize)]
-struct DemoReport {
-    /// The network mode of the fleet.
-    ground: NetworkMode,
-    /// Building, in seconds; 0 when not run by cargo.
-    build_s: f64,
-    /// From nothing to a converged mesh.
-    up_s: f64,
-    /// From the start of the demo to the first cross-cluster response.
-    first_answer_s: f64,
-    /// The requests of the first half.
-    answers: Vec<requests::RequestTrace>,
-    /// The same load with nothing killed.
-    baseline: Option<failures::FailureReport>,
-    /// One entry per kill.
-    failures: Vec<failures::FailureReport>,
-}
-
-/// The clock that all progress lines show.
-#[derive(Debug, Clone, Copy)]
-struct Clock(Instant);
-
-impl Clock {
-    fn seconds(self) -> f64 {
-        self.0.elapsed().as_secs_f64()
-    }
-
-    /// One line of progress.
-    fn print(self, text: &str) {
-        // A closed standard output is ignored.
-        let _ = output::text(&format!("[{:5.1} s] {text}\n", self.seconds()));
-    }
-}
 
 /// Runs the demo and cleans up after it, also after Ctrl-C.
 pub(crate) async fn run(options: Demo) -> Result<u8> {
@@ -100,15 +70,6 @@ async fn start_and_run(options: &Demo, directory: &Path, clock: Clock, figures: 
         return in_namespace::run_in_namespace(options, &fleet, clock, figures).await;
     }
     run_scenario(options, &fleet, clock, figures).await
-}
-
-/// Runs the demo on a fleet that is up and can be reached.
-async fn run_scenario(options: &Demo, fleet: &Fleet, clock: Clock, figures: &mut DemoReport) -> Result<()> {
-    requests::run(fleet, clock, figures).await?;
-    if !options.no_failures {
-        failures::run(fleet, options.rate, clock, figures).await?;
-    }
-    Ok(())
 }
 
 /// The requested network mode, or the best one that the machine supports, and the reason.

@@ -15,10 +15,9 @@ use tokio::time::Instant;
 
 use crate::block;
 use crate::layout::Layout;
-use crate::netns_setup;
-use crate::plan::{ClusterPlan, Plan, PodPlan, ProcessKind, ProcessPlan};
+use crate::plan::{ClusterPlan, Plan, PodPlan, ProcessPlan};
 use crate::process::{PidRecord, ProcessState, spawn};
-use crate::wait::{POLL_INTERVAL, is_ready, until_ready};
+use crate::wait::{POLL_INTERVAL, is_ready};
 
 /// The content of `fleet.json`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -147,24 +146,8 @@ impl Fleet {
         spawn(&self.launch(process)?)
     }
 
-    /// Starts a process and waits until it is ready.
-    pub async fn start(&self, name: &str, within: Duration) -> Result<PidRecord> {
-        let process = self.process(name)?;
-        self.check_claim()?;
-        if let (ProcessKind::Pause, Some(namespace)) = (process.kind, &process.namespace) {
-            netns_setup::disconnect(self, namespace).await?;
-        }
-        let record = self.spawn(&process)?;
-        let deadline = Instant::now() + within;
-        until_ready(&self.layout, &process, deadline).await?;
-        if let (ProcessKind::Pause, Some(namespace)) = (process.kind, &process.namespace) {
-            netns_setup::reconnect(self, namespace).await?;
-        }
-        Ok(record)
-    }
-
     /// Checks that the addresses are still ours: another fleet may take over a claim without running processes.
-    fn check_claim(&self) -> Result<()> {
+    pub(crate) fn check_claim(&self) -> Result<()> {
         let claims = block::claims(&self.state.registry);
         let holder = claims.into_iter().find(|claim| claim.block == self.state.plan.block);
         match holder {

@@ -44,6 +44,8 @@ pub mod process;
 pub mod up;
 pub mod wait;
 
+mod restart;
+
 pub use file::FleetFile;
 pub use handle::Fleet;
 pub use network_mode::NetworkMode;

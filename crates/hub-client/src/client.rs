@@ -12,7 +12,7 @@ use api::hub::{
     AddMemberRequest, CreateTokenRequest, CreateTokenResponse, DrainClusterRequest, LeaveClusterRequest,
     ListAuditRequest, ListAuditResponse, ListTokensRequest, ListTokensResponse, MembershipChange, MembershipResponse,
     ReadRequest, ReadResponse, RemoveMemberRequest, RenewLeaseRequest, RenewLeaseResponse, RevokeTokenRequest,
-    StatusRequest, StatusResponse, TransactRequest, TransactResponse, UndrainClusterRequest, WatchRequest,
+    StatusRequest, StatusResponse, TransactRequest, TransactResponse, UndrainClusterRequest,
 };
 use backoff::Backoff;
 use identity::Credentials;
@@ -24,7 +24,6 @@ use tonic::{Response, Status};
 use crate::connection;
 use crate::error::{HubError, is_retriable};
 use crate::nodes::{Node, Nodes};
-use crate::watch::{Watch, WatchPosition};
 
 /// A call is retried for this long: longer than an election takes.
 const DEADLINE: Duration = Duration::from_secs(10);
@@ -106,20 +105,6 @@ impl HubClient {
     /// Reads the resources that the caller may see.
     pub async fn read(&self, request: ReadRequest) -> Result<ReadResponse, HubError> {
         self.call(request, crate::pages::read).await
-    }
-
-    /// Watches from a revision (0: from the beginning). The caller resumes when the watch ends.
-    pub async fn watch(&self, revision: u64) -> Result<Watch, HubError> {
-        self.resume(WatchPosition { revision, history_id: Vec::new() }).await
-    }
-
-    /// Watches from where an earlier watch ended. If the hub was restored meanwhile, a snapshot comes first.
-    pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
-        let request =
-            WatchRequest { revision: position.revision, history_id: position.history_id.clone(), paged: true };
-        let watching = |channel, request| async move { rpc(channel).watch(request).await };
-        let (node, stream) = self.call_with_failover(request, watching).await?;
-        Ok(Watch::new(self.clone(), node, stream, position))
     }
 
     /// Renews the calling cluster's lease; agents only. Updates the addresses from the response.
@@ -257,7 +242,7 @@ impl HubClient {
     }
 
     /// Tries node after node, beginning with the last good one, until one answers, one rejects or the deadline passes.
-    async fn call_with_failover<Q, A, F>(
+    pub(crate) async fn call_with_failover<Q, A, F>(
         &self,
         request: Q,
         send: impl Fn(Channel, Q) -> F,
@@ -303,7 +288,7 @@ impl HubClient {
     }
 }
 
-fn rpc(channel: Channel) -> Rpc<Channel> {
+pub(crate) fn rpc(channel: Channel) -> Rpc<Channel> {
     Rpc::new(channel).max_decoding_message_size(MESSAGE_MAX)
 }
 

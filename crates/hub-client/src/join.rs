@@ -5,52 +5,26 @@
 //! be the same in a retry is on disk before the call: the key and the request id.
 
 mod call;
+mod config;
+mod error;
 mod request_file;
 
-use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::SystemTime;
 
 use api::hub::{JoinRequest, JoinResponse};
 use identity::{ClusterCa, files};
-use mesh::model::{ClusterName, MeshId, NameError, TrustDomain};
+use mesh::model::{MeshId, TrustDomain};
 
-use crate::member_file::{MemberFile, MemberFileError};
+use crate::member_file::MemberFile;
 use crate::pinned::PinnedHub;
 use crate::signed_bundle::{next_serial, sign_bundle};
+use config::token_id;
+
+pub use config::JoinConfig;
+pub use error::JoinError;
 
 /// The serial of the bundle that a cluster joins with; the next one is higher.
 pub const FIRST_BUNDLE_SERIAL: u64 = 1;
-
-/// What is needed to join.
-#[derive(Clone)]
-pub struct JoinConfig {
-    /// `host:port` of join listeners, tried in turn.
-    pub hub: Vec<String>,
-    /// `<id>.<secret>` as `hubctl token create` printed it.
-    pub token: String,
-    /// `sha256:<hex>` of the hub's root certificate.
-    pub ca_hash: String,
-    /// The name that the token is for.
-    pub cluster: ClusterName,
-    /// The trust domain that the token is for; `None` = `<cluster>.<mesh-id>`.
-    pub trust_domain: Option<TrustDomain>,
-    /// The agent's data directory; `ca/`, `join-request` and `hub.json` are written below it.
-    pub data_dir: PathBuf,
-}
-
-/// Never prints the token's secret.
-impl std::fmt::Debug for JoinConfig {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("JoinConfig")
-            .field("hub", &self.hub)
-            .field("token", &token_id(&self.token))
-            .field("ca_hash", &self.ca_hash)
-            .field("cluster", &self.cluster)
-            .field("trust_domain", &self.trust_domain)
-            .field("data_dir", &self.data_dir)
-            .finish()
-    }
-}
 
 /// A cluster that is a member now.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,101 +35,6 @@ pub struct JoinOutcome {
     pub revision: u64,
     /// The protocol version agreed on.
     pub version: u32,
-}
-
-/// Why a cluster did not join.
-#[derive(Debug, thiserror::Error)]
-pub enum JoinError {
-    /// An argument cannot be right; nothing was sent.
-    #[error("{what}\nhint: copy the line that `hubctl token create` printed")]
-    Argument {
-        /// Which argument is invalid, and why.
-        what: String,
-    },
-    /// A name is not valid.
-    #[error("the cluster's trust domain cannot be derived")]
-    Name(#[from] NameError),
-    /// The directory belongs to another membership.
-    #[error("{} already belongs to {found}\nhint: use another data directory for {wanted}", path.display())]
-    OtherMember {
-        /// `hub.json` of that membership.
-        path: PathBuf,
-        /// `<cluster> of <mesh>` that it names.
-        found: String,
-        /// What this call should join.
-        wanted: String,
-    },
-    /// A file could not be read or written.
-    #[error("the data directory is not usable")]
-    File(#[from] files::FileError),
-    /// `join-request` could not be read or written.
-    #[error("the data directory is not usable")]
-    Request(#[from] identity::versioned::VersionedError),
-    /// The cluster's own CA could not be made, loaded or used.
-    #[error("the cluster's certificate authority failed")]
-    Ca(#[from] identity::CaError),
-    /// The cluster's own CA did not sign.
-    #[error("the cluster's certificate authority failed to sign")]
-    Sign(#[from] identity::IssueError),
-    /// `hub.json` could not be written.
-    #[error(transparent)]
-    Member(#[from] MemberFileError),
-    /// The peer is not the hub that the token line names.
-    #[error(
-        "{address} is not the hub that issued this token: {why}\nhint: if the hub was recreated or its root was \
-         rotated, create a new token"
-    )]
-    NotTheHub {
-        /// The peer's address.
-        address: String,
-        /// What is wrong with it.
-        why: String,
-    },
-    /// No join listener answered.
-    #[error("no hub node answered within {} s (last tried {address}): {why}\nhint: check the addresses after --hub", within.as_secs())]
-    Unreachable {
-        /// The one tried last.
-        address: String,
-        /// How long the join was retried.
-        within: Duration,
-        /// The last error.
-        why: String,
-    },
-    /// The hub rejected the join.
-    #[error("the hub rejected the request: {message}{}", default_hint(.message))]
-    Refused {
-        /// gRPC's class of the refusal.
-        code: tonic::Code,
-        /// The hub's message.
-        message: String,
-    },
-    /// No common protocol version.
-    #[error(
-        "the hub uses protocol version {theirs}, but this build supports {min} to {max}\nhint: upgrade the older side",
-        min = api::PROTOCOL_MIN,
-        max = api::PROTOCOL_MAX
-    )]
-    Version {
-        /// The protocol version that the hub chose.
-        theirs: u32,
-    },
-    /// The hub's response contradicts its certificate.
-    #[error("the hub's response is not valid: {why}")]
-    InvalidResponse {
-        /// What is wrong with the response.
-        why: String,
-    },
-}
-
-/// The hub's own hint is the more specific one.
-fn default_hint(message: &str) -> &'static str {
-    match message.contains("hint: ") {
-        true => "",
-        false => {
-            "\nhint: create a token for this cluster with `hubctl token create --cluster <name>`; each token works \
-             only once"
-        }
-    }
 }
 
 /// The message whose signature by the cluster's root key proves possession of it.
@@ -203,10 +82,6 @@ impl PreparedJoin {
         joined.member.save(&config.data_dir)?;
         Ok(joined)
     }
-}
-
-fn token_id(token: &str) -> &str {
-    token.split_once('.').map_or("?", |(id, _)| id)
 }
 
 fn check(config: &JoinConfig) -> Result<(), JoinError> {

@@ -1,9 +1,9 @@
 //! One watch on the hub: the changes after a revision, until it breaks.
 
-use api::hub::WatchResponse;
+use api::hub::{WatchRequest, WatchResponse};
 use tonic::Streaming;
 
-use crate::client::HubClient;
+use crate::client::{HubClient, rpc};
 use crate::error::HubError;
 use crate::nodes::Node;
 use crate::pages::WatchPages;
@@ -27,16 +27,23 @@ pub struct Watch {
     position: WatchPosition,
 }
 
-impl Watch {
-    pub(crate) fn new(
-        client: HubClient,
-        node: Node,
-        stream: Streaming<WatchResponse>,
-        position: WatchPosition,
-    ) -> Self {
-        Self { client, node, stream, pages: WatchPages::default(), position }
+impl HubClient {
+    /// Watches from a revision (0: from the beginning). The caller resumes when the watch ends.
+    pub async fn watch(&self, revision: u64) -> Result<Watch, HubError> {
+        self.resume(WatchPosition { revision, history_id: Vec::new() }).await
     }
 
+    /// Watches from where an earlier watch ended. If the hub was restored meanwhile, a snapshot comes first.
+    pub async fn resume(&self, position: WatchPosition) -> Result<Watch, HubError> {
+        let request =
+            WatchRequest { revision: position.revision, history_id: position.history_id.clone(), paged: true };
+        let watching = |channel, request| async move { rpc(channel).watch(request).await };
+        let (node, stream) = self.call_with_failover(request, watching).await?;
+        Ok(Watch { client: self.clone(), node, stream, pages: WatchPages::default(), position })
+    }
+}
+
+impl Watch {
     /// The position after the last message that [`next`](Watch::next) returned.
     pub fn position(&self) -> &WatchPosition {
         &self.position

@@ -7,8 +7,8 @@ use std::time::SystemTime;
 use mesh::model::{Revocations, SpiffeId, TrustDomain};
 use rustls_pki_types::{CertificateDer, TrustAnchor};
 
-use crate::chain::PeerError;
 use crate::crypto::{hex, sha256};
+use crate::peer_error::PeerError;
 use crate::{files, leaf};
 
 /// The roots of one trust domain at one serial. Invariant: at least one root, each a CA certificate that names no other

@@ -6,9 +6,10 @@ use std::time::{Duration, SystemTime};
 use tokio::sync::watch;
 
 use crate::bundle::TrustBundles;
-use crate::chain::{PeerError, PeerIdentity};
+use crate::chain::PeerIdentity;
 use crate::credentials::Credentials;
 use crate::peer_certificates::PeerCertificates;
+use crate::peer_error::PeerError;
 use crate::renewal_inbox::RenewalInbox;
 use crate::renewal_proof::RenewalError;
 

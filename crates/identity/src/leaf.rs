@@ -8,7 +8,7 @@ use x509_parser::certificate::X509Certificate;
 use x509_parser::extensions::GeneralName;
 use x509_parser::prelude::FromDer;
 
-use crate::chain::PeerError;
+use crate::peer_error::PeerError;
 
 /// The facts of an end-entity certificate that obeys the X.509-SVID rules (SPIFFE X509-SVID §4 and §5).
 #[derive(Debug, Clone, PartialEq, Eq)]

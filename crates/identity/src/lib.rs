@@ -22,6 +22,7 @@
 
 mod crypto;
 mod leaf;
+mod peer_error;
 
 mod bundle;
 mod chain;
@@ -60,7 +61,7 @@ pub use bundle::{BundleError, TrustBundle, TrustBundles, root_hash};
 pub use ca::error::{CaError, IssueError, UnfitCa};
 pub use ca::provided::ProvidedCa;
 pub use ca::{ClusterCa, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};
-pub use chain::{PeerError, PeerIdentity, PeerUsage, peer_identity, validate_chain};
+pub use chain::{PeerIdentity, PeerUsage, peer_identity, validate_chain};
 pub use credentials::{Credentials, TlsConfigError};
 pub use crypto::{hex, install_crypto, provider, random, sha256};
 pub use expiring_stream::ExpiringStream;
@@ -69,6 +70,7 @@ pub use handover::{Handover, predecessors};
 pub use handshake_limiter::{HandshakeLimiter, HandshakeLimits, HandshakePermit, run_in_cpu_slot};
 pub use key_pair::{KeyPairError, check_key_pair, load_key_pair};
 pub use keyed_semaphore::KeyedSemaphore;
+pub use peer_error::PeerError;
 pub use pinned::pinned_client_config;
 pub use policy::PeerPolicy;
 pub use renewal::{Renewal, RenewalOutbox};

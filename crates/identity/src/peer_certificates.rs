@@ -3,7 +3,8 @@
 use std::time::SystemTime;
 
 use crate::bundle::TrustBundles;
-use crate::chain::{PeerError, PeerIdentity, PeerUsage, validate};
+use crate::chain::{PeerIdentity, PeerUsage, validate};
+use crate::peer_error::PeerError;
 use crate::renewal_inbox::{RenewalInbox, Side};
 use crate::renewal_proof::{self, RenewalError};
 

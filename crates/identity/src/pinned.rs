@@ -8,9 +8,10 @@ use rustls::version::TLS13;
 use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 
 use crate::bundle::{TrustBundle, TrustBundles, root_hash};
-use crate::chain::{PeerError, PeerUsage, peer_identity};
+use crate::chain::{PeerUsage, peer_identity};
 use crate::credentials::{TlsConfigError, harden_client};
 use crate::crypto::{provider, verify_signatures};
+use crate::peer_error::PeerError;
 use crate::policy::PeerPolicy;
 use crate::verifier::{to_rustls_error, verify_peer};
 

@@ -9,8 +9,9 @@ use rustls::SignatureScheme;
 use rustls_pki_types::CertificateDer;
 use webpki::EndEntityCert;
 
-use crate::chain::{PeerError, PeerIdentity, peer_identity};
+use crate::chain::{PeerIdentity, peer_identity};
 use crate::crypto::algorithms;
+use crate::peer_error::PeerError;
 use crate::renewal_inbox::{Binding, RENEWAL_PROOF_MAX};
 use crate::svid::Svid;
 

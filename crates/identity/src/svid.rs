@@ -9,8 +9,8 @@ use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::{CertificateDer, PrivateKeyDer, PrivatePkcs8KeyDer};
 
-use crate::chain::PeerError;
 use crate::leaf::{self, Leaf};
+use crate::peer_error::PeerError;
 use crate::{crypto, files};
 
 /// A proof of identity that this process can use: certificate chain and private key. Its `Debug` shows no key.

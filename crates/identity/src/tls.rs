@@ -9,7 +9,8 @@ use rustls_pki_types::{CertificateDer, ServerName};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
 
-use crate::chain::{PeerError, PeerIdentity, peer_identity};
+use crate::chain::{PeerIdentity, peer_identity};
+use crate::peer_error::PeerError;
 
 /// The name that TLS clients must be given although none is ever sent or checked.
 pub const DUMMY_SERVER_NAME: &str = "isthmus.invalid";

@@ -10,8 +10,9 @@ use rustls_pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio::sync::watch;
 
 use crate::bundle::TrustBundles;
-use crate::chain::{PeerError, PeerUsage, validate_chain};
+use crate::chain::{PeerUsage, validate_chain};
 use crate::crypto::verify_signatures;
+use crate::peer_error::PeerError;
 use crate::policy::PeerPolicy;
 
 /// Verifies peers against the bundles that are current at the handshake.

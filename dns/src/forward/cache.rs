@@ -7,8 +7,8 @@ use hickory_proto::op::{Message, Query, ResponseCode};
 use hickory_proto::rr::{DNSClass, LowerName, Record, RecordType};
 use moka::sync::Cache as Store;
 
-use super::Flags;
 use super::lifetime::{CacheConfig, lifetime};
+use super::query_options::Flags;
 
 /// The TTL of a stale answer (RFC 8767, section 4).
 const STALE_TTL: u32 = 30;

@@ -10,7 +10,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::timeout;
 
-use super::{Flags, UDP_PAYLOAD};
+use super::query_options::{Flags, UDP_PAYLOAD};
 
 /// Maximum datagrams that do not match the query; more of them suggest a spoofing attempt.
 const MAX_MISMATCHES: usize = 16;

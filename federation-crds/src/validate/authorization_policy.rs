@@ -2,6 +2,7 @@
 
 mod condition;
 mod rule;
+mod values;
 
 use super::target;
 use crate::error::FieldErrors;

@@ -1,6 +1,7 @@
 //! VirtualService.
 
 mod headers;
+mod host_patterns;
 mod http;
 mod matches;
 mod opaque;
@@ -9,6 +10,7 @@ use super::traffic::{self, ExportToKind};
 use crate::error::FieldErrors;
 use crate::istio::VirtualService;
 use crate::istio::virtual_service::VirtualServiceSpec;
+use host_patterns::overlap;
 
 /// The name that stands for all sidecars in `gateways`.
 const MESH: &str = "mesh";
@@ -75,18 +77,5 @@ fn check_hosts(spec: &VirtualServiceSpec, errors: &mut FieldErrors) {
                 "remove the host that the other one already covers",
             );
         }
-    }
-}
-
-/// Whether both patterns match a common host.
-fn overlap(a: &str, b: &str) -> bool {
-    within(a, b) || within(b, a)
-}
-
-/// Whether `b` matches all hosts that `a` matches.
-fn within(a: &str, b: &str) -> bool {
-    match b.strip_prefix('*') {
-        Some(suffix) => a.strip_prefix('*').unwrap_or(a).ends_with(suffix),
-        None => a == b,
     }
 }

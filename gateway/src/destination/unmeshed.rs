@@ -15,7 +15,8 @@ use proxy::policy::open_flow::UntilDenied;
 use proxy::records::access::unmeshed;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
-use super::{dial, write_reply};
+use super::connect::dial;
+use super::reply::write_reply;
 use crate::context::Context;
 use crate::endpoints::ActiveStream;
 use crate::flow;

@@ -7,7 +7,8 @@
 use identity::PeerIdentity;
 use mesh::model::{Listener, Server, ServerTls, ServerTlsMode};
 
-use super::connection::{ConnectionInfo, select_server};
+use super::connection_info::ConnectionInfo;
+use super::servers::select_server;
 
 /// Whether a request for `host` may be served on the connection: by the server that the host belongs to, and by the one
 /// that accepted the connection, as configured now.

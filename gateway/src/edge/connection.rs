@@ -1,87 +1,27 @@
 //! One connection at a port of a Gateway: whether TLS ends here, and the protocol inside.
 
-use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use http::HeaderValue;
-use identity::{PeerIdentity, peer_identity};
-use mesh::model::{HostPattern, Listener, Server, ServerProtocol, ServerTlsMode, View};
+use identity::peer_identity;
+use mesh::model::{Server, ServerProtocol, ServerTlsMode, View};
 use proxy::io::detect::Rewind;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
 use proxy::io::stream::BoxedStream;
-use proxy::outbound::{PolicyVerdict, RequestContext};
-use proxy::policy::enforcer::{ConnectionAdmission, DownstreamInfo, FlowContent, OpenFlow};
+use proxy::outbound::PolicyVerdict;
+use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, read_client_hello};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
+use super::connection_info::ConnectionInfo;
+use super::servers::{listener, select_server};
 use super::{Edge, client_auth};
 
 /// How long requests in flight may take once a peer's identity has expired (a connection must be closed within 5 s).
 const EXPIRED_GRACE: Duration = Duration::from_secs(3);
-
-/// The properties of a connection.
-#[derive(Clone)]
-pub(super) struct ConnectionInfo {
-    /// The port, as in Gateways.
-    pub(super) port: u16,
-    /// The client: the peer, or the address that the peer reported with the PROXY protocol.
-    pub(super) source: SocketAddr,
-    /// The peer, if it reported the client.
-    pub(super) load_balancer: Option<SocketAddr>,
-    pub(super) destination_ip: Option<IpAddr>,
-    pub(super) sni: Option<Arc<str>>,
-    pub(super) scheme: &'static str,
-    /// Authenticated by mesh mTLS.
-    pub(super) peer: Option<Arc<PeerIdentity>>,
-    /// The header value for a client certificate from outside the mesh.
-    pub(super) certificate: Option<HeaderValue>,
-    /// The server that terminated TLS, as configured then.
-    pub(super) server: Option<Arc<Server>>,
-}
-
-impl ConnectionInfo {
-    /// The name or the address that the client connected to.
-    pub(super) fn dialled_host(&self) -> Option<String> {
-        let address = || Some(SocketAddr::new(self.destination_ip?.to_canonical(), self.port).to_string());
-        self.sni.as_deref().map(str::to_owned).or_else(address)
-    }
-
-    pub(super) fn request_context(&self, remote_ip: Option<IpAddr>, policy_verdict: PolicyVerdict) -> RequestContext {
-        RequestContext {
-            port: self.port,
-            source: self.source,
-            remote_ip,
-            destination_ip: self.destination_ip,
-            sni: self.sni.clone(),
-            scheme: self.scheme,
-            peer: self.peer.clone(),
-            policy_verdict,
-            claims: None,
-        }
-    }
-
-    pub(super) fn facts(&self, remote_ip: Option<IpAddr>) -> DownstreamInfo {
-        DownstreamInfo {
-            peer: self.peer.clone(),
-            port: self.port,
-            // As in Istio, `ipBlocks` match the peer and `remoteIpBlocks` the client that it reports.
-            source: Some(self.load_balancer.unwrap_or(self.source)),
-            remote_ip: remote_ip.or(self.load_balancer.map(|_| self.source.ip())),
-            destination_ip: self.destination_ip,
-            sni: self.sni.clone(),
-            scheme: self.scheme,
-        }
-    }
-}
-
-/// The listener of a port in a view.
-pub(super) fn listener(view: &View, port: u16) -> Option<&Listener> {
-    view.workload.as_ref()?.config.gateway.as_ref()?.listener(port)
-}
 
 fn expects_proxy_protocol(view: &View) -> bool {
     view.workload.as_ref().and_then(|workload| workload.config.gateway.as_ref()).is_some_and(|it| it.proxy_protocol)
@@ -300,19 +240,6 @@ impl Edge {
             }
         }
     }
-}
-
-/// The server whose hosts match the SNI, most specific host first; without SNI one for any host.
-pub(super) fn select_server<'a>(listener: &'a Listener, sni: Option<&str>) -> Option<&'a Arc<Server>> {
-    let matches = |host: &HostPattern| sni.map_or(host.as_str() == "*", |name| host.matches(name));
-    let best = |server: &Arc<Server>| {
-        let hosts = server.hosts.iter().map(|own| &own.host).filter(|host| matches(host));
-        hosts.map(HostPattern::specificity).max()
-    };
-    let encrypted = listener.servers.iter().filter(|server| server.tls.is_some());
-    let ranked = encrypted.filter_map(|server| Some((best(server)?, server)));
-    // Among servers of equal rank, pick the first, which is the oldest.
-    ranked.rev().max_by_key(|(rank, _)| *rank).map(|(_, server)| server)
 }
 
 /// The ALPN protocols to offer. A client that supports none is served without ALPN, as by Envoy, instead of being

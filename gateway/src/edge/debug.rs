@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use telemetry::{Admin, Query};
 
 use super::Edge;
-use super::connection::{listener, select_server};
+use super::servers::{listener, select_server};
 
 const EXPLAIN_HINT: &str =
     "/debug/explain?host=shop.example.com&port=443; more: method=, path=, headers= (one `name: value` a line), claims=";

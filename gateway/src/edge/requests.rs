@@ -23,7 +23,8 @@ use proxy::transport::hbone::Incoming;
 use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
-use super::connection::{ConnectionInfo, listener};
+use super::connection_info::ConnectionInfo;
+use super::servers::listener;
 use super::{Edge, client_auth, forwarded};
 
 impl Edge {

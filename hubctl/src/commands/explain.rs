@@ -3,10 +3,10 @@
 
 mod destination;
 mod name;
+mod query;
 pub(in crate::commands) mod report;
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
@@ -17,10 +17,9 @@ use crate::context::Context;
 use crate::installation::{Cluster, Installation, Listener, Pod, Proxy};
 use crate::output;
 use destination::RequestDestination;
+use query::{ADMIN_TIMEOUT, escape};
 use report::ServerAuthorization;
 
-/// Timeout of a request to an admin listener.
-const ADMIN_TIMEOUT: Duration = Duration::from_secs(5);
 /// The most servers that are queried.
 const SERVERS_MAX: usize = 4;
 
@@ -96,15 +95,6 @@ fn request(options: &Explain) -> String {
         add("headers", &options.headers.join("\n"));
     }
     parameters
-}
-
-/// Everything but letters, digits and `-._~` as `%XX`.
-fn escape(text: &str) -> String {
-    let byte = |byte: u8| match byte {
-        b'a'..=b'z' | b'A'..=b'Z' | b'0'..=b'9' | b'-' | b'.' | b'_' | b'~' => char::from(byte).to_string(),
-        _ => format!("%{byte:02X}"),
-    };
-    text.bytes().map(byte).collect()
 }
 
 /// A server that the decision may choose.
@@ -189,14 +179,4 @@ async fn gateways(cluster: &Cluster) -> serde_json::Map<String, Value> {
         gateways.insert(format!("{}/{}", cluster.name, gateway.name), paths);
     }
     gateways
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn what_has_a_meaning_in_a_query_is_escaped() {
-        assert_eq!(escape("/a?b=c&d: é"), "%2Fa%3Fb%3Dc%26d%3A%20%C3%A9");
-    }
 }

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, Result};
 use hint::Hint;
 
-use super::Clock;
+use super::clock::Clock;
 
 /// Builds with the cargo, the profile and the target directory of the running executable, so that nothing compiles
 /// twice. Returns the seconds that it took; 0 when cargo did not start this process.

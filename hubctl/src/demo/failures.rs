@@ -7,11 +7,11 @@ use fleet::load::{recovery, summarize};
 use fleet::plan::ProcessKind;
 use fleet::{Fleet, converge, process};
 use hub_client::OperatorCredential;
-use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 
+use super::clock::Clock;
+use super::report::{DemoReport, FailureReport};
 use super::requests::{FROM, HOST};
-use super::{Clock, DemoReport};
 use crate::output::{self, Table};
 
 /// Load before the kill, so that pools are warm.
@@ -22,27 +22,6 @@ const OBSERVATION_TIME: Duration = Duration::from_secs(4);
 const SLOW_REQUEST: Duration = Duration::from_millis(250);
 /// How long killed processes may take to be ready again, and the mesh to converge.
 const RESTART_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// The effect of one kill on clients.
-#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct FailureReport {
-    /// What was killed.
-    killed: String,
-    /// Requests in all.
-    requests: usize,
-    /// How many of them failed.
-    failed: usize,
-    /// Requests due in the two seconds after the kill.
-    requests_in_2s: usize,
-    /// Failures among them.
-    failed_in_2s: usize,
-    /// Failures among later ones.
-    failed_later: usize,
-    /// The longest that one request waited.
-    longest_wait_ms: f64,
-    /// From the kill until the last disturbed request was over.
-    recovery_ms: f64,
-}
 
 pub(super) async fn run(fleet: &Fleet, rate: u32, clock: Clock, figures: &mut DemoReport) -> Result<()> {
     clock.print(&format!("now under {rate} requests per second from {FROM} to {HOST}"));

@@ -7,7 +7,9 @@ use anyhow::{Context as _, Result, bail};
 use fleet::Fleet;
 use serde::{Deserialize, Serialize};
 
-use super::{Clock, DemoReport, run_scenario};
+use super::clock::Clock;
+use super::report::DemoReport;
+use super::scenario::run_scenario;
 use crate::cli::Demo;
 use crate::reexec;
 

@@ -7,11 +7,11 @@ use fleet::Fleet;
 use fleet::call::Call;
 use fleet::echo::EchoAnswer;
 use hint::Hint;
-use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::{Clock, DemoReport};
+use super::clock::Clock;
+use super::report::{DemoReport, RequestTrace};
 use crate::output::{self, Table};
 
 /// The service that only `west` exports.
@@ -22,19 +22,6 @@ pub(super) const FROM: &str = "east/web";
 const REQUESTS: usize = 6;
 /// An access-log line is written soon after the response.
 const LOG_TIMEOUT: Duration = Duration::from_secs(3);
-
-/// The trace of one request.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub(super) struct RequestTrace {
-    /// `cluster/pod` that served.
-    served_by: String,
-    /// Source gateway and destination gateway, from the sidecar's access log.
-    through: String,
-    /// The client's identity as the server's sidecar verified it.
-    client_identity: String,
-    /// From the request to the end of the response.
-    ms: f64,
-}
 
 pub(super) async fn run(fleet: &Fleet, clock: Clock, figures: &mut DemoReport) -> Result<()> {
     let (cluster, pod) = fleet.meshed_pod(FROM)?;

@@ -11,7 +11,8 @@ use tonic::metadata::MetadataMap;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 
-use super::{Call, ConnectError, Reply, Stream, connect_over};
+use super::request::{Call, Reply, Stream};
+use super::tunnel::{ConnectError, connect_over};
 use crate::echo::pb::echo_client::EchoClient;
 use crate::echo::pb::{EchoRequest, EchoResponse};
 

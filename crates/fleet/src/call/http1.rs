@@ -6,7 +6,7 @@ use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 
-use super::{Call, Reply, Stream};
+use super::request::{Call, Reply, Stream};
 
 pub(super) async fn send(call: &Call, stream: impl Stream) -> Result<Reply> {
     let handshake = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await;

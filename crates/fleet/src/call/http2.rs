@@ -4,7 +4,8 @@ use anyhow::{Context, Result};
 use hyper_util::rt::{TokioExecutor, TokioIo};
 
 use super::http1::{collect, request};
-use super::{Call, Reply, Stream, connect_over};
+use super::request::{Call, Reply, Stream};
+use super::tunnel::connect_over;
 
 pub(super) async fn send(call: &Call, stream: impl Stream) -> Result<Reply> {
     let (host, port) = call.authority()?;

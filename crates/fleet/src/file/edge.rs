@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use super::labels::{check_labels, label};
 use super::read::{Problem, Reader, report};
-use super::validate::{check_labels, label};
 
 /// The most ingress and egress gateways per cluster: `.10` to `.19` of the cluster's addresses.
 pub const EDGES_MAX: usize = 10;

@@ -6,11 +6,12 @@ use mesh::model::{ClusterName, MeshId, Namespace};
 use serde_json::Value;
 
 use super::edge::edges;
+use super::labels::{check_labels, label};
 use super::read::{Problem, Reader, name, report, text};
 use crate::network_mode::NetworkMode;
 
+use super::spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
 use super::wans;
-use super::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
 
 /// Ports that Isthmus listens on next to a workload (see the port table in ARCHITECTURE.md).
 const RESERVED: [u16; 6] = [15001, 15002, 15006, 15008, 15020, 15021];
@@ -153,29 +154,6 @@ fn locality(reader: &Reader<'_>, problems: &mut Problems) -> String {
         report(problems, &reader.at("locality"), format!("invalid locality {locality:?}"), hint.to_owned());
     }
     locality
-}
-
-pub(super) fn check_labels(reader: &Reader<'_>, labels: &BTreeMap<String, String>, problems: &mut Problems) {
-    let plain = |text: &str| text.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_./".contains(&b));
-    for (key, value) in labels {
-        let wrong = match (plain(key), plain(value) && !value.contains('/')) {
-            (false, _) => format!("label key {key:?} is not valid"),
-            (true, false) => format!("label value {value:?} is not valid"),
-            (true, true) => continue,
-        };
-        let hint = "Kubernetes allows letters, digits, '-', '_' and '.'".to_owned();
-        report(problems, &reader.at(&format!("labels.{key}")), wrong, hint);
-    }
-}
-
-/// An RFC 1123 label, by the rules for namespaces.
-pub(super) fn label(reader: &Reader<'_>, field: &str, problems: &mut Problems) -> Option<String> {
-    let value = reader.text(field, problems)?;
-    let parsed = Namespace::new(value).map_err(|mut error| {
-        error.what = "name";
-        error
-    });
-    name(&reader.at(field), parsed, problems).map(String::from)
 }
 
 fn ports(reader: &Reader<'_>, mesh: bool, problems: &mut Problems) -> Vec<PortSpec> {

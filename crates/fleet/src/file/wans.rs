@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use wan::{Side, WanSpec};
 
-use super::ClusterSpec;
 use super::read::{Problem, Reader, report};
+use super::spec::ClusterSpec;
 
 /// The name of the hub's network at the end of a link.
 pub(crate) const HUB: &str = "hub";

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 use std::net::Ipv4Addr;
 
-use crate::network::{NODE_ADDRESS, cluster_of, nat_addresses, networks, node_ipv6, number_of};
+use super::topology::{NODE_ADDRESS, cluster_of, nat_addresses, networks, node_ipv6, number_of};
 use crate::plan::{ClusterPlan, Plan, port};
 
 /// The router of network `k` forwards only QUIC (and its fallback on TCP) between gateways, agents' connections to the

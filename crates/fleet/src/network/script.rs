@@ -4,9 +4,10 @@ use std::fmt::Write;
 use std::net::Ipv4Addr;
 use std::path::Path;
 
-use crate::network::{
+use super::rules;
+use super::topology::{
     NODE_ADDRESS, Namespace, NamespaceRole, cluster_of, emulated_link, fabric_address, fabric_name, ipv6, network_of,
-    networks, node_ipv6, pod_of, rules,
+    networks, node_ipv6, pod_of,
 };
 use crate::plan::{Plan, PodPlan};
 

@@ -13,7 +13,8 @@ use tokio::time::Instant;
 use tonic::Status;
 use tonic::transport::Uri;
 
-use super::{JoinConfig, JoinError};
+use super::config::JoinConfig;
+use super::error::JoinError;
 use crate::connection::endpoint;
 use crate::error::is_retriable;
 use crate::pinned::{self, HubConnection, PinnedConnectError, PinnedHub};

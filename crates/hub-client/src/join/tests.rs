@@ -1,5 +1,6 @@
 use api::trust::Bundle;
 use identity::SignedPayload;
+use mesh::model::ClusterName;
 use prost::Message as _;
 use tonic::{Code, Status};
 

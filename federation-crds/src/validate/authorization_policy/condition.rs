@@ -1,6 +1,6 @@
 //! Conditions of an AuthorizationPolicy.
 
-use super::rule::{account, block, port};
+use super::values::{account, block, port};
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::authorization_policy::When;
 use crate::suggest;

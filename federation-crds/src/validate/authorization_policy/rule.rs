@@ -1,16 +1,11 @@
 //! The rules of an AuthorizationPolicy.
 
-use std::net::IpAddr;
-
 use super::condition;
+use super::values::{account, block, port};
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::authorization_policy::{Operation, PolicyRule, Source};
 use crate::validate::rules::ValidationResult;
 use crate::validate::target::no_empty;
-use crate::validate::traffic::SUBNET_HINT;
-
-/// The longest `<namespace>/<account>` (Istio's schema).
-const ACCOUNT_MAX: usize = 320;
 
 /// Fields of a source about the client's identity.
 const OF_IDENTITY: &[&str] = &[
@@ -137,39 +132,6 @@ fn check_operation(operation: &Operation, path: &str, errors: &mut FieldErrors) 
             errors.check(format!("{path}.{field}[{index}]"), path_pattern(value));
         }
     }
-}
-
-/// `<account>` or `<namespace>/<account>`.
-pub(super) fn account(value: &str) -> ValidationResult {
-    let parts: Vec<&str> = value.split('/').collect();
-    let good = parts.len() <= 2 && parts.iter().all(|part| !part.is_empty()) && !value.contains('*');
-    if good && value.len() <= ACCOUNT_MAX {
-        return Ok(());
-    }
-    let message = format!("{value:?} must be <service account> or <namespace>/<service account>, without wildcards");
-    Err(ValidationError::new(
-        message,
-        "specify each account in full, such as shop/reviews; wildcards are allowed only in principals",
-    ))
-}
-
-/// An address or a CIDR range.
-pub(super) fn block(value: &str) -> ValidationResult {
-    let wrong = || Err(ValidationError::new(format!("{value:?} is not an IP address or a CIDR range"), SUBNET_HINT));
-    let (address, bits) = value.split_once('/').map_or((value, None), |(address, bits)| (address, Some(bits)));
-    let Ok(address) = address.parse::<IpAddr>() else { return wrong() };
-    let most = if address.is_ipv4() { 32 } else { 128 };
-    match bits.map(str::parse::<u8>) {
-        None => Ok(()),
-        Some(Ok(bits)) if bits <= most => Ok(()),
-        Some(_) => wrong(),
-    }
-}
-
-/// The number of a port, as text.
-pub(super) fn port(value: &str) -> ValidationResult {
-    let hint = "use a port number in quotes, such as \"8080\"";
-    value.parse::<u16>().map(|_| ()).map_err(|_| ValidationError::new(format!("{value:?} is not a port"), hint))
 }
 
 /// A path: plain, with a star at an end, or with whole segments `{*}` and, last of them, `{**}`.

@@ -1,7 +1,7 @@
 //! TLS and TCP rules.
 
+use super::host_patterns::within;
 use super::http::check_weights;
-use super::within;
 use crate::error::FieldErrors;
 use crate::istio::virtual_service::{L4MatchAttributes, RouteDestination, TcpRoute, TlsMatchAttributes, TlsRoute};
 use crate::validate::{rules, traffic};

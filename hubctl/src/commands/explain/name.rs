@@ -4,7 +4,7 @@ use anyhow::Result;
 use hint::Hint;
 use serde_json::{Value, json};
 
-use super::{ADMIN_TIMEOUT, escape};
+use super::query::{ADMIN_TIMEOUT, escape};
 use crate::cli::Explain;
 use crate::context::Context;
 use crate::installation::{Cluster, Installation};

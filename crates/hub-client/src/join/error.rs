@@ -1,0 +1,104 @@
+//! The ways in which a join fails.
+
+use std::path::PathBuf;
+use std::time::Duration;
+
+use identity::files;
+use mesh::model::NameError;
+
+use crate::member_file::MemberFileError;
+
+/// Why a cluster did not join.
+#[derive(Debug, thiserror::Error)]
+pub enum JoinError {
+    /// An argument cannot be right; nothing was sent.
+    #[error("{what}\nhint: copy the line that `hubctl token create` printed")]
+    Argument {
+        /// Which argument is invalid, and why.
+        what: String,
+    },
+    /// A name is not valid.
+    #[error("the cluster's trust domain cannot be derived")]
+    Name(#[from] NameError),
+    /// The directory belongs to another membership.
+    #[error("{} already belongs to {found}\nhint: use another data directory for {wanted}", path.display())]
+    OtherMember {
+        /// `hub.json` of that membership.
+        path: PathBuf,
+        /// `<cluster> of <mesh>` that it names.
+        found: String,
+        /// What this call should join.
+        wanted: String,
+    },
+    /// A file could not be read or written.
+    #[error("the data directory is not usable")]
+    File(#[from] files::FileError),
+    /// `join-request` could not be read or written.
+    #[error("the data directory is not usable")]
+    Request(#[from] identity::versioned::VersionedError),
+    /// The cluster's own CA could not be made, loaded or used.
+    #[error("the cluster's certificate authority failed")]
+    Ca(#[from] identity::CaError),
+    /// The cluster's own CA did not sign.
+    #[error("the cluster's certificate authority failed to sign")]
+    Sign(#[from] identity::IssueError),
+    /// `hub.json` could not be written.
+    #[error(transparent)]
+    Member(#[from] MemberFileError),
+    /// The peer is not the hub that the token line names.
+    #[error(
+        "{address} is not the hub that issued this token: {why}\nhint: if the hub was recreated or its root was \
+         rotated, create a new token"
+    )]
+    NotTheHub {
+        /// The peer's address.
+        address: String,
+        /// What is wrong with it.
+        why: String,
+    },
+    /// No join listener answered.
+    #[error("no hub node answered within {} s (last tried {address}): {why}\nhint: check the addresses after --hub", within.as_secs())]
+    Unreachable {
+        /// The one tried last.
+        address: String,
+        /// How long the join was retried.
+        within: Duration,
+        /// The last error.
+        why: String,
+    },
+    /// The hub rejected the join.
+    #[error("the hub rejected the request: {message}{}", default_hint(.message))]
+    Refused {
+        /// gRPC's class of the refusal.
+        code: tonic::Code,
+        /// The hub's message.
+        message: String,
+    },
+    /// No common protocol version.
+    #[error(
+        "the hub uses protocol version {theirs}, but this build supports {min} to {max}\nhint: upgrade the older side",
+        min = api::PROTOCOL_MIN,
+        max = api::PROTOCOL_MAX
+    )]
+    Version {
+        /// The protocol version that the hub chose.
+        theirs: u32,
+    },
+    /// The hub's response contradicts its certificate.
+    #[error("the hub's response is not valid: {why}")]
+    InvalidResponse {
+        /// What is wrong with the response.
+        why: String,
+    },
+}
+
+/// The hub's own hint is the more specific one.
+fn default_hint(message: &str) -> &'static str {
+    match message.contains("hint: ") {
+        true => "",
+        false => {
+            "\nhint: create a token for this cluster with `hubctl token create --cluster <name>`; each token works \
+             only once"
+        }
+    }
+}

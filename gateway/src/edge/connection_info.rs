@@ -1,0 +1,65 @@
+//! What an edge gateway knows about a client's connection.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+
+use http::HeaderValue;
+use identity::PeerIdentity;
+use mesh::model::Server;
+use proxy::outbound::{PolicyVerdict, RequestContext};
+use proxy::policy::enforcer::DownstreamInfo;
+
+/// The properties of a connection.
+#[derive(Clone)]
+pub(super) struct ConnectionInfo {
+    /// The port, as in Gateways.
+    pub(super) port: u16,
+    /// The client: the peer, or the address that the peer reported with the PROXY protocol.
+    pub(super) source: SocketAddr,
+    /// The peer, if it reported the client.
+    pub(super) load_balancer: Option<SocketAddr>,
+    pub(super) destination_ip: Option<IpAddr>,
+    pub(super) sni: Option<Arc<str>>,
+    pub(super) scheme: &'static str,
+    /// Authenticated by mesh mTLS.
+    pub(super) peer: Option<Arc<PeerIdentity>>,
+    /// The header value for a client certificate from outside the mesh.
+    pub(super) certificate: Option<HeaderValue>,
+    /// The server that terminated TLS, as configured then.
+    pub(super) server: Option<Arc<Server>>,
+}
+
+impl ConnectionInfo {
+    /// The name or the address that the client connected to.
+    pub(super) fn dialled_host(&self) -> Option<String> {
+        let address = || Some(SocketAddr::new(self.destination_ip?.to_canonical(), self.port).to_string());
+        self.sni.as_deref().map(str::to_owned).or_else(address)
+    }
+
+    pub(super) fn request_context(&self, remote_ip: Option<IpAddr>, policy_verdict: PolicyVerdict) -> RequestContext {
+        RequestContext {
+            port: self.port,
+            source: self.source,
+            remote_ip,
+            destination_ip: self.destination_ip,
+            sni: self.sni.clone(),
+            scheme: self.scheme,
+            peer: self.peer.clone(),
+            policy_verdict,
+            claims: None,
+        }
+    }
+
+    pub(super) fn facts(&self, remote_ip: Option<IpAddr>) -> DownstreamInfo {
+        DownstreamInfo {
+            peer: self.peer.clone(),
+            port: self.port,
+            // As in Istio, `ipBlocks` match the peer and `remoteIpBlocks` the client that it reports.
+            source: Some(self.load_balancer.unwrap_or(self.source)),
+            remote_ip: remote_ip.or(self.load_balancer.map(|_| self.source.ip())),
+            destination_ip: self.destination_ip,
+            sni: self.sni.clone(),
+            scheme: self.scheme,
+        }
+    }
+}
