@@ -28,7 +28,6 @@ pub mod enter;
 pub mod file;
 pub mod forward;
 pub mod handle;
-pub mod hint;
 pub mod http;
 pub mod hub_nodes;
 pub mod kind;
@@ -45,8 +44,9 @@ pub mod process;
 pub mod up;
 pub mod wait;
 
+mod restart;
+
 pub use file::FleetFile;
 pub use handle::Fleet;
-pub use hint::Hint;
 pub use network_mode::NetworkMode;
 pub use plan::Plan;

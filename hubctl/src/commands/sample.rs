@@ -1,7 +1,7 @@
 //! `hubctl sample [NAME]`: the fleet files and manifests in `deploy`, for users who have no checkout.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde::Serialize;
 
 use crate::context::Context;

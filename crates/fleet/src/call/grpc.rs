@@ -4,16 +4,17 @@ use std::net::SocketAddr;
 use std::str::FromStr;
 
 use anyhow::{Context, Result};
+use hint::Hint;
 use hyper_util::rt::TokioIo;
 use tokio_stream::StreamExt;
 use tonic::metadata::MetadataMap;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Code, Request, Status};
 
-use super::{Call, ConnectError, Reply, Stream, connect_over};
+use super::request::{Call, Reply, Stream};
+use super::tunnel::{ConnectError, connect_over};
 use crate::echo::pb::echo_client::EchoClient;
 use crate::echo::pb::{EchoRequest, EchoResponse};
-use crate::hint::Hint;
 
 pub(super) async fn send(call: &Call, stream: impl Stream) -> Result<Reply> {
     let channel = channel(call, stream).await?;

@@ -1,10 +1,10 @@
 //! `hubctl explain --name`: what the DNS shims answer, and why.
 
 use anyhow::Result;
-use fleet::Hint;
+use hint::Hint;
 use serde_json::{Value, json};
 
-use super::{ADMIN_TIMEOUT, escape};
+use super::query::{ADMIN_TIMEOUT, escape};
 use crate::cli::Explain;
 use crate::context::Context;
 use crate::installation::{Cluster, Installation};
