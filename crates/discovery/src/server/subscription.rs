@@ -137,7 +137,6 @@ impl Subscription {
                 name: name.clone(),
                 version: entry.version.clone(),
                 resource: Some(Any { type_url: type_url.to_owned(), value: bytes.clone() }),
-                ..Resource::default()
             });
         }
         self.is_current = !self.truncated;
