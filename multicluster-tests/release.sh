@@ -140,7 +140,7 @@ mkdir "$work/empty"
 refuses 'unknown argument' deploy/release.sh --outptu "$dist"
 refuses 'needs a value' deploy/release.sh --output
 refuses 'not a name with a tag' deploy/release.sh --programs "$programs" --output "$dist" --image no-tag
-refuses 'overwrites nothing' deploy/release.sh --programs "$programs" --output "$work" --image "$image"
+refuses 'will not be overwritten' deploy/release.sh --programs "$programs" --output "$work" --image "$image"
 refuses 'has no hubctl' deploy/release.sh --programs "$work/empty" --output "$dist" --image "$image"
 [ "$(ls -A "$work")" = empty ] || fail "a refused release left: $(ls -A "$work")"
 

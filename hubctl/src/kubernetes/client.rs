@@ -128,7 +128,7 @@ mod tests {
         let error = no_context("kind-eats", &["kind-east".to_owned(), "kind-west".to_owned()]);
         assert_eq!(
             crate::failure::describe(&error),
-            "error: the kubeconfig has no context \"kind-eats\"\nhint: it has kind-east, kind-west"
+            "error: the kubeconfig has no context \"kind-eats\"\nhint: available contexts: kind-east, kind-west"
         );
     }
 }

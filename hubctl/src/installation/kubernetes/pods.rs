@@ -270,7 +270,7 @@ mod tests {
         let cases = [
             (
                 json!({"containerStatuses": container(json!({"reason": "ErrImagePull"}))}),
-                ": container dns waits: ErrImagePull",
+                ": container dns is waiting: ErrImagePull",
             ),
             (json!({"containerStatuses": container(json!({"reason": "PodInitializing"}))}), ""),
             (json!({"conditions": conditions}), ": 0/1 nodes are available"),

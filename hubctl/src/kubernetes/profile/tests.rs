@@ -98,7 +98,7 @@ fn mistakes_are_refused_with_their_field_and_a_hint() {
             "components.pilot.enabled=false".into(),
             "spec.components.pilot.enabled: this component cannot be disabled",
         ),
-        ("{}", "components.ingressGateways[9].enabled=true".into(), "a list of 1 has no element [9]"),
+        ("{}", "components.ingressGateways[9].enabled=true".into(), "a list of length 1 has no element [9]"),
         ("{}", "values.global.proxy.resources.requests.cpu=3".into(), "resources: the cpu request exceeds"),
         (
             "{}",
