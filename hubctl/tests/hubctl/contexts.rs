@@ -178,7 +178,10 @@ async fn what_is_not_there_is_named_with_a_hint() {
     write_kubeconfig(home, &ApiServer::default().start().await);
     let (code, _, stderr) = hubctl(home, &["--context", "kind-eats", "proxy-status"]).await;
     assert_eq!(code, Some(1));
-    assert!(stderr.ends_with("the kubeconfig has no context \"kind-eats\"\nhint: available contexts: kind-east\n"), "{stderr}");
+    assert!(
+        stderr.ends_with("the kubeconfig has no context \"kind-eats\"\nhint: available contexts: kind-east\n"),
+        "{stderr}"
+    );
     let (code, _, stderr) = hubctl(home, &["--context", "kind-east", "--fleet", "/x", "proxy-status"]).await;
     assert_eq!(code, Some(1));
     assert!(stderr.starts_with("error: --context and --fleet select different installations\nhint: "), "{stderr}");

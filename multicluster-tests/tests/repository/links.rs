@@ -26,7 +26,7 @@ impl Page {
         for event in Parser::new_ext(text, Options::ENABLE_TABLES) {
             match event {
                 Event::Start(Tag::Heading { .. }) => heading = Some(String::new()),
-                Event::End(TagEnd::Heading(_)) => page.add_anchor(&heading.take().unwrap()),
+                Event::End(TagEnd::Heading(_)) => page.add_anchor(&heading.take().expect("a heading that has started")),
                 Event::Text(text) | Event::Code(text) => heading.iter_mut().for_each(|it| it.push_str(&text)),
                 Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) if !dest_url.contains("://") => {
                     page.targets.push(dest_url.into_string());
@@ -42,7 +42,7 @@ impl Page {
         let kept = heading.chars().filter(|letter| letter.is_alphanumeric() || " -_".contains(*letter));
         let anchor = kept.collect::<String>().to_lowercase().replace(' ', "-");
         let mut candidates = std::iter::once(anchor.clone()).chain((1..).map(|number| format!("{anchor}-{number}")));
-        let free = candidates.find(|candidate| !self.anchors.contains(candidate)).unwrap();
+        let free = candidates.find(|candidate| !self.anchors.contains(candidate)).expect("an unused anchor");
         self.anchors.insert(free);
     }
 }
