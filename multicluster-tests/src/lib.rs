@@ -38,6 +38,7 @@ mod mixed;
 mod namespace_runtime;
 mod netns;
 mod partition;
+mod private_registry;
 mod registry;
 mod released;
 mod tools;
@@ -61,7 +62,7 @@ pub use memory::Memory;
 pub use mixed::{Flow, FlowKind, MixedLoad, MixedLoadReport};
 pub use namespace_runtime::NamespaceRuntime;
 pub use netns::{network_file, require_netns, run_in_namespace, with_netns_fleet};
-pub use registry::PrivateRegistry;
+pub use private_registry::PrivateRegistry;
 pub use released::Released;
 pub use tools::{ExternalServer, cargo_metadata, conda_binary, python, python_package_binary, require_tool};
 
