@@ -1,4 +1,4 @@
-# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.
+# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -29,52 +29,52 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: ClusterTrafficPolicy divides the requests for services between clusters.
+        description: ClusterTrafficPolicy distributes the requests for services between clusters.
         properties:
           spec:
             description: >-
-              The specification of a ClusterTrafficPolicy. It is for clients in the cluster
-              where it stands.
+              The specification of a ClusterTrafficPolicy. The policy applies to clients in
+              the cluster where it is created.
             properties:
               cap:
-                description: How many may leave.
+                description: Limits on the requests that are sent to other clusters.
                 nullable: true
                 properties:
                   maxRequests:
                     description: >-
-                      At most so many requests and connections of one proxy are under way to other
+                      Maximum number of concurrent requests and connections from each proxy to other
                       clusters.
                     format: int64
                     nullable: true
                     type: integer
                   maxSharePercent:
                     description: >-
-                      At most this share of the requests spills over while a local endpoint is
-                      healthy, 0 to 100.
+                      Maximum percentage of requests (0 to 100) that spill over while any local
+                      endpoint is healthy.
                     format: int64
                     nullable: true
                     type: integer
                 type: object
               hysteresis:
-                description: When they return.
+                description: When requests fail back to the local cluster.
                 nullable: true
                 properties:
                   healthyPercent:
-                    description: >-
-                      From this share of healthy local endpoints on all requests return; 80 if
-                      absent, at least the overflow's.
+                    description: |-
+                      Percentage of healthy local endpoints at which all requests fail back. Defaults to 80, and is never lower than
+                      `overflow.healthyPercent`.
                     format: int64
                     nullable: true
                     type: integer
                   returnAfter:
                     description: >-
-                      For how long the local endpoints must have been healthy, `0s` to `1h`; `5s` if
-                      absent.
+                      How long the local endpoints must be healthy before requests fail back, from
+                      `0s` to `1h`. Defaults to `5s`.
                     nullable: true
                     type: string
                 type: object
               importFrom:
-                description: Clusters whose exports are imported; absent = all.
+                description: Clusters to import from. Defaults to all clusters.
                 items:
                   type: string
                 nullable: true
@@ -89,36 +89,38 @@ spec:
                 properties:
                   healthyPercent:
                     description: |-
-                      Below this share of healthy local endpoints requests spill over in proportion, 0 to 100; 50 if absent, 0 = only
-                      when no local endpoint is healthy.
+                      Percentage of healthy local endpoints (0 to 100) below which requests spill over proportionally. Defaults to 50.
+                      With 0, requests spill over only when no local endpoint is healthy.
                     format: int64
                     nullable: true
                     type: integer
                 type: object
               services:
-                description: >-
-                  Services of the own namespace; absent = all of the namespace, or of the mesh in
-                  the root namespace.
+                description: |-
+                  Services in the policy's namespace. If omitted, the policy applies to all services in the namespace, or to the
+                  whole mesh if it is in the root namespace.
                 items:
                   type: string
                 type: array
               tiers:
-                description: The order of clusters; those that no tier names come last, together.
+                description: >-
+                  Clusters in order of preference. Clusters that are not listed form one last
+                  tier.
                 items:
                   description: Clusters of equal preference.
                   properties:
                     clusters:
-                      description: The clusters.
+                      description: The clusters in the tier.
                       items:
                         description: A cluster of a tier.
                         properties:
                           name:
-                            description: Its name.
+                            description: Cluster name.
                             type: string
                           weight:
-                            description: >-
-                              Its share of the tier, for all clusters of a tier or for none; without weights
-                              their healthy endpoints decide.
+                            description: |-
+                              Relative weight within the tier. Set it for all clusters in the tier or for none. Without weights, traffic is
+                              distributed by the number of healthy endpoints.
                             format: int64
                             nullable: true
                             type: integer
@@ -132,8 +134,8 @@ spec:
                 type: array
               unmeshedClients:
                 description: |-
-                  `allow`: gateways of this cluster take connections of clients without a sidecar for the services, and send them as
-                  their own. `deny` if absent.
+                  With `allow`, this cluster's gateways accept connections to the services from clients without a sidecar, and
+                  forward them under the gateway's own identity. Defaults to `deny`.
                 nullable: true
                 type: string
             type: object

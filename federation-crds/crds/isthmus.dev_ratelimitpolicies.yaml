@@ -1,4 +1,4 @@
-# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.
+# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -26,38 +26,42 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: RateLimitPolicy limits how many requests workloads and gateways take.
+        description: RateLimitPolicy limits the rate of requests that workloads and gateways accept.
         properties:
           spec:
             description: The specification of a RateLimitPolicy.
             properties:
               limits:
                 description: |-
-                  The limits. Every one that a request matches counts it; one that is exceeded refuses it. They may be absent where
-                  `maxBodyBytes` is there.
+                  The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
+                  exceeded. Optional if `maxBodyBytes` is set.
                 items:
-                  description: "One limit: a bucket of tokens that fills at a steady rate, for each combination of `by`."
+                  description: "One rate limit: a token bucket that refills at a steady rate, for each combination of the values in `by`."
                   properties:
                     burst:
-                      description: The requests that may come at once; `requests` if absent.
+                      description: Maximum burst of requests. Defaults to `requests`.
                       format: int64
                       nullable: true
                       type: integer
                     by:
                       description: |-
-                        What has a bucket of its own: `path`, `method`, `host`, `identity`, `remoteIp`, `{header: name}`,
-                        `{queryParameter: name}` or `{claim: name}`; absent = one bucket for all.
+                        Request attributes whose values each get a separate bucket: `path`, `method`, `host`, `identity`, `remoteIp`,
+                        `{header: name}`, `{queryParameter: name}` or `{claim: name}`. If omitted, all requests share one bucket.
                       items:
                         description: "path, method, host, identity, remoteIp, {header: name}, {queryParameter: name} or {claim: name}"
                         x-kubernetes-preserve-unknown-fields: true
                       type: array
                     match:
-                      description: The requests that it is about, any of these; absent = all.
+                      description: >-
+                        The limit applies to requests that match any of these conditions. Defaults to
+                        all requests.
                       items:
-                        description: Conditions of which all must hold, as in a VirtualService.
+                        description: Conditions that must all match, as in a VirtualService.
                         properties:
                           authority:
-                            description: The host that the client named, with its port if it wrote one.
+                            description: >-
+                              Match on the host that the client requested, including the port if the client
+                              sent one.
                             nullable: true
                             properties:
                               exact:
@@ -72,7 +76,9 @@ spec:
                             type: object
                           headers:
                             additionalProperties:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   nullable: true
@@ -84,14 +90,14 @@ spec:
                                   nullable: true
                                   type: string
                               type: object
-                            description: Headers by name.
+                            description: Headers that must match, by name.
                             type: object
                           ignoreUriCase:
-                            description: "`exact` and `prefix` of `uri` ignore case."
+                            description: Makes `exact` and `prefix` matches on `uri` case-insensitive.
                             nullable: true
                             type: boolean
                           method:
-                            description: The method.
+                            description: Match on the HTTP method.
                             nullable: true
                             properties:
                               exact:
@@ -106,7 +112,9 @@ spec:
                             type: object
                           queryParams:
                             additionalProperties:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   nullable: true
@@ -118,10 +126,10 @@ spec:
                                   nullable: true
                                   type: string
                               type: object
-                            description: Query parameters by name.
+                            description: Query parameters that must match, by name.
                             type: object
                           uri:
-                            description: The path.
+                            description: Match on the path.
                             nullable: true
                             properties:
                               exact:
@@ -136,7 +144,9 @@ spec:
                             type: object
                           withoutHeaders:
                             additionalProperties:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   nullable: true
@@ -153,16 +163,14 @@ spec:
                         type: object
                       type: array
                     name:
-                      description: >-
-                        Its name in the header fields of answers and in logs; the policy's name if
-                        absent.
+                      description: Name of the limit in response headers and logs. Defaults to the policy's name.
                       nullable: true
                       type: string
                     per:
-                      description: The time in which so many requests may come, `1s` to `24h`.
+                      description: Length of the interval, from `1s` to `24h`.
                       type: string
                     requests:
-                      description: Requests in `per`.
+                      description: Number of requests allowed in each `per` interval.
                       format: int64
                       type: integer
                   required:
@@ -172,41 +180,41 @@ spec:
                 type: array
               maxBodyBytes:
                 description: |-
-                  The most bytes that the body of a request may have, 1 to 2^53. A larger one is answered with 413, at once if its
-                  length is declared. Absent = bodies have no limit: they are passed on as they come, in bounded memory.
+                  Maximum size of a request body in bytes, from 1 to 2^53. A larger request gets 413, immediately if it declares
+                  its length. If omitted, bodies of any size are streamed in bounded memory.
                 format: int64
                 nullable: true
                 type: integer
               selector:
-                description: >-
-                  The workloads; absent = all of the namespace, or of the mesh in the root
-                  namespace.
+                description: |-
+                  Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+                  it is in the root namespace.
                 nullable: true
                 properties:
                   matchLabels:
                     additionalProperties:
                       type: string
                     description: >-
-                      Labels of which the workload must have all; empty selects every workload of the
+                      Labels that a workload must all have. If empty, selects every workload in the
                       namespace.
                     type: object
                 type: object
               targetRefs:
-                description: Services and Gateways of the own namespace instead of workloads.
+                description: Services and Gateways in the policy's namespace to target instead of workloads.
                 items:
-                  description: An object of the policy's own namespace that the policy is for.
+                  description: An object in the policy's namespace that the policy applies to.
                   properties:
                     group:
-                      description: Its API group; empty for the core group.
+                      description: API group of the target. Empty for the core group.
                       type: string
                     kind:
-                      description: Its kind.
+                      description: Kind of the target.
                       type: string
                     name:
-                      description: Its name.
+                      description: Name of the target.
                       type: string
                     namespace:
-                      description: "Must be absent: targets are in the policy's own namespace."
+                      description: "Must not be set: targets must be in the policy's namespace."
                       nullable: true
                       type: string
                   required:

@@ -1,4 +1,4 @@
-# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.
+# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -53,7 +53,7 @@ spec:
                 type: object
             type: object
           status:
-            description: What became of an export.
+            description: The status of an export.
             nullable: true
             properties:
               conditions:
@@ -150,7 +150,7 @@ spec:
                 type: object
             type: object
           status:
-            description: What became of an export.
+            description: The status of an export.
             nullable: true
             properties:
               conditions:

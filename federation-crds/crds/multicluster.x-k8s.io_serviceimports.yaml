@@ -1,4 +1,4 @@
-# Generated from federation-crds/src; ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds writes it anew.
+# Generated from federation-crds/src. To regenerate: ISTHMUS_WRITE_CRDS=1 cargo test -p isthmus-federation-crds
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
@@ -35,16 +35,18 @@ spec:
         description: ServiceImport describes a service imported from clusters in a ClusterSet.
         properties:
           spec:
-            description: "A service of the cluster set: what all exports of one namespace and name amount to."
+            description: >-
+              A service in the cluster set, merged from all exports with the same namespace
+              and name.
             properties:
               internalTrafficPolicy:
                 description: "`Cluster` or `Local`."
                 nullable: true
                 type: string
               ipFamilies:
-                description: The families of the addresses, in their order.
+                description: The IP families of the addresses, in the same order.
                 items:
-                  description: A family of addresses.
+                  description: An IP address family.
                   enum:
                   - IPv4
                   - IPv6
@@ -52,7 +54,9 @@ spec:
                 maxItems: 2
                 type: array
               ips:
-                description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                description: >-
+                  The clusterset IP addresses, one for each IP family. Set only when the type is
+                  ClusterSetIP.
                 items:
                   type: string
                 maxItems: 2
@@ -67,11 +71,11 @@ spec:
                       nullable: true
                       type: string
                     name:
-                      description: Its name; optional if it is the only one.
+                      description: Port name. Optional if the service has only one port.
                       nullable: true
                       type: string
                     port:
-                      description: Its number.
+                      description: Port number.
                       format: int32
                       type: integer
                     protocol:
@@ -88,15 +92,15 @@ spec:
                 nullable: true
                 type: string
               sessionAffinityConfig:
-                description: How long an affinity lasts.
+                description: Session affinity settings.
                 nullable: true
                 properties:
                   clientIP:
-                    description: For affinity by client address.
+                    description: Settings for session affinity by client IP address.
                     nullable: true
                     properties:
                       timeoutSeconds:
-                        description: 1 to 86400; 10800 if absent.
+                        description: Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
                         format: int32
                         nullable: true
                         type: integer
@@ -107,7 +111,7 @@ spec:
                 nullable: true
                 type: string
               type:
-                description: Whether it has an address of its own.
+                description: Whether the service has a clusterset IP address or is headless.
                 enum:
                 - ClusterSetIP
                 - Headless
@@ -117,7 +121,7 @@ spec:
             - type
             type: object
           status:
-            description: Where an import comes from and whether it works.
+            description: The source clusters and the conditions of an import.
             nullable: true
             properties:
               clusters:
@@ -126,7 +130,7 @@ spec:
                   description: One exporting cluster.
                   properties:
                     cluster:
-                      description: Its name.
+                      description: Cluster name.
                       type: string
                   required:
                   - cluster
@@ -220,16 +224,18 @@ spec:
         description: ServiceImport describes a service imported from clusters in a ClusterSet.
         properties:
           spec:
-            description: "A service of the cluster set: what all exports of one namespace and name amount to."
+            description: >-
+              A service in the cluster set, merged from all exports with the same namespace
+              and name.
             properties:
               internalTrafficPolicy:
                 description: "`Cluster` or `Local`."
                 nullable: true
                 type: string
               ipFamilies:
-                description: The families of the addresses, in their order.
+                description: The IP families of the addresses, in the same order.
                 items:
-                  description: A family of addresses.
+                  description: An IP address family.
                   enum:
                   - IPv4
                   - IPv6
@@ -237,7 +243,9 @@ spec:
                 maxItems: 2
                 type: array
               ips:
-                description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                description: >-
+                  The clusterset IP addresses, one for each IP family. Set only when the type is
+                  ClusterSetIP.
                 items:
                   type: string
                 maxItems: 2
@@ -252,11 +260,11 @@ spec:
                       nullable: true
                       type: string
                     name:
-                      description: Its name; optional if it is the only one.
+                      description: Port name. Optional if the service has only one port.
                       nullable: true
                       type: string
                     port:
-                      description: Its number.
+                      description: Port number.
                       format: int32
                       type: integer
                     protocol:
@@ -273,15 +281,15 @@ spec:
                 nullable: true
                 type: string
               sessionAffinityConfig:
-                description: How long an affinity lasts.
+                description: Session affinity settings.
                 nullable: true
                 properties:
                   clientIP:
-                    description: For affinity by client address.
+                    description: Settings for session affinity by client IP address.
                     nullable: true
                     properties:
                       timeoutSeconds:
-                        description: 1 to 86400; 10800 if absent.
+                        description: Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
                         format: int32
                         nullable: true
                         type: integer
@@ -292,7 +300,7 @@ spec:
                 nullable: true
                 type: string
               type:
-                description: Whether it has an address of its own.
+                description: Whether the service has a clusterset IP address or is headless.
                 enum:
                 - ClusterSetIP
                 - Headless
@@ -302,7 +310,7 @@ spec:
             - type
             type: object
           status:
-            description: Where an import comes from and whether it works.
+            description: The source clusters and the conditions of an import.
             nullable: true
             properties:
               clusters:
@@ -311,7 +319,7 @@ spec:
                   description: One exporting cluster.
                   properties:
                     cluster:
-                      description: Its name.
+                      description: Cluster name.
                       type: string
                   required:
                   - cluster

@@ -69,7 +69,7 @@ fn of_an_object_in_two_files_the_first_counts() {
     let mut files = Files::default();
     files.handle_scan(scan_of(&[("a.yaml", SERVICE), ("b.yaml", SERVICE)]));
     assert_eq!(files.manifests().len(), 1);
-    assert_eq!(files.duplicates(), ["Service default/web in b.yaml is ignored: a.yaml has it"]);
+    assert_eq!(files.duplicates(), ["Service default/web in b.yaml is ignored: it is already defined in a.yaml"]);
 }
 
 #[test]

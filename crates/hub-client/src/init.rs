@@ -281,7 +281,7 @@ mod tests {
             (&[], "the list is empty"),
             (&[good, "1=a:1,a:2"], "node id 1 is given twice"),
             (&[good, "2=127.9.0.1:7444,b:1"], "address 127.9.0.1:7444 is given twice"),
-            (&["0=a:1,a:2"], "node ids begin at 1"),
+            (&["0=a:1,a:2"], "node IDs must be 1 or greater"),
             (&["1=a:0,a:2"], "\"a:0\" of node 1 is not host:port"),
             (&["1=a:1,a:2,b,b:2"], "\"b\" of node 1 is not host:port"),
             (&["1=a:1,a:2,b:2,b:2"], "node 1 advertises b:2 for both listeners"),

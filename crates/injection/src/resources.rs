@@ -127,6 +127,9 @@ mod tests {
             assert_eq!(quantity(other), None, "{other}");
         }
         let refused = annotated("{sidecar.istio.io/proxyMemory: 64MB}").unwrap_err().to_string();
-        assert!(refused.starts_with("metadata.annotations[sidecar.istio.io/proxyMemory]: \"64MB\""), "{refused}");
+        assert!(
+            refused.starts_with("metadata.annotations[sidecar.istio.io/proxyMemory]: invalid value \"64MB\""),
+            "{refused}"
+        );
     }
 }

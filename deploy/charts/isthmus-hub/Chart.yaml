@@ -1,4 +1,4 @@
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+# Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 apiVersion: v2
 name: isthmus-hub
 description: The hub of an Isthmus mesh

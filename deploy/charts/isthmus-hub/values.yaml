@@ -1,4 +1,4 @@
 # README.md describes all values.
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+# Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 image: isthmus:0.2.0
 serviceType: node-port

@@ -1,4 +1,4 @@
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+# Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 apiVersion: v2
 name: isthmus
 description: "A member cluster of an Isthmus mesh: agent, east-west gateways and DNS shim"

@@ -209,7 +209,7 @@ fn every_error_names_its_field() {
         (
             import("{type: ClusterSetIP, ports: [], ips: [1.2.3.4, 1.2.3.5], ipFamilies: [IPv6, IPv6]}"),
             &[
-                "spec.ipFamilies[1]: must differ from the first",
+                "spec.ipFamilies[1]: must differ from the first entry",
                 "spec.ips[0]: \"1.2.3.4\" must match the IP family in spec.ipFamilies[0]",
                 "spec.ips[1]: must be of a different IP family than the first address",
                 "spec.ips[1]: \"1.2.3.5\" must match the IP family in spec.ipFamilies[1]",

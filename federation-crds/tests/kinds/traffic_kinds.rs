@@ -287,7 +287,10 @@ fn faults_retries_and_origins() {
             ),
             (
                 "{hosts: [a], http: [{retries: {attempts: 1, retryOn: 'sometimes,299'}, route: [{destination: {host: a}}]}]}",
-                &["spec.http[0].retries.retryOn: \"sometimes\"", "spec.http[0].retries.retryOn: \"299\""],
+                &[
+                    "spec.http[0].retries.retryOn: unknown retry condition \"sometimes\"",
+                    "spec.http[0].retries.retryOn: unknown retry condition \"299\"",
+                ],
             ),
             (
                 "{hosts: [a], http: [{retries: {attempts: 1, perTryTimeout: soon}, route: [{destination: {host: a}}]}]}",

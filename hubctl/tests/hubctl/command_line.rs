@@ -63,7 +63,7 @@ fn hub_init_writes_private_files_once() {
 fn a_missing_operator_credential_is_reported_with_a_hint() {
     let (code, _, stderr) = hubctl(&["--operator", "/nonexistent.json", "clusters"]);
     assert_eq!(code, Some(1));
-    assert!(stderr.starts_with("error: the operator's credential"), "{stderr}");
+    assert!(stderr.starts_with("error: cannot use the operator's credential"), "{stderr}");
     assert!(stderr.contains("/nonexistent.json") && stderr.contains("\nhint: "), "{stderr}");
 }
 

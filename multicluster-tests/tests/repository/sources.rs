@@ -22,7 +22,8 @@ pub(crate) fn files(extensions: &[&str]) -> Vec<(PathBuf, String)> {
             if path.is_dir() {
                 pending.extend((directory != released).then_some(path));
             } else if path.extension().is_some_and(|extension| extensions.iter().any(|it| extension == *it)) {
-                let text = std::fs::read_to_string(&path).expect("a text file");
+                // One case is saved as UTF-16 on purpose.
+                let text = String::from_utf8_lossy(&std::fs::read(&path).expect("a readable file")).into_owned();
                 found.push((path, text));
             }
         }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use fleet::load::{LoadProcess, RequestRecord};
 use fleet::plan::ProcessKind::{Agent, Dns, Gateway, Hub, Sidecar};
-use multicluster_tests::{REVIEWS, Released, Scenario, call_once, eventually, step};
+use multicluster_tests::{REVIEWS, Scenario, call_once, eventually, step};
 use rand::SeedableRng;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
@@ -103,12 +103,8 @@ async fn a_released_fleet_goes_forth_back_and_forth_under_load() {
 fn assert_skew_is_named(fleet: &MixedFleet, checked: &str) {
     let runs = |kinds, build| fleet.processes(kinds).iter().any(|process| fleet.build_of(process) == build);
     let names = |hop| checked.lines().any(|line| line.contains(hop) && line.contains("version skew"));
-    // Builds with the same version number and the same levels cannot be told apart.
-    if release().commit == Released::LATEST.commit && env!("CARGO_PKG_VERSION") == "0.1.0" {
-        return;
-    }
     assert_eq!(names("hub: versions"), runs(&[Hub], Build::Current) && runs(&[Hub], Build::Released), "{checked}");
-    // Both builds may have one version number, and released agents do not tell the levels of their proxies.
+    // Released agents do not report the versions of their proxies.
     if runs(&[Agent], Build::Current) {
         assert_eq!(names("clusters: versions"), runs(&[Agent, Gateway, Dns, Sidecar], Build::Released), "{checked}");
     }

@@ -185,7 +185,7 @@ mod tests {
         let lost =
             Index { pieces: vec![Piece { name: "agent-state-imports-1".into(), digest: "x".into() }], ..index.clone() };
         let cases = [
-            (file(&index, whole(b"[]"), None), "its content is not what its index says"),
+            (file(&index, whole(b"[]"), None), "its content does not match its index"),
             (file(&index, None, None), "the content in agent-state-imports is missing"),
             (file(&index, Some(b"no deflate".to_vec()), None), "the content in agent-state-imports: "),
             (file(&lost, None, None), "the content in agent-state-imports-1 is missing"),

@@ -87,7 +87,7 @@ async fn nothing_is_written_while_the_api_server_is_away() {
     agent.write("state/exports.json", &json!({"serial": 5})).expect("stored");
     server.fail_with(503);
     let error = agent.write("state/exports.json", &json!({"serial": 6})).expect_err("not stored");
-    assert!(!error.is_superseded() && error.to_string().contains("cannot store state/exports.json in the cluster"));
+    assert!(!error.is_superseded() && error.to_string().ends_with("state/exports.json in the cluster"));
     assert_eq!(agent.read("state/exports.json"), Some(json!({"serial": 5})));
     // Done, but nobody here knows.
     server.lose_answers();

@@ -1,4 +1,4 @@
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+# Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 istio:
 - apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition
@@ -59,7 +59,7 @@ istio:
                     description: One HTTP rule.
                     properties:
                       corsPolicy:
-                        description: Cross-origin rules.
+                        description: Cross-origin resource sharing (CORS) policy.
                         properties:
                           allowCredentials:
                             type: boolean
@@ -72,13 +72,15 @@ istio:
                               type: string
                             type: array
                           allowOrigin:
-                            description: "Deprecated: `allowOrigins`."
+                            description: "Deprecated: use `allowOrigins`."
                             items:
                               type: string
                             type: array
                           allowOrigins:
                             items:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   type: string
@@ -96,12 +98,12 @@ istio:
                             type: string
                           unmatchedPreflights:
                             description: >-
-                              What happens to preflights from origins that do not match. One of UNSPECIFIED,
-                              FORWARD, IGNORE.
+                              How preflight requests from origins that do not match are handled. One of
+                              UNSPECIFIED, FORWARD, IGNORE.
                             type: string
                         type: object
                       delegate:
-                        description: Another VirtualService, whose rules take this one's place.
+                        description: Another VirtualService, whose rules replace this rule.
                         properties:
                           name:
                             type: string
@@ -109,13 +111,13 @@ istio:
                             type: string
                         type: object
                       directResponse:
-                        description: An answer made by the proxy.
+                        description: A response that the proxy sends directly.
                         properties:
                           body:
-                            description: The body of an answer.
+                            description: The response body.
                             properties:
                               bytes:
-                                description: Base64.
+                                description: The body as base64-encoded bytes.
                                 type: string
                               string:
                                 type: string
@@ -124,10 +126,10 @@ istio:
                             type: integer
                         type: object
                       fault:
-                        description: Faults that are put in.
+                        description: Fault injection.
                         properties:
                           abort:
-                            description: An answer instead of forwarding.
+                            description: Aborts requests with an error instead of forwarding them.
                             properties:
                               grpcStatus:
                                 type: string
@@ -136,24 +138,24 @@ istio:
                               httpStatus:
                                 type: integer
                               percentage:
-                                description: 0 to 100.
+                                description: A percentage from 0 to 100.
                                 properties:
                                   value:
                                     type: number
                                 type: object
                             type: object
                           delay:
-                            description: Waiting before forwarding.
+                            description: Delays requests before forwarding them.
                             properties:
                               exponentialDelay:
                                 type: string
                               fixedDelay:
                                 type: string
                               percent:
-                                description: "Deprecated: `percentage`."
+                                description: "Deprecated: use `percentage`."
                                 type: integer
                               percentage:
-                                description: 0 to 100.
+                                description: A percentage from 0 to 100.
                                 properties:
                                   value:
                                     type: number
@@ -164,7 +166,7 @@ istio:
                         description: Header operations.
                         properties:
                           request:
-                            description: Header operations of one direction.
+                            description: Header operations for requests or for responses.
                             properties:
                               add:
                                 additionalProperties:
@@ -180,7 +182,7 @@ istio:
                                 type: object
                             type: object
                           response:
-                            description: Header operations of one direction.
+                            description: Header operations for requests or for responses.
                             properties:
                               add:
                                 additionalProperties:
@@ -198,10 +200,12 @@ istio:
                         type: object
                       match:
                         items:
-                          description: Conditions of which all must hold.
+                          description: Conditions that must all match.
                           properties:
                             authority:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   type: string
@@ -216,7 +220,9 @@ istio:
                               type: array
                             headers:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     type: string
@@ -229,7 +235,9 @@ istio:
                             ignoreUriCase:
                               type: boolean
                             method:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   type: string
@@ -244,7 +252,9 @@ istio:
                               type: integer
                             queryParams:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     type: string
@@ -255,7 +265,9 @@ istio:
                                 type: object
                               type: object
                             scheme:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   type: string
@@ -273,7 +285,9 @@ istio:
                             statPrefix:
                               type: string
                             uri:
-                              description: How a text is compared; none of the three means that it is present.
+                              description: >-
+                                How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                value only has to be present.
                               properties:
                                 exact:
                                   type: string
@@ -284,7 +298,9 @@ istio:
                               type: object
                             withoutHeaders:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     type: string
@@ -311,20 +327,20 @@ istio:
                             type: string
                         type: object
                       mirrorPercent:
-                        description: "Deprecated: `mirrorPercentage`."
+                        description: "Deprecated: use `mirrorPercentage`."
                         type: integer
                       mirrorPercentage:
-                        description: 0 to 100.
+                        description: A percentage from 0 to 100.
                         properties:
                           value:
                             type: number
                         type: object
                       mirror_percent:
-                        description: "Deprecated: `mirrorPercentage`."
+                        description: "Deprecated: use `mirrorPercentage`."
                         type: integer
                       mirrors:
                         items:
-                          description: Copies of requests.
+                          description: Mirrors requests to another destination.
                           properties:
                             destination:
                               description: A service, or a subset of one.
@@ -341,7 +357,7 @@ istio:
                                   type: string
                               type: object
                             percentage:
-                              description: 0 to 100.
+                              description: A percentage from 0 to 100.
                               properties:
                                 value:
                                   type: number
@@ -351,7 +367,7 @@ istio:
                       name:
                         type: string
                       redirect:
-                        description: An answer that sends the client elsewhere.
+                        description: An HTTP redirect.
                         properties:
                           authority:
                             type: string
@@ -372,7 +388,7 @@ istio:
                             type: string
                         type: object
                       retries:
-                        description: Retries.
+                        description: Retry policy.
                         properties:
                           attempts:
                             type: integer
@@ -388,14 +404,14 @@ istio:
                             type: boolean
                         type: object
                       rewrite:
-                        description: Changes of path and authority.
+                        description: Rewrites the path and authority.
                         properties:
                           authority:
                             type: string
                           uri:
                             type: string
                           uriRegexRewrite:
-                            description: Changes of the path by a regular expression.
+                            description: Rewrites the path with a regular expression.
                             properties:
                               match:
                                 type: string
@@ -405,7 +421,7 @@ istio:
                         type: object
                       route:
                         items:
-                          description: A place to send to, and its share.
+                          description: A destination and its weight.
                           properties:
                             destination:
                               description: A service, or a subset of one.
@@ -425,7 +441,7 @@ istio:
                               description: Header operations.
                               properties:
                                 request:
-                                  description: Header operations of one direction.
+                                  description: Header operations for requests or for responses.
                                   properties:
                                     add:
                                       additionalProperties:
@@ -441,7 +457,7 @@ istio:
                                       type: object
                                   type: object
                                 response:
-                                  description: Header operations of one direction.
+                                  description: Header operations for requests or for responses.
                                   properties:
                                     add:
                                       additionalProperties:
@@ -471,7 +487,7 @@ istio:
                     properties:
                       match:
                         items:
-                          description: Conditions of which all must hold.
+                          description: Conditions that must all match.
                           properties:
                             destinationSubnets:
                               items:
@@ -495,7 +511,7 @@ istio:
                         type: array
                       route:
                         items:
-                          description: A place to send to, and its share.
+                          description: A destination and its weight.
                           properties:
                             destination:
                               description: A service, or a subset of one.
@@ -523,7 +539,7 @@ istio:
                     properties:
                       match:
                         items:
-                          description: Conditions of which all must hold.
+                          description: Conditions that must all match.
                           properties:
                             destinationSubnets:
                               items:
@@ -549,7 +565,7 @@ istio:
                         type: array
                       route:
                         items:
-                          description: A place to send to, and its share.
+                          description: A destination and its weight.
                           properties:
                             destination:
                               description: A service, or a subset of one.
@@ -573,7 +589,7 @@ istio:
                   type: array
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -670,7 +686,7 @@ istio:
                   type: string
                 subsets:
                   items:
-                    description: A named part of a host's endpoints.
+                    description: A named subset of a host's endpoints.
                     properties:
                       labels:
                         additionalProperties:
@@ -679,18 +695,18 @@ istio:
                       name:
                         type: string
                       trafficPolicy:
-                        description: How clients talk to endpoints.
+                        description: How clients connect to the endpoints.
                         properties:
                           connectionPool:
-                            description: Limits of connections and requests.
+                            description: Limits on connections and requests.
                             properties:
                               http:
-                                description: Limits of requests.
+                                description: HTTP request settings and limits.
                                 properties:
                                   h2UpgradePolicy:
                                     description: >-
-                                      Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                                      UPGRADE.
+                                      Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                                      DO_NOT_UPGRADE, UPGRADE.
                                     type: string
                                   http1MaxPendingRequests:
                                     type: integer
@@ -716,7 +732,7 @@ istio:
                                     type: boolean
                                 type: object
                               tcp:
-                                description: Limits of connections.
+                                description: TCP connection settings and limits.
                                 properties:
                                   connectTimeout:
                                     type: string
@@ -739,10 +755,10 @@ istio:
                                 type: object
                             type: object
                           loadBalancer:
-                            description: Which endpoint gets a request.
+                            description: Load balancing settings.
                             properties:
                               backendUtilization:
-                                description: By the load that endpoints report.
+                                description: Load balancing by the load that endpoints report.
                                 properties:
                                   errorUtilizationPenaltyPercent:
                                     type: integer
@@ -758,14 +774,14 @@ istio:
                                     type: string
                                 type: object
                               consistentHash:
-                                description: By a hash of the request.
+                                description: Load balancing by a consistent hash of the request.
                                 properties:
                                   httpCookie:
-                                    description: A cookie that is hashed.
+                                    description: The cookie to use as the hash key.
                                     properties:
                                       attributes:
                                         items:
-                                          description: A further attribute of a cookie.
+                                          description: An additional cookie attribute.
                                           properties:
                                             name:
                                               type: string
@@ -785,16 +801,16 @@ istio:
                                   httpQueryParameterName:
                                     type: string
                                   maglev:
-                                    description: Maglev.
+                                    description: Maglev hash settings.
                                     properties:
                                       tableSize:
                                         type: integer
                                     type: object
                                   minimumRingSize:
-                                    description: "Deprecated: `ringHash.minimumRingSize`."
+                                    description: "Deprecated: use `ringHash.minimumRingSize`."
                                     type: integer
                                   ringHash:
-                                    description: Ketama.
+                                    description: Ring hash (Ketama) settings.
                                     properties:
                                       minimumRingSize:
                                         type: integer
@@ -803,11 +819,11 @@ istio:
                                     type: boolean
                                 type: object
                               localityLbSetting:
-                                description: Which localities come first.
+                                description: Locality load balancing settings.
                                 properties:
                                   distribute:
                                     items:
-                                      description: Fixed shares.
+                                      description: A fixed distribution of traffic across localities.
                                       properties:
                                         from:
                                           type: string
@@ -821,7 +837,7 @@ istio:
                                     type: boolean
                                   failover:
                                     items:
-                                      description: From region to region.
+                                      description: Failover from one region to another.
                                       properties:
                                         from:
                                           type: string
@@ -836,11 +852,11 @@ istio:
                                 type: object
                               simple:
                                 description: >-
-                                  How to choose, without a hash. One of UNSPECIFIED, LEAST_CONN, RANDOM,
-                                  PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
+                                  A load balancing algorithm that uses no hash. One of UNSPECIFIED, LEAST_CONN,
+                                  RANDOM, PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
                                 type: string
                               warmup:
-                                description: Slow start.
+                                description: Slow start for new endpoints.
                                 properties:
                                   aggression:
                                     type: number
@@ -850,7 +866,7 @@ istio:
                                     type: number
                                 type: object
                               warmupDurationSecs:
-                                description: "Deprecated: `warmup.duration`."
+                                description: "Deprecated: use `warmup.duration`."
                                 type: string
                               zoneAwareLbSetting:
                                 description: Zone-aware balancing.
@@ -859,7 +875,7 @@ istio:
                                     type: boolean
                                   failover:
                                     items:
-                                      description: From region to region.
+                                      description: Failover from one region to another.
                                       properties:
                                         from:
                                           type: string
@@ -876,14 +892,14 @@ istio:
                                 type: object
                             type: object
                           outlierDetection:
-                            description: Ejection of endpoints that fail.
+                            description: Ejection of failing endpoints.
                             properties:
                               baseEjectionTime:
                                 type: string
                               consecutive5xxErrors:
                                 type: integer
                               consecutiveErrors:
-                                description: "Deprecated: `consecutive5xxErrors` or `consecutiveGatewayErrors`."
+                                description: "Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`."
                                 type: integer
                               consecutiveGatewayErrors:
                                 type: integer
@@ -906,18 +922,18 @@ istio:
                             type: object
                           portLevelSettings:
                             items:
-                              description: The same for one port.
+                              description: Traffic policy for a single port.
                               properties:
                                 connectionPool:
-                                  description: Limits of connections and requests.
+                                  description: Limits on connections and requests.
                                   properties:
                                     http:
-                                      description: Limits of requests.
+                                      description: HTTP request settings and limits.
                                       properties:
                                         h2UpgradePolicy:
                                           description: >-
-                                            Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                                            UPGRADE.
+                                            Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                                            DO_NOT_UPGRADE, UPGRADE.
                                           type: string
                                         http1MaxPendingRequests:
                                           type: integer
@@ -943,7 +959,7 @@ istio:
                                           type: boolean
                                       type: object
                                     tcp:
-                                      description: Limits of connections.
+                                      description: TCP connection settings and limits.
                                       properties:
                                         connectTimeout:
                                           type: string
@@ -966,10 +982,10 @@ istio:
                                       type: object
                                   type: object
                                 loadBalancer:
-                                  description: Which endpoint gets a request.
+                                  description: Load balancing settings.
                                   properties:
                                     backendUtilization:
-                                      description: By the load that endpoints report.
+                                      description: Load balancing by the load that endpoints report.
                                       properties:
                                         errorUtilizationPenaltyPercent:
                                           type: integer
@@ -985,14 +1001,14 @@ istio:
                                           type: string
                                       type: object
                                     consistentHash:
-                                      description: By a hash of the request.
+                                      description: Load balancing by a consistent hash of the request.
                                       properties:
                                         httpCookie:
-                                          description: A cookie that is hashed.
+                                          description: The cookie to use as the hash key.
                                           properties:
                                             attributes:
                                               items:
-                                                description: A further attribute of a cookie.
+                                                description: An additional cookie attribute.
                                                 properties:
                                                   name:
                                                     type: string
@@ -1012,16 +1028,16 @@ istio:
                                         httpQueryParameterName:
                                           type: string
                                         maglev:
-                                          description: Maglev.
+                                          description: Maglev hash settings.
                                           properties:
                                             tableSize:
                                               type: integer
                                           type: object
                                         minimumRingSize:
-                                          description: "Deprecated: `ringHash.minimumRingSize`."
+                                          description: "Deprecated: use `ringHash.minimumRingSize`."
                                           type: integer
                                         ringHash:
-                                          description: Ketama.
+                                          description: Ring hash (Ketama) settings.
                                           properties:
                                             minimumRingSize:
                                               type: integer
@@ -1030,11 +1046,11 @@ istio:
                                           type: boolean
                                       type: object
                                     localityLbSetting:
-                                      description: Which localities come first.
+                                      description: Locality load balancing settings.
                                       properties:
                                         distribute:
                                           items:
-                                            description: Fixed shares.
+                                            description: A fixed distribution of traffic across localities.
                                             properties:
                                               from:
                                                 type: string
@@ -1048,7 +1064,7 @@ istio:
                                           type: boolean
                                         failover:
                                           items:
-                                            description: From region to region.
+                                            description: Failover from one region to another.
                                             properties:
                                               from:
                                                 type: string
@@ -1063,11 +1079,11 @@ istio:
                                       type: object
                                     simple:
                                       description: >-
-                                        How to choose, without a hash. One of UNSPECIFIED, LEAST_CONN, RANDOM,
-                                        PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
+                                        A load balancing algorithm that uses no hash. One of UNSPECIFIED, LEAST_CONN,
+                                        RANDOM, PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
                                       type: string
                                     warmup:
-                                      description: Slow start.
+                                      description: Slow start for new endpoints.
                                       properties:
                                         aggression:
                                           type: number
@@ -1077,7 +1093,7 @@ istio:
                                           type: number
                                       type: object
                                     warmupDurationSecs:
-                                      description: "Deprecated: `warmup.duration`."
+                                      description: "Deprecated: use `warmup.duration`."
                                       type: string
                                     zoneAwareLbSetting:
                                       description: Zone-aware balancing.
@@ -1086,7 +1102,7 @@ istio:
                                           type: boolean
                                         failover:
                                           items:
-                                            description: From region to region.
+                                            description: Failover from one region to another.
                                             properties:
                                               from:
                                                 type: string
@@ -1103,14 +1119,14 @@ istio:
                                       type: object
                                   type: object
                                 outlierDetection:
-                                  description: Ejection of endpoints that fail.
+                                  description: Ejection of failing endpoints.
                                   properties:
                                     baseEjectionTime:
                                       type: string
                                     consecutive5xxErrors:
                                       type: integer
                                     consecutiveErrors:
-                                      description: "Deprecated: `consecutive5xxErrors` or `consecutiveGatewayErrors`."
+                                      description: "Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`."
                                       type: integer
                                     consecutiveGatewayErrors:
                                       type: integer
@@ -1138,7 +1154,7 @@ istio:
                                       type: integer
                                   type: object
                                 tls:
-                                  description: TLS towards the endpoints.
+                                  description: TLS settings for connections to the endpoints.
                                   properties:
                                     caCertificates:
                                       type: string
@@ -1151,7 +1167,9 @@ istio:
                                     insecureSkipVerify:
                                       type: boolean
                                     mode:
-                                      description: Which TLS. One of DISABLE, SIMPLE, MUTUAL, ISTIO_MUTUAL.
+                                      description: >-
+                                        The TLS mode for connections to the destination. One of DISABLE, SIMPLE,
+                                        MUTUAL, ISTIO_MUTUAL.
                                       type: string
                                     privateKey:
                                       type: string
@@ -1168,11 +1186,11 @@ istio:
                             description: HAProxy's PROXY protocol.
                             properties:
                               version:
-                                description: Which PROXY protocol. One of V1, V2.
+                                description: Version of the PROXY protocol. One of V1, V2.
                                 type: string
                             type: object
                           retryBudget:
-                            description: Limit of concurrent retries.
+                            description: Limit on concurrent retries.
                             properties:
                               budgetInterval:
                                 type: string
@@ -1182,7 +1200,7 @@ istio:
                                 type: number
                             type: object
                           tls:
-                            description: TLS towards the endpoints.
+                            description: TLS settings for connections to the endpoints.
                             properties:
                               caCertificates:
                                 type: string
@@ -1195,7 +1213,9 @@ istio:
                               insecureSkipVerify:
                                 type: boolean
                               mode:
-                                description: Which TLS. One of DISABLE, SIMPLE, MUTUAL, ISTIO_MUTUAL.
+                                description: >-
+                                  The TLS mode for connections to the destination. One of DISABLE, SIMPLE,
+                                  MUTUAL, ISTIO_MUTUAL.
                                 type: string
                               privateKey:
                                 type: string
@@ -1207,7 +1227,7 @@ istio:
                                 type: array
                             type: object
                           tunnel:
-                            description: Connections through an HTTP proxy.
+                            description: Tunnels connections through an HTTP proxy.
                             properties:
                               protocol:
                                 type: string
@@ -1220,18 +1240,18 @@ istio:
                     type: object
                   type: array
                 trafficPolicy:
-                  description: How clients talk to endpoints.
+                  description: How clients connect to the endpoints.
                   properties:
                     connectionPool:
-                      description: Limits of connections and requests.
+                      description: Limits on connections and requests.
                       properties:
                         http:
-                          description: Limits of requests.
+                          description: HTTP request settings and limits.
                           properties:
                             h2UpgradePolicy:
                               description: >-
-                                Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                                UPGRADE.
+                                Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                                DO_NOT_UPGRADE, UPGRADE.
                               type: string
                             http1MaxPendingRequests:
                               type: integer
@@ -1257,7 +1277,7 @@ istio:
                               type: boolean
                           type: object
                         tcp:
-                          description: Limits of connections.
+                          description: TCP connection settings and limits.
                           properties:
                             connectTimeout:
                               type: string
@@ -1280,10 +1300,10 @@ istio:
                           type: object
                       type: object
                     loadBalancer:
-                      description: Which endpoint gets a request.
+                      description: Load balancing settings.
                       properties:
                         backendUtilization:
-                          description: By the load that endpoints report.
+                          description: Load balancing by the load that endpoints report.
                           properties:
                             errorUtilizationPenaltyPercent:
                               type: integer
@@ -1299,14 +1319,14 @@ istio:
                               type: string
                           type: object
                         consistentHash:
-                          description: By a hash of the request.
+                          description: Load balancing by a consistent hash of the request.
                           properties:
                             httpCookie:
-                              description: A cookie that is hashed.
+                              description: The cookie to use as the hash key.
                               properties:
                                 attributes:
                                   items:
-                                    description: A further attribute of a cookie.
+                                    description: An additional cookie attribute.
                                     properties:
                                       name:
                                         type: string
@@ -1326,16 +1346,16 @@ istio:
                             httpQueryParameterName:
                               type: string
                             maglev:
-                              description: Maglev.
+                              description: Maglev hash settings.
                               properties:
                                 tableSize:
                                   type: integer
                               type: object
                             minimumRingSize:
-                              description: "Deprecated: `ringHash.minimumRingSize`."
+                              description: "Deprecated: use `ringHash.minimumRingSize`."
                               type: integer
                             ringHash:
-                              description: Ketama.
+                              description: Ring hash (Ketama) settings.
                               properties:
                                 minimumRingSize:
                                   type: integer
@@ -1344,11 +1364,11 @@ istio:
                               type: boolean
                           type: object
                         localityLbSetting:
-                          description: Which localities come first.
+                          description: Locality load balancing settings.
                           properties:
                             distribute:
                               items:
-                                description: Fixed shares.
+                                description: A fixed distribution of traffic across localities.
                                 properties:
                                   from:
                                     type: string
@@ -1362,7 +1382,7 @@ istio:
                               type: boolean
                             failover:
                               items:
-                                description: From region to region.
+                                description: Failover from one region to another.
                                 properties:
                                   from:
                                     type: string
@@ -1377,11 +1397,11 @@ istio:
                           type: object
                         simple:
                           description: >-
-                            How to choose, without a hash. One of UNSPECIFIED, LEAST_CONN, RANDOM,
-                            PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
+                            A load balancing algorithm that uses no hash. One of UNSPECIFIED, LEAST_CONN,
+                            RANDOM, PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
                           type: string
                         warmup:
-                          description: Slow start.
+                          description: Slow start for new endpoints.
                           properties:
                             aggression:
                               type: number
@@ -1391,7 +1411,7 @@ istio:
                               type: number
                           type: object
                         warmupDurationSecs:
-                          description: "Deprecated: `warmup.duration`."
+                          description: "Deprecated: use `warmup.duration`."
                           type: string
                         zoneAwareLbSetting:
                           description: Zone-aware balancing.
@@ -1400,7 +1420,7 @@ istio:
                               type: boolean
                             failover:
                               items:
-                                description: From region to region.
+                                description: Failover from one region to another.
                                 properties:
                                   from:
                                     type: string
@@ -1417,14 +1437,14 @@ istio:
                           type: object
                       type: object
                     outlierDetection:
-                      description: Ejection of endpoints that fail.
+                      description: Ejection of failing endpoints.
                       properties:
                         baseEjectionTime:
                           type: string
                         consecutive5xxErrors:
                           type: integer
                         consecutiveErrors:
-                          description: "Deprecated: `consecutive5xxErrors` or `consecutiveGatewayErrors`."
+                          description: "Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`."
                           type: integer
                         consecutiveGatewayErrors:
                           type: integer
@@ -1447,18 +1467,18 @@ istio:
                       type: object
                     portLevelSettings:
                       items:
-                        description: The same for one port.
+                        description: Traffic policy for a single port.
                         properties:
                           connectionPool:
-                            description: Limits of connections and requests.
+                            description: Limits on connections and requests.
                             properties:
                               http:
-                                description: Limits of requests.
+                                description: HTTP request settings and limits.
                                 properties:
                                   h2UpgradePolicy:
                                     description: >-
-                                      Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                                      UPGRADE.
+                                      Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                                      DO_NOT_UPGRADE, UPGRADE.
                                     type: string
                                   http1MaxPendingRequests:
                                     type: integer
@@ -1484,7 +1504,7 @@ istio:
                                     type: boolean
                                 type: object
                               tcp:
-                                description: Limits of connections.
+                                description: TCP connection settings and limits.
                                 properties:
                                   connectTimeout:
                                     type: string
@@ -1507,10 +1527,10 @@ istio:
                                 type: object
                             type: object
                           loadBalancer:
-                            description: Which endpoint gets a request.
+                            description: Load balancing settings.
                             properties:
                               backendUtilization:
-                                description: By the load that endpoints report.
+                                description: Load balancing by the load that endpoints report.
                                 properties:
                                   errorUtilizationPenaltyPercent:
                                     type: integer
@@ -1526,14 +1546,14 @@ istio:
                                     type: string
                                 type: object
                               consistentHash:
-                                description: By a hash of the request.
+                                description: Load balancing by a consistent hash of the request.
                                 properties:
                                   httpCookie:
-                                    description: A cookie that is hashed.
+                                    description: The cookie to use as the hash key.
                                     properties:
                                       attributes:
                                         items:
-                                          description: A further attribute of a cookie.
+                                          description: An additional cookie attribute.
                                           properties:
                                             name:
                                               type: string
@@ -1553,16 +1573,16 @@ istio:
                                   httpQueryParameterName:
                                     type: string
                                   maglev:
-                                    description: Maglev.
+                                    description: Maglev hash settings.
                                     properties:
                                       tableSize:
                                         type: integer
                                     type: object
                                   minimumRingSize:
-                                    description: "Deprecated: `ringHash.minimumRingSize`."
+                                    description: "Deprecated: use `ringHash.minimumRingSize`."
                                     type: integer
                                   ringHash:
-                                    description: Ketama.
+                                    description: Ring hash (Ketama) settings.
                                     properties:
                                       minimumRingSize:
                                         type: integer
@@ -1571,11 +1591,11 @@ istio:
                                     type: boolean
                                 type: object
                               localityLbSetting:
-                                description: Which localities come first.
+                                description: Locality load balancing settings.
                                 properties:
                                   distribute:
                                     items:
-                                      description: Fixed shares.
+                                      description: A fixed distribution of traffic across localities.
                                       properties:
                                         from:
                                           type: string
@@ -1589,7 +1609,7 @@ istio:
                                     type: boolean
                                   failover:
                                     items:
-                                      description: From region to region.
+                                      description: Failover from one region to another.
                                       properties:
                                         from:
                                           type: string
@@ -1604,11 +1624,11 @@ istio:
                                 type: object
                               simple:
                                 description: >-
-                                  How to choose, without a hash. One of UNSPECIFIED, LEAST_CONN, RANDOM,
-                                  PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
+                                  A load balancing algorithm that uses no hash. One of UNSPECIFIED, LEAST_CONN,
+                                  RANDOM, PASSTHROUGH, ROUND_ROBIN, LEAST_REQUEST.
                                 type: string
                               warmup:
-                                description: Slow start.
+                                description: Slow start for new endpoints.
                                 properties:
                                   aggression:
                                     type: number
@@ -1618,7 +1638,7 @@ istio:
                                     type: number
                                 type: object
                               warmupDurationSecs:
-                                description: "Deprecated: `warmup.duration`."
+                                description: "Deprecated: use `warmup.duration`."
                                 type: string
                               zoneAwareLbSetting:
                                 description: Zone-aware balancing.
@@ -1627,7 +1647,7 @@ istio:
                                     type: boolean
                                   failover:
                                     items:
-                                      description: From region to region.
+                                      description: Failover from one region to another.
                                       properties:
                                         from:
                                           type: string
@@ -1644,14 +1664,14 @@ istio:
                                 type: object
                             type: object
                           outlierDetection:
-                            description: Ejection of endpoints that fail.
+                            description: Ejection of failing endpoints.
                             properties:
                               baseEjectionTime:
                                 type: string
                               consecutive5xxErrors:
                                 type: integer
                               consecutiveErrors:
-                                description: "Deprecated: `consecutive5xxErrors` or `consecutiveGatewayErrors`."
+                                description: "Deprecated: use `consecutive5xxErrors` or `consecutiveGatewayErrors`."
                                 type: integer
                               consecutiveGatewayErrors:
                                 type: integer
@@ -1679,7 +1699,7 @@ istio:
                                 type: integer
                             type: object
                           tls:
-                            description: TLS towards the endpoints.
+                            description: TLS settings for connections to the endpoints.
                             properties:
                               caCertificates:
                                 type: string
@@ -1692,7 +1712,9 @@ istio:
                               insecureSkipVerify:
                                 type: boolean
                               mode:
-                                description: Which TLS. One of DISABLE, SIMPLE, MUTUAL, ISTIO_MUTUAL.
+                                description: >-
+                                  The TLS mode for connections to the destination. One of DISABLE, SIMPLE,
+                                  MUTUAL, ISTIO_MUTUAL.
                                 type: string
                               privateKey:
                                 type: string
@@ -1709,11 +1731,11 @@ istio:
                       description: HAProxy's PROXY protocol.
                       properties:
                         version:
-                          description: Which PROXY protocol. One of V1, V2.
+                          description: Version of the PROXY protocol. One of V1, V2.
                           type: string
                       type: object
                     retryBudget:
-                      description: Limit of concurrent retries.
+                      description: Limit on concurrent retries.
                       properties:
                         budgetInterval:
                           type: string
@@ -1723,7 +1745,7 @@ istio:
                           type: number
                       type: object
                     tls:
-                      description: TLS towards the endpoints.
+                      description: TLS settings for connections to the endpoints.
                       properties:
                         caCertificates:
                           type: string
@@ -1736,7 +1758,9 @@ istio:
                         insecureSkipVerify:
                           type: boolean
                         mode:
-                          description: Which TLS. One of DISABLE, SIMPLE, MUTUAL, ISTIO_MUTUAL.
+                          description: >-
+                            The TLS mode for connections to the destination. One of DISABLE, SIMPLE,
+                            MUTUAL, ISTIO_MUTUAL.
                           type: string
                         privateKey:
                           type: string
@@ -1748,7 +1772,7 @@ istio:
                           type: array
                       type: object
                     tunnel:
-                      description: Connections through an HTTP proxy.
+                      description: Tunnels connections through an HTTP proxy.
                       properties:
                         protocol:
                           type: string
@@ -1759,7 +1783,7 @@ istio:
                       type: object
                   type: object
                 workloadSelector:
-                  description: The workloads that an object is for.
+                  description: Selects the workloads that the object applies to.
                   properties:
                     matchLabels:
                       additionalProperties:
@@ -1768,7 +1792,7 @@ istio:
                   type: object
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -1852,11 +1876,11 @@ istio:
                   additionalProperties:
                     type: string
                   description: >-
-                    Labels of the gateway workloads that run it, of any namespace; empty = every
-                    gateway workload.
+                    Labels of the gateway workloads, in any namespace, that this Gateway
+                    configures. If empty, selects every gateway workload.
                   type: object
                 servers:
-                  description: What they serve.
+                  description: The ports and hosts that the gateway serves.
                   items:
                     description: One port and the hosts that it serves.
                     properties:
@@ -1864,34 +1888,34 @@ istio:
                         description: An address to listen on.
                         type: string
                       defaultEndpoint:
-                        description: Has no effect in Istio either, and is refused.
+                        description: "Not supported: an object that sets it is rejected. The field has no effect in Istio either."
                         type: string
                       hosts:
-                        description: "`host` or `namespace/host`."
+                        description: Hosts to serve, as `host` or `namespace/host`.
                         items:
                           type: string
                         type: array
                       name:
-                        description: Its name, for logs.
+                        description: Name of the server, used in logs.
                         type: string
                       port:
-                        description: The port.
+                        description: The port that the server listens on.
                         properties:
                           name:
-                            description: Its name.
+                            description: Port name.
                             type: string
                           number:
-                            description: Its number.
+                            description: Port number.
                             type: integer
                           protocol:
-                            description: What it speaks.
+                            description: Protocol of the port.
                             type: string
                           targetPort:
-                            description: Of a ServiceEntry's port only.
+                            description: Port number on the endpoints. Applies only to ServiceEntry ports.
                             type: integer
                         type: object
                       tls:
-                        description: How TLS ends.
+                        description: TLS settings of the server.
                         properties:
                           alpnProtocols:
                             description: Protocols to offer in the handshake; has no effect.
@@ -1899,24 +1923,24 @@ istio:
                               type: string
                             type: array
                           caCertCredentialName:
-                            description: A Secret with the roots for client certificates.
+                            description: Name of the Secret with the CA certificates that verify client certificates.
                             type: string
                           caCertificates:
-                            description: File with the roots for client certificates.
+                            description: Path of the file with the CA certificates that verify client certificates.
                             type: string
                           caCrl:
-                            description: File with the revocation list.
+                            description: Path of the certificate revocation list file.
                             type: string
                           cipherSuites:
-                            description: Suites of TLS 1.2.
+                            description: Cipher suites for TLS 1.2.
                             items:
                               type: string
                             type: array
                           credentialName:
-                            description: A Secret of the gateway's namespace.
+                            description: Name of the Secret with the certificate and key, in the gateway's namespace.
                             type: string
                           credentialNames:
-                            description: Several Secrets, for several key types.
+                            description: Names of several Secrets, for different key types.
                             items:
                               type: string
                             type: array
@@ -1926,56 +1950,58 @@ istio:
                               type: string
                             type: array
                           httpsRedirect:
-                            description: Answer plain text with a redirect to `https`.
+                            description: Redirects plain HTTP requests to HTTPS.
                             type: boolean
                           insecureSkipVerify:
-                            description: Of clients only, and refused.
+                            description: "Not supported on a server: client certificates are always verified."
                             type: boolean
                           maxProtocolVersion:
-                            description: The newest version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
+                            description: Maximum TLS version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
                             type: string
                           minProtocolVersion:
-                            description: The oldest version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
+                            description: Minimum TLS version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
                             type: string
                           mode:
                             description: >-
-                              What happens to TLS. One of PASSTHROUGH, SIMPLE, MUTUAL, AUTO_PASSTHROUGH,
-                              ISTIO_MUTUAL, OPTIONAL_MUTUAL.
+                              How TLS connections are handled. One of PASSTHROUGH, SIMPLE, MUTUAL,
+                              AUTO_PASSTHROUGH, ISTIO_MUTUAL, OPTIONAL_MUTUAL.
                             type: string
                           privateKey:
-                            description: File with the key.
+                            description: Path of the private key file.
                             type: string
                           serverCertificate:
-                            description: File with the certificate.
+                            description: Path of the certificate file.
                             type: string
                           subjectAltNames:
-                            description: Names of which a client certificate must have one.
+                            description: A client certificate must have one of these subject alternative names.
                             items:
                               type: string
                             type: array
                           tlsCertificates:
-                            description: Several pairs of files, for several key types.
+                            description: Several certificate and key files, for different key types.
                             items:
                               description: A certificate and its key as files.
                               properties:
                                 caCertificates:
-                                  description: File with the roots for client certificates.
+                                  description: Path of the file with the CA certificates that verify client certificates.
                                   type: string
                                 privateKey:
-                                  description: File with the key.
+                                  description: Path of the private key file.
                                   type: string
                                 serverCertificate:
-                                  description: File with the certificate.
+                                  description: Path of the certificate file.
                                   type: string
                               type: object
                             type: array
                           verifyCertificateHash:
-                            description: SHA-256 of client certificates, hex.
+                            description: Hex-encoded SHA-256 hashes of accepted client certificates.
                             items:
                               type: string
                             type: array
                           verifyCertificateSpki:
-                            description: SHA-256 of public keys of client certificates, base64.
+                            description: >-
+                              Base64-encoded SHA-256 hashes of the public keys of accepted client
+                              certificates.
                             items:
                               type: string
                             type: array
@@ -1984,7 +2010,7 @@ istio:
                   type: array
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2125,7 +2151,7 @@ istio:
                     type: string
                   type: array
                 workloadSelector:
-                  description: The workloads that an object is for.
+                  description: Selects the workloads that the object applies to.
                   properties:
                     labels:
                       additionalProperties:
@@ -2134,7 +2160,7 @@ istio:
                   type: object
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2243,7 +2269,7 @@ istio:
                   type: integer
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2325,12 +2351,12 @@ istio:
               properties:
                 egress:
                   items:
-                    description: A listener for what goes out, and the hosts that it knows.
+                    description: A listener for outbound traffic, and the hosts that are visible to it.
                     properties:
                       bind:
                         type: string
                       captureMode:
-                        description: How traffic gets to a listener. One of DEFAULT, IPTABLES, NONE.
+                        description: How traffic is captured for a listener. One of DEFAULT, IPTABLES, NONE.
                         type: string
                       hosts:
                         items:
@@ -2351,15 +2377,15 @@ istio:
                     type: object
                   type: array
                 inboundConnectionPool:
-                  description: Limits of connections and requests.
+                  description: Limits on connections and requests.
                   properties:
                     http:
-                      description: Limits of requests.
+                      description: HTTP request settings and limits.
                       properties:
                         h2UpgradePolicy:
                           description: >-
-                            Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                            UPGRADE.
+                            Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                            DO_NOT_UPGRADE, UPGRADE.
                           type: string
                         http1MaxPendingRequests:
                           type: integer
@@ -2385,7 +2411,7 @@ istio:
                           type: boolean
                       type: object
                     tcp:
-                      description: Limits of connections.
+                      description: TCP connection settings and limits.
                       properties:
                         connectTimeout:
                           type: string
@@ -2409,23 +2435,23 @@ istio:
                   type: object
                 ingress:
                   items:
-                    description: A listener for what comes in.
+                    description: A listener for inbound traffic.
                     properties:
                       bind:
                         type: string
                       captureMode:
-                        description: How traffic gets to a listener. One of DEFAULT, IPTABLES, NONE.
+                        description: How traffic is captured for a listener. One of DEFAULT, IPTABLES, NONE.
                         type: string
                       connectionPool:
-                        description: Limits of connections and requests.
+                        description: Limits on connections and requests.
                         properties:
                           http:
-                            description: Limits of requests.
+                            description: HTTP request settings and limits.
                             properties:
                               h2UpgradePolicy:
                                 description: >-
-                                  Whether HTTP/1.1 becomes HTTP/2 on the way. One of DEFAULT, DO_NOT_UPGRADE,
-                                  UPGRADE.
+                                  Whether to upgrade HTTP/1.1 connections to HTTP/2. One of DEFAULT,
+                                  DO_NOT_UPGRADE, UPGRADE.
                                 type: string
                               http1MaxPendingRequests:
                                 type: integer
@@ -2451,7 +2477,7 @@ istio:
                                 type: boolean
                             type: object
                           tcp:
-                            description: Limits of connections.
+                            description: TCP connection settings and limits.
                             properties:
                               connectTimeout:
                                 type: string
@@ -2488,7 +2514,7 @@ istio:
                             type: integer
                         type: object
                       tls:
-                        description: TLS of a listener.
+                        description: TLS settings of a listener.
                         properties:
                           alpnProtocols:
                             items:
@@ -2519,15 +2545,15 @@ istio:
                           insecureSkipVerify:
                             type: boolean
                           maxProtocolVersion:
-                            description: A version of TLS. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
+                            description: A TLS version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
                             type: string
                           minProtocolVersion:
-                            description: A version of TLS. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
+                            description: A TLS version. One of TLS_AUTO, TLSV1_0, TLSV1_1, TLSV1_2, TLSV1_3.
                             type: string
                           mode:
                             description: >-
-                              How TLS ends. One of PASSTHROUGH, SIMPLE, MUTUAL, AUTO_PASSTHROUGH,
-                              ISTIO_MUTUAL, OPTIONAL_MUTUAL.
+                              How TLS connections are handled. One of PASSTHROUGH, SIMPLE, MUTUAL,
+                              AUTO_PASSTHROUGH, ISTIO_MUTUAL, OPTIONAL_MUTUAL.
                             type: string
                           privateKey:
                             type: string
@@ -2561,7 +2587,7 @@ istio:
                     type: object
                   type: array
                 outboundTrafficPolicy:
-                  description: What happens to hosts that are not known.
+                  description: How traffic to unknown hosts is handled.
                   properties:
                     egressProxy:
                       description: A service, or a subset of one.
@@ -2578,11 +2604,11 @@ istio:
                           type: string
                       type: object
                     mode:
-                      description: What happens to hosts that are not known. One of REGISTRY_ONLY, ALLOW_ANY.
+                      description: How traffic to unknown hosts is handled. One of REGISTRY_ONLY, ALLOW_ANY.
                       type: string
                   type: object
                 workloadSelector:
-                  description: The workloads that an object is for.
+                  description: Selects the workloads that the object applies to.
                   properties:
                     labels:
                       additionalProperties:
@@ -2591,7 +2617,7 @@ istio:
                   type: object
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2669,38 +2695,38 @@ istio:
               description: The specification of a PeerAuthentication.
               properties:
                 mtls:
-                  description: For every port without a mode of its own.
+                  description: The mTLS mode for every port that has no entry in `portLevelMtls`.
                   properties:
                     mode:
-                      description: The mode; absent = `UNSET`. One of UNSET, DISABLE, PERMISSIVE, STRICT.
+                      description: The mTLS mode. Defaults to `UNSET`. One of UNSET, DISABLE, PERMISSIVE, STRICT.
                       type: string
                   type: object
                 portLevelMtls:
                   additionalProperties:
-                    description: A mode.
+                    description: Mutual TLS settings.
                     properties:
                       mode:
-                        description: The mode; absent = `UNSET`. One of UNSET, DISABLE, PERMISSIVE, STRICT.
+                        description: The mTLS mode. Defaults to `UNSET`. One of UNSET, DISABLE, PERMISSIVE, STRICT.
                         type: string
                     type: object
-                  description: By port of the workload; only with a selector.
+                  description: The mTLS mode by workload port. Requires a selector.
                   type: object
                 selector:
                   description: >-
-                    The workloads; absent = all of the namespace, or of the mesh in the root
-                    namespace.
+                    Selects the workloads. If omitted, the policy applies to all workloads in the
+                    namespace, or to the whole mesh if it is in the root namespace.
                   properties:
                     matchLabels:
                       additionalProperties:
                         type: string
                       description: >-
-                        Labels of which the workload must have all; empty selects every workload of the
+                        Labels that a workload must all have. If empty, selects every workload in the
                         namespace.
                       type: object
                   type: object
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2763,12 +2789,14 @@ istio:
               description: The specification of a RequestAuthentication.
               properties:
                 jwtRules:
-                  description: Tokens, by issuer.
+                  description: Rules for verifying JWTs, by issuer.
                   items:
-                    description: The tokens of one issuer.
+                    description: How to verify the tokens of one issuer.
                     properties:
                       audiences:
-                        description: Any of them must be in `aud`; empty = any audience.
+                        description: >-
+                          The token's `aud` must contain one of these values. If empty, any audience is
+                          accepted.
                         items:
                           type: string
                         type: array
@@ -2786,10 +2814,10 @@ istio:
                           description: A header that carries a token.
                           properties:
                             name:
-                              description: Its name.
+                              description: Header name.
                               type: string
                             prefix:
-                              description: What stands before the token, such as `"Bearer "`.
+                              description: Prefix before the token, such as `"Bearer "`.
                               type: string
                           type: object
                         type: array
@@ -2802,96 +2830,96 @@ istio:
                         description: The token's `iss`.
                         type: string
                       jwks:
-                        description: The keys themselves, a JSON Web Key Set.
+                        description: The keys as an inline JSON Web Key Set.
                         type: string
                       jwksUri:
-                        description: Where the keys are fetched.
+                        description: URL from which the keys are fetched.
                         type: string
                       jwks_uri:
                         description: The older spelling of `jwksUri`.
                         type: string
                       outputClaimToHeaders:
-                        description: Headers that get single claims.
+                        description: Headers to set to individual claims.
                         items:
-                          description: A header that gets a claim.
+                          description: Copies a claim to a header.
                           properties:
                             claim:
-                              description: The claim; one inside others is written `a.b`.
+                              description: Name of the claim. Use `a.b` for a nested claim.
                               type: string
                             header:
-                              description: The header.
+                              description: Name of the header to set.
                               type: string
                           type: object
                         type: array
                       outputPayloadToHeader:
-                        description: Header that gets the payload, base64url.
+                        description: Header to set to the token's payload, base64url-encoded.
                         type: string
                       presence:
                         description: >-
-                          Whether a request must have such a token; `OPTIONAL` if absent. One of
-                          OPTIONAL, REQUIRED.
+                          Whether a request must have a token from this issuer. Defaults to `OPTIONAL`.
+                          One of OPTIONAL, REQUIRED.
                         type: string
                       spaceDelimitedClaims:
-                        description: Claims besides `scope` whose text is a list separated by spaces.
+                        description: Claims other than `scope` whose value is a space-separated list.
                         items:
                           type: string
                         type: array
                       timeout:
-                        description: Of fetching keys; 5 s if absent.
+                        description: Timeout for fetching keys. Defaults to 5s.
                         type: string
                     type: object
                   type: array
                 selector:
                   description: >-
-                    The workloads; absent = all of the namespace, or of the mesh in the root
-                    namespace.
+                    Selects the workloads. If omitted, the policy applies to all workloads in the
+                    namespace, or to the whole mesh if it is in the root namespace.
                   properties:
                     matchLabels:
                       additionalProperties:
                         type: string
                       description: >-
-                        Labels of which the workload must have all; empty selects every workload of the
+                        Labels that a workload must all have. If empty, selects every workload in the
                         namespace.
                       type: object
                   type: object
                 targetRef:
-                  description: One object instead of workloads.
+                  description: A single object to target instead of selecting workloads.
                   properties:
                     group:
-                      description: Its API group; empty for the core group.
+                      description: API group of the target. Empty for the core group.
                       type: string
                     kind:
-                      description: Its kind.
+                      description: Kind of the target.
                       type: string
                     name:
-                      description: Its name.
+                      description: Name of the target.
                       type: string
                     namespace:
-                      description: "Must be absent: targets are in the policy's own namespace."
+                      description: "Must not be set: targets must be in the policy's namespace."
                       type: string
                   type: object
                 targetRefs:
-                  description: Objects instead of workloads.
+                  description: Objects to target instead of selecting workloads.
                   items:
-                    description: An object of the policy's own namespace that the policy is for.
+                    description: An object in the policy's namespace that the policy applies to.
                     properties:
                       group:
-                        description: Its API group; empty for the core group.
+                        description: API group of the target. Empty for the core group.
                         type: string
                       kind:
-                        description: Its kind.
+                        description: Kind of the target.
                         type: string
                       name:
-                        description: Its name.
+                        description: Name of the target.
                         type: string
                       namespace:
-                        description: "Must be absent: targets are in the policy's own namespace."
+                        description: "Must not be set: targets must be in the policy's namespace."
                         type: string
                     type: object
                   type: array
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -2954,97 +2982,101 @@ istio:
               description: The specification of an AuthorizationPolicy.
               properties:
                 action:
-                  description: What a match means. One of ALLOW, DENY, AUDIT, CUSTOM.
+                  description: >-
+                    The action to take when a request matches a rule. One of ALLOW, DENY, AUDIT,
+                    CUSTOM.
                   type: string
                 provider:
-                  description: Whom `CUSTOM` asks.
+                  description: The external authorizer that the `CUSTOM` action calls.
                   properties:
                     name:
-                      description: Its name there.
+                      description: Name of the provider in MeshConfig's `extensionProviders`.
                       type: string
                   type: object
                 rules:
                   description: >-
-                    Any of them; none = nothing matches, which denies everything when the action is
-                    `ALLOW`.
+                    The policy matches a request if any rule matches. Without rules nothing
+                    matches, so an `ALLOW` policy denies all requests.
                   items:
                     description: A source, an operation and conditions, all of which must match.
                     properties:
                       from:
-                        description: Any of them; empty = any source.
+                        description: Sources, any of which must match. If empty, any source matches.
                         items:
                           description: One entry of `from`.
                           properties:
                             source:
-                              description: The source.
+                              description: The clients that the rule matches.
                               properties:
                                 ipBlocks:
-                                  description: Addresses of the connection.
+                                  description: IP addresses or CIDR ranges of the connection's source.
                                   items:
                                     type: string
                                   type: array
                                 namespaces:
-                                  description: Namespaces of the identity.
+                                  description: Namespaces of the client's identity.
                                   items:
                                     type: string
                                   type: array
                                 notIpBlocks:
-                                  description: None of these.
+                                  description: Source addresses that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notNamespaces:
-                                  description: None of these.
+                                  description: Namespaces that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notPrincipals:
-                                  description: None of these.
+                                  description: Client mTLS identities that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notRemoteIpBlocks:
-                                  description: None of these.
+                                  description: Original client addresses that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notRequestPrincipals:
-                                  description: None of these.
+                                  description: Request identities that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notServiceAccounts:
-                                  description: None of these.
+                                  description: Service accounts that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notTrustDomains:
-                                  description: None of these.
+                                  description: Trust domains that must not match.
                                   items:
                                     type: string
                                   type: array
                                 principals:
-                                  description: "`<trust domain>/ns/<namespace>/sa/<service account>` of mTLS."
+                                  description: Client mTLS identities, as `<trust domain>/ns/<namespace>/sa/<service account>`.
                                   items:
                                     type: string
                                   type: array
                                 remoteIpBlocks:
-                                  description: Addresses of the client, behind trusted hops.
+                                  description: IP addresses or CIDR ranges of the original client, behind trusted proxies.
                                   items:
                                     type: string
                                   type: array
                                 requestPrincipals:
-                                  description: "`<iss>/<sub>` of a verified token."
+                                  description: Request identities from a verified token, as `<iss>/<sub>`.
                                   items:
                                     type: string
                                   type: array
                                 serviceAccounts:
-                                  description: "`<namespace>/<service account>`, or a service account of the policy's namespace."
+                                  description: >-
+                                    Client service accounts, as `<namespace>/<service account>` or as a name in the
+                                    policy's namespace.
                                   items:
                                     type: string
                                   type: array
                                 trustDomains:
-                                  description: Trust domains of the identity.
+                                  description: Trust domains of the client's identity.
                                   items:
                                     type: string
                                   type: array
@@ -3052,45 +3084,47 @@ istio:
                           type: object
                         type: array
                       to:
-                        description: Any of them; empty = any operation.
+                        description: Operations, any of which must match. If empty, any operation matches.
                         items:
                           description: One entry of `to`.
                           properties:
                             operation:
-                              description: The operation.
+                              description: The requests that the rule matches.
                               properties:
                                 hosts:
-                                  description: Authorities.
+                                  description: Request hosts (authorities).
                                   items:
                                     type: string
                                   type: array
                                 methods:
-                                  description: Methods.
+                                  description: HTTP methods.
                                   items:
                                     type: string
                                   type: array
                                 notHosts:
-                                  description: None of these.
+                                  description: Hosts that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notMethods:
-                                  description: None of these.
+                                  description: HTTP methods that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notPaths:
-                                  description: None of these.
+                                  description: Paths that must not match.
                                   items:
                                     type: string
                                   type: array
                                 notPorts:
-                                  description: None of these.
+                                  description: Ports that must not match.
                                   items:
                                     type: string
                                   type: array
                                 paths:
-                                  description: Paths; a star at an end, or templates with `{*}` and `{**}`.
+                                  description: >-
+                                    Request paths. A path may start or end with `*`, or be a template with `{*}`
+                                    and `{**}`.
                                   items:
                                     type: string
                                   type: array
@@ -3103,20 +3137,20 @@ istio:
                           type: object
                         type: array
                       when:
-                        description: All of them.
+                        description: Conditions, all of which must match.
                         items:
-                          description: A condition.
+                          description: A condition on an attribute of the request.
                           properties:
                             key:
-                              description: What is looked at.
+                              description: The attribute to test.
                               type: string
                             notValues:
-                              description: None of these.
+                              description: The attribute must match none of these values.
                               items:
                                 type: string
                               type: array
                             values:
-                              description: Any of these.
+                              description: The attribute must match one of these values.
                               items:
                                 type: string
                               type: array
@@ -3126,55 +3160,55 @@ istio:
                   type: array
                 selector:
                   description: >-
-                    The workloads; absent = all of the namespace, or of the mesh in the root
-                    namespace.
+                    Selects the workloads. If omitted, the policy applies to all workloads in the
+                    namespace, or to the whole mesh if it is in the root namespace.
                   properties:
                     matchLabels:
                       additionalProperties:
                         type: string
                       description: >-
-                        Labels of which the workload must have all; empty selects every workload of the
+                        Labels that a workload must all have. If empty, selects every workload in the
                         namespace.
                       type: object
                   type: object
                 targetRef:
-                  description: One object instead of workloads.
+                  description: A single object to target instead of selecting workloads.
                   properties:
                     group:
-                      description: Its API group; empty for the core group.
+                      description: API group of the target. Empty for the core group.
                       type: string
                     kind:
-                      description: Its kind.
+                      description: Kind of the target.
                       type: string
                     name:
-                      description: Its name.
+                      description: Name of the target.
                       type: string
                     namespace:
-                      description: "Must be absent: targets are in the policy's own namespace."
+                      description: "Must not be set: targets must be in the policy's namespace."
                       type: string
                   type: object
                 targetRefs:
-                  description: Objects instead of workloads.
+                  description: Objects to target instead of selecting workloads.
                   items:
-                    description: An object of the policy's own namespace that the policy is for.
+                    description: An object in the policy's namespace that the policy applies to.
                     properties:
                       group:
-                        description: Its API group; empty for the core group.
+                        description: API group of the target. Empty for the core group.
                         type: string
                       kind:
-                        description: Its kind.
+                        description: Kind of the target.
                         type: string
                       name:
-                        description: Its name.
+                        description: Name of the target.
                         type: string
                       namespace:
-                        description: "Must be absent: targets are in the policy's own namespace."
+                        description: "Must not be set: targets must be in the policy's namespace."
                         type: string
                     type: object
                   type: array
               type: object
             status:
-              description: The conditions Programmed and Findings.
+              description: "Status conditions: Programmed and Findings."
               type: object
               x-kubernetes-preserve-unknown-fields: true
           type: object
@@ -3233,52 +3267,52 @@ others:
       name: v1alpha1
       schema:
         openAPIV3Schema:
-          description: ClusterTrafficPolicy divides the requests for services between clusters.
+          description: ClusterTrafficPolicy distributes the requests for services between clusters.
           properties:
             spec:
               description: >-
-                The specification of a ClusterTrafficPolicy. It is for clients in the cluster
-                where it stands.
+                The specification of a ClusterTrafficPolicy. The policy applies to clients in
+                the cluster where it is created.
               properties:
                 cap:
-                  description: How many may leave.
+                  description: Limits on the requests that are sent to other clusters.
                   nullable: true
                   properties:
                     maxRequests:
                       description: >-
-                        At most so many requests and connections of one proxy are under way to other
+                        Maximum number of concurrent requests and connections from each proxy to other
                         clusters.
                       format: int64
                       nullable: true
                       type: integer
                     maxSharePercent:
                       description: >-
-                        At most this share of the requests spills over while a local endpoint is
-                        healthy, 0 to 100.
+                        Maximum percentage of requests (0 to 100) that spill over while any local
+                        endpoint is healthy.
                       format: int64
                       nullable: true
                       type: integer
                   type: object
                 hysteresis:
-                  description: When they return.
+                  description: When requests fail back to the local cluster.
                   nullable: true
                   properties:
                     healthyPercent:
-                      description: >-
-                        From this share of healthy local endpoints on all requests return; 80 if
-                        absent, at least the overflow's.
+                      description: |-
+                        Percentage of healthy local endpoints at which all requests fail back. Defaults to 80, and is never lower than
+                        `overflow.healthyPercent`.
                       format: int64
                       nullable: true
                       type: integer
                     returnAfter:
                       description: >-
-                        For how long the local endpoints must have been healthy, `0s` to `1h`; `5s` if
-                        absent.
+                        How long the local endpoints must be healthy before requests fail back, from
+                        `0s` to `1h`. Defaults to `5s`.
                       nullable: true
                       type: string
                   type: object
                 importFrom:
-                  description: Clusters whose exports are imported; absent = all.
+                  description: Clusters to import from. Defaults to all clusters.
                   items:
                     type: string
                   nullable: true
@@ -3293,36 +3327,38 @@ others:
                   properties:
                     healthyPercent:
                       description: |-
-                        Below this share of healthy local endpoints requests spill over in proportion, 0 to 100; 50 if absent, 0 = only
-                        when no local endpoint is healthy.
+                        Percentage of healthy local endpoints (0 to 100) below which requests spill over proportionally. Defaults to 50.
+                        With 0, requests spill over only when no local endpoint is healthy.
                       format: int64
                       nullable: true
                       type: integer
                   type: object
                 services:
-                  description: >-
-                    Services of the own namespace; absent = all of the namespace, or of the mesh in
-                    the root namespace.
+                  description: |-
+                    Services in the policy's namespace. If omitted, the policy applies to all services in the namespace, or to the
+                    whole mesh if it is in the root namespace.
                   items:
                     type: string
                   type: array
                 tiers:
-                  description: The order of clusters; those that no tier names come last, together.
+                  description: >-
+                    Clusters in order of preference. Clusters that are not listed form one last
+                    tier.
                   items:
                     description: Clusters of equal preference.
                     properties:
                       clusters:
-                        description: The clusters.
+                        description: The clusters in the tier.
                         items:
                           description: A cluster of a tier.
                           properties:
                             name:
-                              description: Its name.
+                              description: Cluster name.
                               type: string
                             weight:
-                              description: >-
-                                Its share of the tier, for all clusters of a tier or for none; without weights
-                                their healthy endpoints decide.
+                              description: |-
+                                Relative weight within the tier. Set it for all clusters in the tier or for none. Without weights, traffic is
+                                distributed by the number of healthy endpoints.
                               format: int64
                               nullable: true
                               type: integer
@@ -3336,8 +3372,8 @@ others:
                   type: array
                 unmeshedClients:
                   description: |-
-                    `allow`: gateways of this cluster take connections of clients without a sidecar for the services, and send them as
-                    their own. `deny` if absent.
+                    With `allow`, this cluster's gateways accept connections to the services from clients without a sidecar, and
+                    forward them under the gateway's own identity. Defaults to `deny`.
                   nullable: true
                   type: string
               type: object
@@ -3439,38 +3475,42 @@ others:
       name: v1alpha1
       schema:
         openAPIV3Schema:
-          description: RateLimitPolicy limits how many requests workloads and gateways take.
+          description: RateLimitPolicy limits the rate of requests that workloads and gateways accept.
           properties:
             spec:
               description: The specification of a RateLimitPolicy.
               properties:
                 limits:
                   description: |-
-                    The limits. Every one that a request matches counts it; one that is exceeded refuses it. They may be absent where
-                    `maxBodyBytes` is there.
+                    The rate limits. A request counts against every limit that it matches, and is rejected if any of them is
+                    exceeded. Optional if `maxBodyBytes` is set.
                   items:
-                    description: "One limit: a bucket of tokens that fills at a steady rate, for each combination of `by`."
+                    description: "One rate limit: a token bucket that refills at a steady rate, for each combination of the values in `by`."
                     properties:
                       burst:
-                        description: The requests that may come at once; `requests` if absent.
+                        description: Maximum burst of requests. Defaults to `requests`.
                         format: int64
                         nullable: true
                         type: integer
                       by:
                         description: |-
-                          What has a bucket of its own: `path`, `method`, `host`, `identity`, `remoteIp`, `{header: name}`,
-                          `{queryParameter: name}` or `{claim: name}`; absent = one bucket for all.
+                          Request attributes whose values each get a separate bucket: `path`, `method`, `host`, `identity`, `remoteIp`,
+                          `{header: name}`, `{queryParameter: name}` or `{claim: name}`. If omitted, all requests share one bucket.
                         items:
                           description: "path, method, host, identity, remoteIp, {header: name}, {queryParameter: name} or {claim: name}"
                           x-kubernetes-preserve-unknown-fields: true
                         type: array
                       match:
-                        description: The requests that it is about, any of these; absent = all.
+                        description: >-
+                          The limit applies to requests that match any of these conditions. Defaults to
+                          all requests.
                         items:
-                          description: Conditions of which all must hold, as in a VirtualService.
+                          description: Conditions that must all match, as in a VirtualService.
                           properties:
                             authority:
-                              description: The host that the client named, with its port if it wrote one.
+                              description: >-
+                                Match on the host that the client requested, including the port if the client
+                                sent one.
                               nullable: true
                               properties:
                                 exact:
@@ -3485,7 +3525,9 @@ others:
                               type: object
                             headers:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     nullable: true
@@ -3497,14 +3539,14 @@ others:
                                     nullable: true
                                     type: string
                                 type: object
-                              description: Headers by name.
+                              description: Headers that must match, by name.
                               type: object
                             ignoreUriCase:
-                              description: "`exact` and `prefix` of `uri` ignore case."
+                              description: Makes `exact` and `prefix` matches on `uri` case-insensitive.
                               nullable: true
                               type: boolean
                             method:
-                              description: The method.
+                              description: Match on the HTTP method.
                               nullable: true
                               properties:
                                 exact:
@@ -3519,7 +3561,9 @@ others:
                               type: object
                             queryParams:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     nullable: true
@@ -3531,10 +3575,10 @@ others:
                                     nullable: true
                                     type: string
                                 type: object
-                              description: Query parameters by name.
+                              description: Query parameters that must match, by name.
                               type: object
                             uri:
-                              description: The path.
+                              description: Match on the path.
                               nullable: true
                               properties:
                                 exact:
@@ -3549,7 +3593,9 @@ others:
                               type: object
                             withoutHeaders:
                               additionalProperties:
-                                description: How a text is compared; none of the three means that it is present.
+                                description: >-
+                                  How a string is matched. If none of `exact`, `prefix` and `regex` is set, the
+                                  value only has to be present.
                                 properties:
                                   exact:
                                     nullable: true
@@ -3566,16 +3612,14 @@ others:
                           type: object
                         type: array
                       name:
-                        description: >-
-                          Its name in the header fields of answers and in logs; the policy's name if
-                          absent.
+                        description: Name of the limit in response headers and logs. Defaults to the policy's name.
                         nullable: true
                         type: string
                       per:
-                        description: The time in which so many requests may come, `1s` to `24h`.
+                        description: Length of the interval, from `1s` to `24h`.
                         type: string
                       requests:
-                        description: Requests in `per`.
+                        description: Number of requests allowed in each `per` interval.
                         format: int64
                         type: integer
                     required:
@@ -3585,41 +3629,41 @@ others:
                   type: array
                 maxBodyBytes:
                   description: |-
-                    The most bytes that the body of a request may have, 1 to 2^53. A larger one is answered with 413, at once if its
-                    length is declared. Absent = bodies have no limit: they are passed on as they come, in bounded memory.
+                    Maximum size of a request body in bytes, from 1 to 2^53. A larger request gets 413, immediately if it declares
+                    its length. If omitted, bodies of any size are streamed in bounded memory.
                   format: int64
                   nullable: true
                   type: integer
                 selector:
-                  description: >-
-                    The workloads; absent = all of the namespace, or of the mesh in the root
-                    namespace.
+                  description: |-
+                    Selects the workloads. If omitted, the policy applies to all workloads in the namespace, or to the whole mesh if
+                    it is in the root namespace.
                   nullable: true
                   properties:
                     matchLabels:
                       additionalProperties:
                         type: string
                       description: >-
-                        Labels of which the workload must have all; empty selects every workload of the
+                        Labels that a workload must all have. If empty, selects every workload in the
                         namespace.
                       type: object
                   type: object
                 targetRefs:
-                  description: Services and Gateways of the own namespace instead of workloads.
+                  description: Services and Gateways in the policy's namespace to target instead of workloads.
                   items:
-                    description: An object of the policy's own namespace that the policy is for.
+                    description: An object in the policy's namespace that the policy applies to.
                     properties:
                       group:
-                        description: Its API group; empty for the core group.
+                        description: API group of the target. Empty for the core group.
                         type: string
                       kind:
-                        description: Its kind.
+                        description: Kind of the target.
                         type: string
                       name:
-                        description: Its name.
+                        description: Name of the target.
                         type: string
                       namespace:
-                        description: "Must be absent: targets are in the policy's own namespace."
+                        description: "Must not be set: targets must be in the policy's namespace."
                         nullable: true
                         type: string
                     required:
@@ -3752,7 +3796,7 @@ others:
                   type: object
               type: object
             status:
-              description: What became of an export.
+              description: The status of an export.
               nullable: true
               properties:
                 conditions:
@@ -3849,7 +3893,7 @@ others:
                   type: object
               type: object
             status:
-              description: What became of an export.
+              description: The status of an export.
               nullable: true
               properties:
                 conditions:
@@ -3947,16 +3991,18 @@ others:
           description: ServiceImport describes a service imported from clusters in a ClusterSet.
           properties:
             spec:
-              description: "A service of the cluster set: what all exports of one namespace and name amount to."
+              description: >-
+                A service in the cluster set, merged from all exports with the same namespace
+                and name.
               properties:
                 internalTrafficPolicy:
                   description: "`Cluster` or `Local`."
                   nullable: true
                   type: string
                 ipFamilies:
-                  description: The families of the addresses, in their order.
+                  description: The IP families of the addresses, in the same order.
                   items:
-                    description: A family of addresses.
+                    description: An IP address family.
                     enum:
                     - IPv4
                     - IPv6
@@ -3964,7 +4010,9 @@ others:
                   maxItems: 2
                   type: array
                 ips:
-                  description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                  description: >-
+                    The clusterset IP addresses, one for each IP family. Set only when the type is
+                    ClusterSetIP.
                   items:
                     type: string
                   maxItems: 2
@@ -3979,11 +4027,11 @@ others:
                         nullable: true
                         type: string
                       name:
-                        description: Its name; optional if it is the only one.
+                        description: Port name. Optional if the service has only one port.
                         nullable: true
                         type: string
                       port:
-                        description: Its number.
+                        description: Port number.
                         format: int32
                         type: integer
                       protocol:
@@ -4000,15 +4048,15 @@ others:
                   nullable: true
                   type: string
                 sessionAffinityConfig:
-                  description: How long an affinity lasts.
+                  description: Session affinity settings.
                   nullable: true
                   properties:
                     clientIP:
-                      description: For affinity by client address.
+                      description: Settings for session affinity by client IP address.
                       nullable: true
                       properties:
                         timeoutSeconds:
-                          description: 1 to 86400; 10800 if absent.
+                          description: Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
                           format: int32
                           nullable: true
                           type: integer
@@ -4019,7 +4067,7 @@ others:
                   nullable: true
                   type: string
                 type:
-                  description: Whether it has an address of its own.
+                  description: Whether the service has a clusterset IP address or is headless.
                   enum:
                   - ClusterSetIP
                   - Headless
@@ -4029,7 +4077,7 @@ others:
               - type
               type: object
             status:
-              description: Where an import comes from and whether it works.
+              description: The source clusters and the conditions of an import.
               nullable: true
               properties:
                 clusters:
@@ -4038,7 +4086,7 @@ others:
                     description: One exporting cluster.
                     properties:
                       cluster:
-                        description: Its name.
+                        description: Cluster name.
                         type: string
                     required:
                     - cluster
@@ -4132,16 +4180,18 @@ others:
           description: ServiceImport describes a service imported from clusters in a ClusterSet.
           properties:
             spec:
-              description: "A service of the cluster set: what all exports of one namespace and name amount to."
+              description: >-
+                A service in the cluster set, merged from all exports with the same namespace
+                and name.
               properties:
                 internalTrafficPolicy:
                   description: "`Cluster` or `Local`."
                   nullable: true
                   type: string
                 ipFamilies:
-                  description: The families of the addresses, in their order.
+                  description: The IP families of the addresses, in the same order.
                   items:
-                    description: A family of addresses.
+                    description: An IP address family.
                     enum:
                     - IPv4
                     - IPv6
@@ -4149,7 +4199,9 @@ others:
                   maxItems: 2
                   type: array
                 ips:
-                  description: The clusterset addresses; only of type ClusterSetIP, one for each family.
+                  description: >-
+                    The clusterset IP addresses, one for each IP family. Set only when the type is
+                    ClusterSetIP.
                   items:
                     type: string
                   maxItems: 2
@@ -4164,11 +4216,11 @@ others:
                         nullable: true
                         type: string
                       name:
-                        description: Its name; optional if it is the only one.
+                        description: Port name. Optional if the service has only one port.
                         nullable: true
                         type: string
                       port:
-                        description: Its number.
+                        description: Port number.
                         format: int32
                         type: integer
                       protocol:
@@ -4185,15 +4237,15 @@ others:
                   nullable: true
                   type: string
                 sessionAffinityConfig:
-                  description: How long an affinity lasts.
+                  description: Session affinity settings.
                   nullable: true
                   properties:
                     clientIP:
-                      description: For affinity by client address.
+                      description: Settings for session affinity by client IP address.
                       nullable: true
                       properties:
                         timeoutSeconds:
-                          description: 1 to 86400; 10800 if absent.
+                          description: Duration of the affinity in seconds, from 1 to 86400. Defaults to 10800.
                           format: int32
                           nullable: true
                           type: integer
@@ -4204,7 +4256,7 @@ others:
                   nullable: true
                   type: string
                 type:
-                  description: Whether it has an address of its own.
+                  description: Whether the service has a clusterset IP address or is headless.
                   enum:
                   - ClusterSetIP
                   - Headless
@@ -4214,7 +4266,7 @@ others:
               - type
               type: object
             status:
-              description: Where an import comes from and whether it works.
+              description: The source clusters and the conditions of an import.
               nullable: true
               properties:
                 clusters:
@@ -4223,7 +4275,7 @@ others:
                     description: One exporting cluster.
                     properties:
                       cluster:
-                        description: Its name.
+                        description: Cluster name.
                         type: string
                     required:
                     - cluster
@@ -4328,14 +4380,14 @@ others:
       schema:
         openAPIV3Schema:
           description: >-
-            ClusterProperty is one fact about this cluster, such as its name in a
+            ClusterProperty holds one property of this cluster, such as its name in a
             ClusterSet.
           properties:
             spec:
-              description: One fact about the cluster; the name of the object says which.
+              description: One property of the cluster. The name of the object identifies the property.
               properties:
                 value:
-                  description: The fact.
+                  description: Value of the property.
                   minLength: 1
                   type: string
               required:
@@ -4358,14 +4410,14 @@ others:
       schema:
         openAPIV3Schema:
           description: >-
-            ClusterProperty is one fact about this cluster, such as its name in a
+            ClusterProperty holds one property of this cluster, such as its name in a
             ClusterSet.
           properties:
             spec:
-              description: One fact about the cluster; the name of the object says which.
+              description: One property of the cluster. The name of the object identifies the property.
               properties:
                 value:
-                  description: The fact.
+                  description: Value of the property.
                   minLength: 1
                   type: string
               required:

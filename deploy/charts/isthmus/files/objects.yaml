@@ -1,4 +1,4 @@
-# Generated; `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts` writes it anew.
+# Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 ServiceAccount agent:
   apiVersion: v1
   kind: ServiceAccount
