@@ -18,6 +18,7 @@ use serde_json::Value;
 use tempfile::TempDir;
 use tokio::time::Instant;
 
+pub mod application;
 mod association;
 mod baseline;
 mod budget;

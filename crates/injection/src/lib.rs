@@ -12,6 +12,8 @@
 //! Start reading at [`inject`].
 
 mod containers;
+#[cfg(test)]
+mod golden;
 mod inject;
 mod names;
 mod object;

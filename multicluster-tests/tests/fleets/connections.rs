@@ -2,6 +2,4 @@
 
 mod balancing;
 mod byte_streams;
-mod isolation;
 mod silence;
-mod support;

@@ -7,19 +7,13 @@
     reason = "helpers of a test fail the test by panicking"
 )]
 
-mod addresses;
 mod ca_rotation;
 mod cases;
-mod churn;
-mod cluster_policy;
 mod connections;
 mod control;
 mod docs_examples;
 mod edge_hygiene;
 mod envoy_edges;
-mod failover;
-mod fairness;
-mod floods;
 mod foreign;
 mod hostile_hub;
 mod hub_certificates;

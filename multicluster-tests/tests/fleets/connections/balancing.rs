@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use multicluster_tests::{Scenario, call_many, count_by, step};
 
-use crate::connections::support::set_readiness;
+use multicluster_tests::application::set_readiness;
 
 const FLEET: &str = "
 name: balancing

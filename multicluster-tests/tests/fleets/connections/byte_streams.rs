@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Barrier;
 use tokio::time::{sleep, timeout};
 
-use crate::connections::support::{Dial, PATIENCE, listen, read_head, replace_application};
+use multicluster_tests::application::{Dial, PATIENCE, listen, read_head, replace_application};
 
 const CONVERSATIONS: u64 = 30;
 

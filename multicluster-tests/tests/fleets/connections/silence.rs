@@ -7,7 +7,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
 
-use crate::connections::support::{Dial, PATIENCE, replace_application, set_readiness};
+use multicluster_tests::application::{Dial, PATIENCE, replace_application, set_readiness};
 
 const FLEET: &str = "
 name: silence

@@ -26,7 +26,7 @@ async fn nodes_are_issued_added_and_replaced_across_interruptions() {
     // It fails after the hub has forgotten node 3, and then while it waits for node 4.
     assert_says(&hub.fails("hub replace 3 --dir operator.json").await, "node 3 is removed");
     assert_says(&hub.fails("hub replace 3 --timeout 1s").await, "hub-4/hub.yaml");
-    assert_says(&hub.fails("hub replace 3 --address @9").await, "replaces node 3 already");
+    assert_says(&hub.fails("hub replace 3 --address @9").await, "already replaces node 3");
     hub.start("hub-4");
     let members = hub.json("hub replace 3").await;
     assert_eq!([column(&members, "node"), column(&members, "role")], ["1 2 4", "voter voter voter"]);

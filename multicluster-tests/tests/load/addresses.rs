@@ -77,6 +77,7 @@ fn neighbour(ip: Ipv4Addr) -> Ipv4Addr {
 /// First the gateway that remote gateways connect to, then the one that local sidecars use.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn requests_go_on_while_gateways_move_to_other_addresses() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(&FILE.replace("NEAR", LOCAL_WORKLOAD)).await;
     for (cluster, of, wire) in [("west", "quic", port::QUIC), ("east", "hbone", port::HBONE)] {
         step(&format!("{cluster}/gateway-1 changes its address for {of}"));

@@ -1,6 +1,6 @@
 //! Configuration changes under load: no request fails because of them, and memory returns to where it was.
 //!
-//! `ISTHMUS_CHANGES=10000 cargo test --workspace --test fleets churn:: -- --nocapture` for the long run.
+//! `ISTHMUS_CHANGES=10000 cargo test --workspace --test load churn:: -- --nocapture` for the long run.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -37,6 +37,7 @@ const SLACK: f64 = 8.0;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_request_fails_because_of_a_change() {
+    let _alone = crate::MACHINE.lock().await;
     let changes = std::env::var("ISTHMUS_CHANGES").ok().and_then(|text| text.parse().ok()).unwrap_or(500_usize);
     let scenario = Scenario::up(FLEET).await;
     let loads = ["http://reviews:9080/", "http://far.default.svc.clusterset.local:9080/"];

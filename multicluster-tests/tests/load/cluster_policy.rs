@@ -73,6 +73,7 @@ async fn without_a_failure(scenario: &Scenario, running: RunningLoad) -> Vec<Req
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_share_overflow_drain_and_leave_without_a_failed_request() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(FILE).await;
     requests_leave_at_once_and_return_after_the_time(&scenario).await;
     weights_and_imports_are_as_the_policy_says(&scenario).await;

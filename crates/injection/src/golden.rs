@@ -1,13 +1,12 @@
-//! What injection makes of manifests: `golden/<name>.yaml` becomes `golden/<name>.injected.yaml`. After a wanted change
-//! `ISTHMUS_WRITE_GOLDEN=1 cargo test -p isthmus-injection --test golden` writes the results anew.
-
-#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
+//! Checks that injection turns `tests/golden/<name>.yaml` into `<name>.injected.yaml`. After an intended change,
+//! `ISTHMUS_WRITE_GOLDEN=1 cargo test -p isthmus-injection golden` rewrites the results.
 
 use std::path::{Path, PathBuf};
 
-use injection::{NamespacePolicy, ObjectOutcome, Options, SkipReason, inject_object};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::Value;
+
+use crate::{NamespacePolicy, ObjectOutcome, Options, SkipReason, inject_object};
 
 fn options() -> Options {
     Options::new("isthmus:test")

@@ -245,6 +245,7 @@ async fn shed(scenario: &Scenario, process: &str) -> String {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn floods_cost_bounded_memory_and_block_no_normal_requests() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(FLEET).await;
     scenario.apply("east", INGRESS).await;
     let cases = listener_cases(&scenario);

@@ -88,6 +88,7 @@ fn assert_served(what: &str, alone: &Summary, (loaded, machine): &(Summary, Dura
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_flow_slows_down_the_others() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(FLEET).await;
     scenario.get("9080/warm").await;
     let alone = small(&scenario, REVIEWS, 4).await;

@@ -15,7 +15,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::connections::support::{Dial, PATIENCE, read_head, replace_application};
+use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
 
 const STALLED_UPLOADS: usize = 48;
 const UNREAD_RESPONSES: usize = 48;
@@ -307,6 +307,7 @@ fn service(scenario: &Scenario, host: &str) -> Target {
 /// One after the other: together their sockets would take more memory than the kernel allows for TCP.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn misbehaving_clients_disturb_no_other_client() {
+    let _alone = crate::MACHINE.lock().await;
     telemetry::raise_descriptor_limit();
     let web = "east/web-1/sidecar";
     Box::pin(check("east/near-1", web, |scenario| service(scenario, "near.default.svc.cluster.local"))).await;

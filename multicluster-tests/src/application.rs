@@ -1,26 +1,30 @@
-//! The sockets of applications.
+//! Sockets for tests that act as the applications at both ends of a connection.
+
+#![expect(clippy::unwrap_used, reason = "whatever fails here is a failed test")]
 
 use std::net::SocketAddr;
 use std::time::Duration;
 
 use fleet::manifests::{MESHED, POD_LABELS, SERVICE_ACCOUNT};
-use multicluster_tests::Scenario;
+
 use serde_json::json;
 use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::net::{TcpListener, TcpSocket, TcpStream};
 
+use crate::Scenario;
+
 /// How long anything may take that is not stuck, on a busy machine.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(60);
+pub const PATIENCE: Duration = Duration::from_secs(60);
 
 /// Ends the application of a pod, and listens on its ports instead.
-pub(crate) async fn replace_application<const N: usize>(scenario: &Scenario, pod: &str) -> [TcpListener; N] {
+pub async fn replace_application<const N: usize>(scenario: &Scenario, pod: &str) -> [TcpListener; N] {
     scenario.ok(&["fleet", "kill", &format!("{pod}/app")]).await;
     let pod = scenario.fleet.pod(pod).unwrap().1;
     std::array::from_fn(|index| listen((pod.ip, pod.ports[index].app).into()))
 }
 
 /// Listens with small buffers, so that what is not read waits in the proxies.
-pub(crate) fn listen(address: SocketAddr) -> TcpListener {
+pub fn listen(address: SocketAddr) -> TcpListener {
     let socket = small_socket();
     socket.set_reuseaddr(true).unwrap();
     socket.bind(address).unwrap();
@@ -40,7 +44,8 @@ fn small_socket() -> TcpSocket {
 
 /// How a client reaches a server.
 #[derive(Debug, Clone)]
-pub(crate) enum Dial {
+pub enum Dial {
+    /// Directly.
     Address(SocketAddr),
     /// Through the explicit proxy of a sidecar.
     Service(SocketAddr, String, u16),
@@ -48,18 +53,20 @@ pub(crate) enum Dial {
 
 impl Dial {
     /// From `east/web`.
-    pub(crate) fn service(scenario: &Scenario, host: &str, port: u16) -> Self {
+    pub fn service(scenario: &Scenario, host: &str, port: u16) -> Self {
         Self::Service(scenario.proxy("east/web"), host.to_owned(), port)
     }
 
-    pub(crate) fn authority(&self) -> String {
+    /// The `host:port` that requests name.
+    pub fn authority(&self) -> String {
         match self {
             Self::Address(address) => address.to_string(),
             Self::Service(_, host, port) => format!("{host}:{port}"),
         }
     }
 
-    pub(crate) async fn connect(&self) -> TcpStream {
+    /// Opens a connection with small buffers.
+    pub async fn connect(&self) -> TcpStream {
         let (Self::Address(address) | Self::Service(address, ..)) = self;
         let mut stream = small_socket().connect(*address).await.unwrap();
         if matches!(self, Self::Service(..)) {
@@ -73,7 +80,7 @@ impl Dial {
 }
 
 /// Reads an HTTP/1 head, and no byte more.
-pub(crate) async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<String> {
+pub async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io::Result<String> {
     let mut head = String::new();
     while !head.ends_with("\r\n\r\n") {
         head.push(stream.read_u8().await?.into());
@@ -82,7 +89,7 @@ pub(crate) async fn read_head(stream: &mut (impl AsyncRead + Unpin)) -> std::io:
 }
 
 /// Replaces the EndpointSlice of a pod that has one port. `None`: it no longer lists the pod.
-pub(crate) async fn set_readiness(scenario: &Scenario, pod: &str, is_ready: Option<bool>) {
+pub async fn set_readiness(scenario: &Scenario, pod: &str, is_ready: Option<bool>) {
     let (cluster, plan) = scenario.fleet.pod(pod).unwrap();
     let labels: Vec<String> = plan.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let endpoint = |is_ready| {

@@ -51,6 +51,7 @@ async fn run_for(running: &RunningLoad, seconds: u64) {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_gateway_or_hub_costs_next_to_nothing() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(&file(false)).await;
     let running = load(&scenario);
     run_for(&running, 2).await;
@@ -70,6 +71,7 @@ async fn a_killed_gateway_or_hub_costs_next_to_nothing() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn local_endpoints_come_first_and_requests_go_away_and_back_without_loss() {
+    let _alone = crate::MACHINE.lock().await;
     let scenario = Scenario::up(&file(true)).await;
     let answer = scenario.get("9080/").await;
     assert_eq!(answer["cluster"], "east", "local first");
@@ -107,11 +109,12 @@ async fn local_endpoints_come_first_and_requests_go_away_and_back_without_loss()
 /// `ISTHMUS_SEED=…` to repeat one.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whatever_is_killed_traffic_goes_on() {
+    let _alone = crate::MACHINE.lock().await;
     let number = |name: &str| std::env::var(name).ok().and_then(|value| value.parse::<u64>().ok());
     let seed = number("ISTHMUS_SEED").unwrap_or_else(|| rand::rng().random());
     let rounds = number("ISTHMUS_KILL_ROUNDS").unwrap_or(3);
     println!(
-        "REPRODUCE WITH: ISTHMUS_SEED={seed} ISTHMUS_KILL_ROUNDS={rounds} cargo test --workspace --test fleets whatever"
+        "REPRODUCE WITH: ISTHMUS_SEED={seed} ISTHMUS_KILL_ROUNDS={rounds} cargo test --workspace --test load whatever"
     );
     let mut random = StdRng::seed_from_u64(seed);
     let scenario = Scenario::up(&file(false)).await;

@@ -1,0 +1,21 @@
+//! Tests of fleets under load, one at a time.
+//!
+//! They send requests at a fixed rate or keep the cores busy. Next to other fleets, a small machine could not keep up.
+
+#![expect(
+    clippy::expect_used,
+    clippy::panic,
+    clippy::unwrap_used,
+    reason = "helpers of a test fail the test by panicking"
+)]
+
+mod addresses;
+mod churn;
+mod cluster_policy;
+mod failover;
+mod fairness;
+mod floods;
+mod isolation;
+
+/// Each test holds this from its first line.
+static MACHINE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
