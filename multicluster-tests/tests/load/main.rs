@@ -2,12 +2,7 @@
 //!
 //! They send requests at a fixed rate or keep the cores busy. Next to other fleets, a small machine could not keep up.
 
-#![expect(
-    clippy::expect_used,
-    clippy::panic,
-    clippy::unwrap_used,
-    reason = "helpers of a test fail the test by panicking"
-)]
+#![expect(clippy::expect_used, clippy::unwrap_used, reason = "helpers of a test fail the test by panicking")]
 
 mod addresses;
 mod churn;

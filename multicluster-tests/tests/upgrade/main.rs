@@ -16,7 +16,7 @@ use rand::rngs::StdRng;
 use rand::seq::SliceRandom;
 
 use hub_nodes::HubNodes;
-use mixed::{Build, MixedFleet, PATIENCE, holds, release};
+use mixed::{Build, MixedFleet, PATIENCE, holds};
 
 /// Two of everything that a request needs.
 const FLEET: &str = "

@@ -66,7 +66,7 @@ fn every_error_names_its_field() {
         ),
         (
             format!("{HEAD}    egress: [{{ports: [{{port: 5, targetPort: 15008}}]}}]"),
-            "clusters[0].egress[0].ports: port 15008 is taken",
+            "clusters[0].egress[0].ports: port 15008 is reserved",
         ),
         (workload("mesh: 'no'"), "clusters[0].workloads[0].mesh: expected true or false, found text"),
         (workload("replicas: 300"), "clusters[0].workloads[0].replicas: expected a number from 1 to 230, found 300"),
@@ -76,7 +76,7 @@ fn every_error_names_its_field() {
             workload("ports: [{name: a, port: 80, protocol: htpt}]"),
             "clusters[0].workloads[0].ports[0].protocol: unknown protocol \"htpt\"",
         ),
-        (workload("ports: [{name: a, port: 15008}]"), "clusters[0].workloads[0].ports: port 15008 is taken"),
+        (workload("ports: [{name: a, port: 15008}]"), "clusters[0].workloads[0].ports: port 15008 is reserved"),
         (
             workload("ports: [{name: a, port: 80}, {name: a, port: 81}]"),
             "clusters[0].workloads[0].ports: port a (81) is listed twice",
