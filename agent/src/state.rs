@@ -16,7 +16,7 @@ pub enum StateError {
     /// The file cannot be read.
     #[error("{} cannot be read", path.display())]
     Read {
-        /// The file.
+        /// The path of the state file.
         path: PathBuf,
         /// The system's error.
         source: std::io::Error,
@@ -28,7 +28,7 @@ pub enum StateError {
         path.display()
     )]
     Damaged {
-        /// The file.
+        /// The path of the state file.
         path: PathBuf,
         /// What is wrong.
         why: String,
@@ -36,7 +36,7 @@ pub enum StateError {
     /// A newer release wrote it in a form that this one does not know. It stays as it is.
     #[error("{} was written by a newer release", path.display())]
     Newer {
-        /// The file.
+        /// The path of the state file.
         path: PathBuf,
         /// The version mismatch.
         source: FormatError,
@@ -44,7 +44,7 @@ pub enum StateError {
     /// The file cannot be written.
     #[error("{} cannot be written", path.display())]
     Write {
-        /// The file.
+        /// The path of the state file.
         path: PathBuf,
         /// The system's error.
         source: identity::files::FileError,
@@ -52,7 +52,7 @@ pub enum StateError {
     /// Its replica cannot be written, so neither is the file.
     #[error("cannot store {} in the cluster", path.display())]
     Replica {
-        /// The file.
+        /// The path of the state file.
         path: PathBuf,
         /// The reason why the file was not stored.
         source: ReplicaError,

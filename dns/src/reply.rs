@@ -12,7 +12,7 @@ use mesh::request::{DNS_TTL, DnsData, DnsOutcome, DnsRecord, Question, QuestionK
 /// The content of a response.
 #[derive(Debug, Clone, PartialEq)]
 pub(crate) struct Reply {
-    /// The result.
+    /// The DNS response code.
     pub(crate) code: ResponseCode,
     /// The shim is authoritative for the name (AA).
     pub(crate) authoritative: bool,

@@ -38,7 +38,7 @@ pub enum RunError {
     Bind {
         /// `DNS` or `admin`.
         what: &'static str,
-        /// The address.
+        /// The address that could not be bound.
         address: SocketAddr,
         /// The system's error.
         source: io::Error,

@@ -58,7 +58,7 @@ impl TunnelIo {
         Self { wire: TransportStream::Tcp(Box::new(io)), meter: flows.register() }
     }
 
-    /// Its transport.
+    /// The transport that carries this stream.
     pub(crate) fn transport(&self) -> Transport {
         match self.wire {
             TransportStream::Quic { .. } => Transport::Quic,

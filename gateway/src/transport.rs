@@ -60,7 +60,7 @@ pub enum TransportError {
     /// The TLS configuration.
     #[error("cannot create the QUIC TLS configuration")]
     Tls(#[from] TlsConfigError),
-    /// The socket.
+    /// A socket could not be set up.
     #[error("cannot open the QUIC socket on {address}; hint: check whether another gateway uses the address")]
     Socket {
         /// The listen address.
@@ -71,7 +71,7 @@ pub enum TransportError {
     /// The reset key cannot be kept.
     #[error("{path} cannot be written; hint: cache_dir must be writable", path = path.display())]
     ResetKey {
-        /// The file.
+        /// The path of the key file.
         path: PathBuf,
         /// The underlying file error.
         source: identity::files::FileError,

@@ -10,7 +10,7 @@ use crate::{CallOutcome, Scenario, call_once};
 pub struct ExplainedRequest<'a> {
     /// `<cluster>/<workload>`.
     pub from: &'a str,
-    /// The method.
+    /// The HTTP method of the request.
     pub method: &'a str,
     /// The URL as the workload names it.
     pub url: &'a str,

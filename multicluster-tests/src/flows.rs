@@ -15,7 +15,7 @@ pub struct Flows {
     pub proxy: SocketAddr,
     /// A server that echoes bytes, as `host:port`.
     pub target: String,
-    /// How many.
+    /// The number of flows to open.
     pub count: usize,
     /// New ones per second.
     pub rate: u32,

@@ -101,7 +101,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// A running fleet. Dropping it takes it down.
 pub struct Scenario {
-    /// The fleet.
+    /// The running fleet.
     pub fleet: Fleet,
     directory: Option<TempDir>,
 }

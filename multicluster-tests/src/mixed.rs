@@ -49,7 +49,7 @@ impl FlowKind {
 /// One flow; times since the start of the load.
 #[derive(Debug, Clone)]
 pub struct Flow {
-    /// Its kind.
+    /// The protocol of the flow.
     pub kind: FlowKind,
     /// When it began.
     pub began: Duration,

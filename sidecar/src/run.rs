@@ -61,7 +61,7 @@ pub enum RunError {
          `mark: 0`, run the sidecar as a dedicated user and apply the capture with --proxy-uid"
     )]
     Mark {
-        /// The mark.
+        /// The packet mark that could not be set.
         mark: u32,
         /// The system's error.
         source: io::Error,
@@ -77,7 +77,7 @@ pub enum RunError {
         "{what} cannot listen on {address}\nhint: check that the address is local and that no other process uses it"
     )]
     Bind {
-        /// Which listener.
+        /// The name of the listener.
         what: &'static str,
         /// The listen address.
         address: SocketAddr,

@@ -33,7 +33,7 @@ pub enum RunError {
     /// A listener cannot be opened.
     #[error("field `listen.{field}`: cannot listen on {address}\nhint: is another agent running there?")]
     Listen {
-        /// Which listener.
+        /// The configuration field that names the listener.
         field: &'static str,
         /// The listener's address.
         address: std::net::SocketAddr,

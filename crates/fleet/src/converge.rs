@@ -19,7 +19,7 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
 /// Something that must be visible: `service`, exported by `from`, in `to`.
 #[derive(Debug, Clone, Copy)]
 pub struct Import<'a> {
-    /// The service.
+    /// The exported service that is expected to arrive.
     pub service: &'a ServicePlan,
     /// The exporting cluster.
     pub from: &'a ClusterPlan,

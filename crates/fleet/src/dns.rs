@@ -37,23 +37,23 @@ pub enum QueryError {
     /// The socket failed.
     #[error("cannot query the DNS server {server}")]
     Socket {
-        /// The server.
+        /// The address of the DNS server.
         server: SocketAddr,
-        /// The cause.
+        /// The error from the operating system.
         source: std::io::Error,
     },
     /// There was no answer within the deadline.
     #[error("the DNS server {server} did not answer within {} ms", within.as_millis())]
     Timeout {
-        /// The server.
+        /// The address of the DNS server.
         server: SocketAddr,
-        /// The deadline.
+        /// How long the client waited.
         within: Duration,
     },
     /// The answer is malformed.
     #[error("the DNS server {server} sent a malformed answer")]
     Malformed {
-        /// The server.
+        /// The address of the DNS server.
         server: SocketAddr,
     },
 }

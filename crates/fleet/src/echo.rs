@@ -20,11 +20,11 @@ pub mod pb {
 /// The serving pod, as described by the environment.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Whoami {
-    /// The pod.
+    /// The name of the pod that answered.
     pub pod: String,
-    /// Its cluster.
+    /// The cluster of that pod.
     pub cluster: String,
-    /// Its namespace.
+    /// The namespace of that pod.
     pub namespace: String,
     /// Its service account.
     pub service_account: String,

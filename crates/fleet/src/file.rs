@@ -23,9 +23,9 @@ pub enum FileError {
     /// It cannot be read.
     #[error("cannot read the fleet file {path}: {why}")]
     Read {
-        /// The file.
+        /// The path of the fleet file.
         path: String,
-        /// The cause.
+        /// Why the file cannot be read.
         why: String,
     },
     /// It is not valid YAML.

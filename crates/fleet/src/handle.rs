@@ -28,14 +28,14 @@ pub struct State {
     pub binaries: PathBuf,
     /// The registry of claimed address blocks.
     pub registry: PathBuf,
-    /// The plan.
+    /// The addresses and processes of the fleet.
     pub plan: Plan,
 }
 
 /// An existing fleet.
 #[derive(Debug, Clone)]
 pub struct Fleet {
-    /// Its files.
+    /// The paths of the fleet's files.
     pub layout: Layout,
     /// The content of `fleet.json`.
     pub state: State,
@@ -44,7 +44,7 @@ pub struct Fleet {
 /// One row of `fleet status`.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Status {
-    /// The process.
+    /// The name of the process, such as `east/agent`.
     pub process: String,
     /// Its pid, if it was started.
     pub pid: Option<i32>,
@@ -90,7 +90,7 @@ impl Fleet {
         }
     }
 
-    /// The plan.
+    /// The addresses and processes of the fleet.
     pub fn plan(&self) -> &Plan {
         &self.state.plan
     }
@@ -99,7 +99,7 @@ impl Fleet {
     pub fn cluster(&self, name: &str) -> Result<&ClusterPlan> {
         self.plan().cluster(name).ok_or_else(|| {
             let names: Vec<_> = self.plan().clusters.iter().map(|cluster| cluster.name.as_str()).collect();
-            Hint::error(format!("there is no cluster {name:?}"), format!("the clusters are {}", names.join(", ")))
+            Hint::error(format!("there is no cluster {name:?}"), format!("available clusters: {}", names.join(", ")))
         })
     }
 
@@ -111,7 +111,10 @@ impl Fleet {
             let mut names: Vec<_> =
                 clusters.flat_map(|cluster| cluster.pods.iter().map(move |pod| name(cluster, pod))).collect();
             names.dedup();
-            Hint::error(format!("there is no workload {reference:?}"), format!("there are {}", names.join(", ")))
+            Hint::error(
+                format!("there is no workload {reference:?}"),
+                format!("available workloads: {}", names.join(", ")),
+            )
         })
     }
 

@@ -20,35 +20,35 @@ pub enum GetError {
     /// It does not accept connections.
     #[error("cannot connect to {address}")]
     Connect {
-        /// The listener.
+        /// The address of the HTTP listener.
         address: SocketAddr,
-        /// The cause.
+        /// The error from the operating system.
         source: std::io::Error,
     },
     /// There was no response within the deadline.
     #[error("{address} did not respond within {} ms", within.as_millis())]
     Timeout {
-        /// The listener.
+        /// The address of the HTTP listener.
         address: SocketAddr,
-        /// The deadline.
+        /// How long the client waited.
         within: Duration,
     },
     /// The connection broke or did not use HTTP.
     #[error("the connection to {address} broke: {why}")]
     Broken {
-        /// The listener.
+        /// The address of the HTTP listener.
         address: SocketAddr,
-        /// The cause.
+        /// Why the exchange failed.
         why: String,
     },
     /// The response is not JSON.
     #[error("{address}{path} returned {status}, not JSON: {body}")]
     NotJson {
-        /// The listener.
+        /// The address of the HTTP listener.
         address: SocketAddr,
-        /// The path.
+        /// The path that was requested.
         path: String,
-        /// Its status.
+        /// The status of the response.
         status: StatusCode,
         /// The beginning of the body.
         body: String,

@@ -20,7 +20,7 @@ impl Fleet {
             let names: Vec<_> = links.iter().map(|link| link.between.join(" ")).collect();
             let hint = match names.is_empty() {
                 true => "add `wan: [{between: [east, west]}]` to the fleet file".to_owned(),
-                false => format!("there are {}", names.join(", ")),
+                false => format!("available links: {}", names.join(", ")),
             };
             Hint::error(format!("there is no emulated link between {one} and {other}"), hint)
         })

@@ -61,7 +61,7 @@ pub struct Plan {
     pub block: u8,
     /// The hub's nodes.
     pub hub: Vec<HubNode>,
-    /// The clusters.
+    /// The member clusters of the mesh.
     pub clusters: Vec<ClusterPlan>,
     /// Emulated links between networks.
     #[serde(default)]
@@ -73,27 +73,27 @@ pub struct Plan {
 pub struct HubNode {
     /// Raft id, from 1.
     pub id: u64,
-    /// Its address.
+    /// The IP address of the hub node.
     pub ip: Ipv4Addr,
 }
 
 /// One cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterPlan {
-    /// Its name.
+    /// The name of the cluster.
     pub name: ClusterName,
     /// Its trust domain.
     pub trust_domain: TrustDomain,
     /// The agent's address.
     pub agent: Ipv4Addr,
-    /// The gateways.
+    /// The cluster's east-west gateways.
     pub gateways: Vec<GatewayPlan>,
     /// The ingress and egress gateways.
     #[serde(default)]
     pub edges: Vec<EdgePlan>,
     /// The DNS shim's address.
     pub dns: Ipv4Addr,
-    /// Its port.
+    /// The port of the DNS shim.
     pub dns_port: u16,
     /// Every pod of every workload.
     pub pods: Vec<PodPlan>,
@@ -106,7 +106,7 @@ pub struct ClusterPlan {
 pub struct GatewayPlan {
     /// `gateway-1`, …
     pub name: String,
-    /// Its address.
+    /// The IP address of the gateway.
     pub ip: Ipv4Addr,
 }
 
@@ -115,13 +115,13 @@ pub struct GatewayPlan {
 pub struct EdgePlan {
     /// Its name; also its Service's.
     pub name: String,
-    /// Its role.
+    /// Whether this is an ingress or an egress gateway.
     pub role: EdgeRole,
     /// Service account.
     pub service_account: String,
     /// Labels, which Gateways select.
     pub labels: BTreeMap<String, String>,
-    /// Its address.
+    /// The IP address of the gateway.
     pub ip: Ipv4Addr,
     /// The ports of its Service with their target ports.
     pub ports: Vec<EdgePort>,
@@ -152,13 +152,13 @@ pub struct PodPlan {
     /// `region/zone/subzone`; empty without a locality.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub locality: String,
-    /// Its address.
+    /// The IP address of the pod.
     pub ip: Ipv4Addr,
     /// Whether it has a sidecar.
     pub mesh: bool,
     /// The port of the sidecar's explicit proxy.
     pub proxy_port: u16,
-    /// Its ports.
+    /// The ports that the application listens on.
     pub ports: Vec<PodPort>,
     /// The application; `None` is the echo server.
     pub command: Option<Vec<String>>,
@@ -167,13 +167,13 @@ pub struct PodPlan {
 /// One port of a pod.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PodPort {
-    /// Its name.
+    /// The name of the port.
     pub name: String,
     /// The port that peers connect to; the sidecar owns it.
     pub number: u16,
     /// The port on which the application listens: the same one if unmeshed.
     pub app: u16,
-    /// Its protocol.
+    /// The protocol that the application serves on the port.
     pub protocol: PortProtocol,
 }
 
@@ -182,9 +182,9 @@ pub struct PodPort {
 pub struct ServicePlan {
     /// Kubernetes namespace.
     pub namespace: Namespace,
-    /// Its name.
+    /// The name of the Service.
     pub name: String,
-    /// Its ports.
+    /// The ports of the Service.
     pub ports: Vec<PortSpec>,
     /// Names of the pods behind it.
     pub pods: Vec<String>,

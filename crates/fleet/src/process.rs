@@ -29,7 +29,7 @@ pub struct PidRecord {
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum ProcessState {
-    /// It runs.
+    /// The process is running.
     Running,
     /// It is stopped by a signal.
     Stopped,

@@ -94,7 +94,7 @@ impl fmt::Display for Blocker {
 /// A cluster's CA as its agent reported it last.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Status {
-    /// The cluster.
+    /// The cluster whose CA is rotated.
     pub cluster: ClusterName,
     /// Its trust domain.
     pub trust_domain: TrustDomain,

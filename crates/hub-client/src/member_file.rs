@@ -34,7 +34,7 @@ pub enum MemberFileError {
     /// The file cannot be parsed.
     #[error("{} is malformed", path.display())]
     Malformed {
-        /// The file.
+        /// The path of the member file.
         path: PathBuf,
         /// The parse error.
         source: FormatError,

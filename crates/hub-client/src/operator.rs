@@ -52,7 +52,7 @@ pub enum OperatorError {
     /// The file does not parse.
     #[error("the operator's credential {} is malformed", path.display())]
     Malformed {
-        /// The file.
+        /// The path of the operator's credential.
         path: PathBuf,
         /// The parse error.
         source: FormatError,

@@ -26,7 +26,7 @@ pub enum RootError {
     #[error("{} has no root of {trust_domain}\nhint: specify the directory that `hubctl hub init` or `hubctl install \
          hub` created with --dir", path.display())]
     Missing {
-        /// The directory.
+        /// The directory that was searched.
         path: PathBuf,
         /// The hub's trust domain.
         trust_domain: TrustDomain,

@@ -40,7 +40,7 @@ pub enum VersionedError {
     /// Its content is of no use.
     #[error("{} cannot be used", path.display())]
     Format {
-        /// The file.
+        /// The path of the file.
         path: PathBuf,
         /// The reason why the file cannot be used.
         source: FormatError,

@@ -88,7 +88,7 @@ fn unprivileged() -> Value {
     })
 }
 
-/// The sidecar.
+/// Builds the sidecar's container.
 pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, probes: Map<String, Value>) -> Value {
     let from_pod = |name: &str, field: &str| json!({"name": name, "valueFrom": {"fieldRef": {"fieldPath": field}}});
     let mut environment = vec![

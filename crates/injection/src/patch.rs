@@ -49,7 +49,7 @@ impl PatchBuilder {
         }
     }
 
-    /// The patch.
+    /// Returns the JSON patch with all operations so far.
     pub(crate) fn finish(self) -> Patch {
         Patch(self.0)
     }

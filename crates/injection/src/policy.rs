@@ -17,7 +17,7 @@ pub const SYSTEM_NAMESPACES: [&str; 5] =
 /// The namespace of a pod.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Namespace<'a> {
-    /// Its name.
+    /// The name of the namespace.
     pub name: &'a str,
     /// What its labels say.
     pub policy: NamespacePolicy,

@@ -25,7 +25,7 @@ impl Revision {
     pub const HINT: &str =
         "use up to 32 lower-case letters, digits and dashes, such as canary or 0-2-0; the name default is reserved";
 
-    /// The name.
+    /// The revision's name as text.
     pub fn as_str(&self) -> &str {
         &self.0
     }

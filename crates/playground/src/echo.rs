@@ -31,9 +31,9 @@ use control::State;
 pub struct EchoPort {
     /// The port's name.
     pub name: String,
-    /// Its protocol.
+    /// The protocol that the application serves on the port.
     pub protocol: PortProtocol,
-    /// Its address.
+    /// The address to listen on.
     pub listen: SocketAddr,
 }
 

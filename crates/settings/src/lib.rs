@@ -21,7 +21,7 @@ pub enum ConfigError {
     /// It cannot be read.
     #[error("{}: {why}\nhint: pass the configuration file with --config", path.display())]
     Read {
-        /// Which file.
+        /// The path of the configuration file.
         path: PathBuf,
         /// The system's error.
         why: std::io::Error,
@@ -29,7 +29,7 @@ pub enum ConfigError {
     /// It is not YAML of the expected shape.
     #[error("{}: {why}", path.display())]
     Shape {
-        /// Which file.
+        /// The path of the configuration file.
         path: PathBuf,
         /// Field and position.
         why: String,
@@ -37,9 +37,9 @@ pub enum ConfigError {
     /// A field has an invalid value.
     #[error("{}: {wrong}", path.display())]
     Field {
-        /// Which file.
+        /// The path of the configuration file.
         path: PathBuf,
-        /// Which field.
+        /// The invalid field, with a hint.
         wrong: InvalidField,
     },
 }

@@ -61,7 +61,7 @@ struct Entry {
     failed: Mutex<Option<Instant>>,
 }
 
-/// The cache.
+/// A cache of DNS answers.
 #[derive(Debug)]
 pub(super) struct Cache {
     store: Option<Store<Key, Arc<Entry>>>,

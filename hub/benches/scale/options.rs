@@ -11,7 +11,7 @@ pub(crate) struct Options {
     /// What to measure.
     #[arg(long, value_delimiter = ',', default_value = "writes,exports,fan-out,reconnect,restart")]
     pub(crate) parts: Vec<Part>,
-    /// Which stores.
+    /// The stores to measure.
     #[arg(long, value_delimiter = ',', default_value = "hub,etcd")]
     pub(crate) systems: Vec<System>,
     /// How often each figure is taken.

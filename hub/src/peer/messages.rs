@@ -22,7 +22,7 @@ pub(crate) enum NodeRequest {
     ReadIndex,
     /// Renew a cluster's lease.
     RenewLease {
-        /// The cluster.
+        /// The cluster that holds the lease.
         cluster: ClusterName,
     },
     /// Add a voter, or change the advertised addresses of one.

@@ -36,7 +36,7 @@ pub type Sha256 = fn(&[u8]) -> [u8; CHECKSUM_BYTES];
 pub struct Backup {
     /// Where the state is from.
     pub metadata: Metadata,
-    /// The state.
+    /// The replicated state at the time of the backup.
     pub state: State,
 }
 

@@ -47,19 +47,19 @@ pub enum Action {
     Join(Join),
     /// A cluster's lease ran out.
     ExpireLease {
-        /// The cluster.
+        /// The cluster that holds the lease.
         cluster: ClusterName,
         /// The epoch of the lease that ran out.
         epoch: u64,
     },
     /// A cluster whose lease had run out is back.
     ReviveLease {
-        /// The cluster.
+        /// The cluster that holds the lease.
         cluster: ClusterName,
     },
     /// A cluster is to be drained.
     Drain {
-        /// The cluster.
+        /// The cluster to drain.
         cluster: ClusterName,
         /// The role of the actor.
         role: Role,
@@ -68,7 +68,7 @@ pub enum Action {
     },
     /// A drain is to end.
     Undrain {
-        /// The cluster.
+        /// The cluster whose drain ends.
         cluster: ClusterName,
         /// The role of the actor.
         role: Role,
@@ -91,7 +91,7 @@ pub enum Action {
     },
     /// Changes the limits of a member.
     SetQuota {
-        /// The cluster.
+        /// The cluster that the quota applies to.
         cluster: ClusterName,
         /// The limits to change.
         overrides: QuotaOverrides,
@@ -152,7 +152,7 @@ impl Action {
 /// A condition on one key.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Compare {
-    /// The key.
+    /// The key of the resource to compare.
     pub key: Key,
     /// The revision it must have; 0 = it must not exist.
     pub revision: u64,
@@ -165,12 +165,12 @@ pub enum Operation {
     Put {
         /// The key; must be the one that the fact is about.
         key: Key,
-        /// The fact.
+        /// The signed fact to store.
         fact: SignedFact,
     },
     /// Removes a resource; removing an absent one changes nothing.
     Delete {
-        /// The key.
+        /// The key of the resource to delete.
         key: Key,
     },
 }
@@ -178,7 +178,7 @@ pub enum Operation {
 /// A step of leaving.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Leave {
-    /// The cluster.
+    /// The cluster that is leaving.
     pub cluster: ClusterName,
     /// The role of the actor.
     pub role: Role,
@@ -282,7 +282,7 @@ pub struct AuditEntry {
     pub revision: u64,
     /// The time of the action, in Unix milliseconds.
     pub at_ms: u64,
-    /// The writer.
+    /// The identity that made the change.
     pub actor: String,
     /// The action, as text.
     pub action: String,

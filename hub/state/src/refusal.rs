@@ -46,7 +46,7 @@ pub enum Refusal {
         "cluster {cluster} would exceed its quota of {limit} {what}; hint: export less, or see `hubctl quota list`"
     )]
     Quota {
-        /// The cluster.
+        /// The cluster that the quota applies to.
         cluster: ClusterName,
         /// What is limited.
         what: String,
@@ -56,7 +56,7 @@ pub enum Refusal {
     /// The cluster is not a member (any more).
     #[error("cluster {cluster} is not a member")]
     NotMember {
-        /// The cluster.
+        /// The cluster that the command names.
         cluster: ClusterName,
     },
     /// No address is left.
@@ -97,7 +97,7 @@ pub enum Refusal {
     /// A member of that name exists with another key.
     #[error("cluster {cluster} is a member already, with another key")]
     AlreadyMember {
-        /// The cluster.
+        /// The cluster that the command names.
         cluster: ClusterName,
     },
     /// Another member has that trust domain.
@@ -111,13 +111,13 @@ pub enum Refusal {
     /// The cluster is leaving.
     #[error("cluster {cluster} is leaving the mesh; hint: `hubctl cluster leave {cluster}` ends it")]
     Leaving {
-        /// The cluster.
+        /// The cluster that is leaving.
         cluster: ClusterName,
     },
     /// The cluster is the only exporter of services.
-    #[error("nobody but {cluster} exports {services}{}; hint: export them elsewhere first, or leave with --force", more(*.count))]
+    #[error("only {cluster} exports {services}{}; hint: export them elsewhere first, or leave with --force", more(*.count))]
     LastExporter {
-        /// The cluster.
+        /// The cluster that is leaving.
         cluster: ClusterName,
         /// The first of them.
         services: String,

@@ -19,7 +19,7 @@ pub type Resources = BTreeMap<Key, Resource>;
 pub struct Resource {
     /// The revision that last changed the resource.
     pub revision: u64,
-    /// Its value.
+    /// The content of the resource.
     pub value: Value,
 }
 
@@ -92,7 +92,7 @@ pub enum Statement {
     Gateways,
     /// A service that is offered to others.
     Export {
-        /// The service.
+        /// The exported service.
         service: ServiceName,
         /// Who may see it; empty means every member.
         to_clusters: BTreeSet<ClusterName>,

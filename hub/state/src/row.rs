@@ -59,7 +59,7 @@ pub(crate) struct AppliedRequest {
 /// One row, decoded.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) enum Row {
-    /// The counters.
+    /// The counters of the whole state.
     Meta(Meta),
     /// A resource.
     Resource(Key, Resource),

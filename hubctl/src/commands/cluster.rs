@@ -90,7 +90,10 @@ async fn client(context: &Context, credential: &CredentialArgs, cluster: &Cluste
     if members.is_empty() || members.iter().any(|member| member == cluster.as_str()) {
         return Ok(client);
     }
-    Err(Hint::error(format!("cluster {cluster} is not a member"), format!("the clusters are {}", members.join(", "))))
+    Err(Hint::error(
+        format!("cluster {cluster} is not a member"),
+        format!("available clusters: {}", members.join(", ")),
+    ))
 }
 
 fn print_result(context: &Context, cluster: &ClusterName, state: &str, revision: u64) -> Result<u8> {

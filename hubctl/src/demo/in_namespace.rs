@@ -16,7 +16,7 @@ use crate::reexec;
 /// What the outer process passes to the inner one.
 #[derive(Debug, Serialize, Deserialize)]
 struct HandoverState {
-    /// The fleet.
+    /// The directory of the fleet.
     fleet: PathBuf,
     /// Seconds since the start of the demo.
     seconds: f64,

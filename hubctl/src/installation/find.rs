@@ -23,7 +23,7 @@ impl Installation {
     pub(crate) fn cluster(&self, name: &str) -> Result<&Cluster> {
         self.clusters.iter().find(|cluster| cluster.name == name).ok_or_else(|| {
             let names: Vec<_> = self.clusters.iter().map(|cluster| cluster.name.as_str()).collect();
-            Hint::error(format!("there is no cluster {name:?}"), format!("the clusters are {}", names.join(", ")))
+            Hint::error(format!("there is no cluster {name:?}"), format!("available clusters: {}", names.join(", ")))
         })
     }
 
@@ -59,7 +59,7 @@ impl Installation {
         let names = self.clusters.iter().flat_map(of).filter(|name| seen.insert(name.clone()));
         let names: Vec<String> = names.collect();
         let message = format!("there is no workload {reference:?}");
-        self.with_gateways(reference, message, format!("there are {}", names.join(", ")))
+        self.with_gateways(reference, message, format!("available workloads: {}", names.join(", ")))
     }
 
     /// An error that lists the gateways instead, if the name looks like one.
@@ -74,7 +74,7 @@ impl Installation {
         }
         Hint::error(
             format!("there is no ingress or egress gateway {reference:?}"),
-            format!("there are {}; for east-west gateways, see `hubctl gateways`", gateways.join(", ")),
+            format!("available gateways: {}; for east-west gateways, see `hubctl gateways`", gateways.join(", ")),
         )
     }
 
@@ -153,7 +153,10 @@ mod tests {
         );
         for reference in ["east/api", "west/web", "web", "east/test/db"] {
             let error = describe(&identity(reference).unwrap_err());
-            assert_eq!(error, format!("error: there is no workload {reference:?}\nhint: there are east/web, east/db"));
+            assert_eq!(
+                error,
+                format!("error: there is no workload {reference:?}\nhint: available workloads: east/web, east/db")
+            );
         }
     }
 }

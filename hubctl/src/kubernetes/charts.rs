@@ -97,7 +97,7 @@ impl ClusterValues {
     }
 }
 
-/// The hub.
+/// The Helm values of the hub's chart.
 #[derive(Debug, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct HubValues {

@@ -142,7 +142,7 @@ async fn pods_of_a_context_are_a_cluster_of_the_mesh() {
     let (code, _, stderr) = hubctl(home, &["routes", "east/reviews"]).await;
     assert_eq!(
         (code, stderr.as_str()),
-        (Some(1), "error: there is no workload \"east/reviews\"\nhint: there are east/web\n")
+        (Some(1), "error: there is no workload \"east/reviews\"\nhint: available workloads: east/web\n")
     );
 }
 

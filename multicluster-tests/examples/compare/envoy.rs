@@ -34,7 +34,7 @@ pub(crate) const FAR_PORT: u16 = 8010;
 const SERVER_OFFSET: u16 = 7100;
 /// One of the ports at which a server's Envoy terminates mTLS.
 pub(crate) const SERVER: u16 = HTTP1.client_port + SERVER_OFFSET;
-/// The gateway.
+/// The port of Envoy's east-west gateway.
 pub(crate) const GATEWAY: u16 = 15443;
 /// The SNI of the remote server, in Istio's form.
 const SNI: &str = "outbound_.9080_._.far.default.svc.cluster.local";

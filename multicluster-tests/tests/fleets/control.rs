@@ -74,7 +74,7 @@ async fn operators_see_the_mesh_and_why_a_request_goes_where_it_goes() {
     scenario.ok(&["check"]).await;
     for command in [&["proxy-status"][..], &["drain"], &["undrain"], &["cluster", "leave"]] {
         let refused = scenario.fails(&[command, &["noth"]].concat()).await;
-        assert!(refused.contains("hint: the clusters are east, west"), "{command:?}: {refused}");
+        assert!(refused.contains("hint: available clusters: east, west"), "{command:?}: {refused}");
     }
     let short = scenario.hubctl(&["fleet", "call", "east/web", "http://reviews:9080/"]).await;
     assert!(String::from_utf8_lossy(&short.stdout).contains(&format!("use {REVIEWS}")), "{short:?}");

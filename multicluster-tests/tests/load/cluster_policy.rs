@@ -200,6 +200,6 @@ async fn a_cluster_leaves_while_it_is_called(scenario: &Scenario) {
     assert!(!gateway.contains("\"east\""), "{gateway}");
     step("who is the last to export a service leaves only by force");
     let refused = scenario.fails(&["cluster", "leave", "west"]).await;
-    assert!(refused.contains("nobody but west exports default/reviews") && refused.contains("hint: "), "{refused}");
+    assert!(refused.contains("only west exports default/reviews") && refused.contains("hint: "), "{refused}");
     scenario.ok(&["cluster", "leave", "west", "--force"]).await;
 }

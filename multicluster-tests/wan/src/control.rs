@@ -38,7 +38,7 @@ pub enum Request {
     },
     /// Other ports or addresses for translated flows.
     Rebind {
-        /// Which.
+        /// The NAT mappings to replace.
         what: Rebind,
     },
 }

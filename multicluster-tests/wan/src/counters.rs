@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// Packets, and their bytes of IP.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Tally {
-    /// How many.
+    /// The number of packets.
     pub packets: u64,
     /// Their lengths together.
     pub bytes: u64,

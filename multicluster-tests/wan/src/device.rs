@@ -33,31 +33,31 @@ pub enum DeviceError {
     /// The kernel refuses it.
     #[error("cannot create the TUN device {name} in {namespace}\n    hint: {}", open_hint(source))]
     Open {
-        /// Its name.
+        /// The name of the network device.
         name: String,
-        /// Its namespace.
+        /// The network namespace of the device.
         namespace: Namespace,
-        /// Why.
+        /// The error from the operating system.
         source: io::Error,
     },
     /// `ip` does not run.
     #[error("cannot run `ip` to configure {name}\n    hint: install iproute2")]
     Tool {
-        /// The device.
+        /// The name of the network device.
         name: String,
-        /// Why.
+        /// The error from the operating system.
         source: io::Error,
     },
     /// An address or a route is refused.
     #[error("cannot configure {name} in {namespace}: {message}\n    hint: the commands were: {commands}")]
     Configure {
-        /// The device.
+        /// The name of the network device.
         name: String,
-        /// Its namespace.
+        /// The network namespace of the device.
         namespace: Namespace,
         /// The output of `ip`.
         message: String,
-        /// Its commands.
+        /// The commands that were to configure the device.
         commands: String,
     },
     /// The thread that enters the namespace ended without a result.

@@ -27,17 +27,17 @@ pub enum NamespaceError {
          /proc/<pid>/ns/net, or `current`"
     )]
     Open {
-        /// Which one.
+        /// The network namespace.
         namespace: Namespace,
-        /// Why.
+        /// The error from the operating system.
         source: std::io::Error,
     },
     /// The kernel does not let this process in.
     #[error("not allowed to enter the network namespace {namespace}\n    hint: {}", enter_hint(*source))]
     Enter {
-        /// Which one.
+        /// The network namespace.
         namespace: Namespace,
-        /// Why.
+        /// The error from the operating system.
         source: Errno,
     },
 }

@@ -33,7 +33,7 @@ pub enum AnnotationError {
     /// It looks like a setting of capture, but is unknown.
     #[error("{name} is not a known annotation\nhint: {hint}")]
     Unknown {
-        /// The annotation.
+        /// The name of the unknown annotation.
         name: String,
         /// A hint that lists the known annotations.
         hint: String,

@@ -31,7 +31,7 @@ const SCTP: &str = "SCTP";
 pub(crate) struct Inputs<'a> {
     /// This cluster.
     pub(crate) cluster: &'a ClusterName,
-    /// The services.
+    /// The services that this cluster exports and imports.
     pub(crate) clusterset: &'a Clusterset,
     /// What the API server has.
     pub(crate) observed: &'a Observed,

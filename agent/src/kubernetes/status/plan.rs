@@ -26,7 +26,7 @@ const MAX_FINDINGS: usize = 10;
 pub(crate) struct InForce {
     /// The revision of the snapshot that was compiled from it.
     pub(crate) revision: u64,
-    /// The objects.
+    /// The Kubernetes objects that are in effect.
     pub(crate) inventory: Arc<Inventory>,
     /// What analysis says about them.
     pub(crate) findings: Arc<Vec<Finding>>,

@@ -5,7 +5,7 @@ use crate::finding::{Code, Severity};
 /// The description of a code.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct CodeInfo {
-    /// The code.
+    /// The identifier of the finding, such as `ISM0008`.
     pub code: Code,
     /// Its name; Istio's where the code is Istio's.
     pub name: &'static str,

@@ -76,7 +76,7 @@ impl Session {
         }
     }
 
-    /// The client.
+    /// The proxy at the other end of the session.
     pub fn peer(&self) -> &Peer {
         &self.peer
     }

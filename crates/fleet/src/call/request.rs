@@ -54,13 +54,13 @@ pub struct Call {
     pub headers: HeaderMap,
     /// Request body; the message of gRPC; the bytes of TCP.
     pub body: Bytes,
-    /// The protocol.
+    /// The protocol in which the request is sent.
     pub protocol: CallProtocol,
     /// How long the whole call may take.
     pub timeout: Duration,
 }
 
-/// The response.
+/// The response that a call received.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Reply {
     /// HTTP status; `None` for TCP.

@@ -18,17 +18,17 @@ pub enum ConnectError {
     /// The sidecar does not accept connections.
     #[error("cannot connect to the sidecar {proxy}")]
     Proxy {
-        /// The sidecar.
+        /// The address of the sidecar's explicit proxy.
         proxy: SocketAddr,
-        /// The cause.
+        /// The error from the operating system.
         source: std::io::Error,
     },
     /// The sidecar closed the connection.
     #[error("the sidecar {proxy} closed the connection")]
     Broken {
-        /// The sidecar.
+        /// The address of the sidecar's explicit proxy.
         proxy: SocketAddr,
-        /// The cause.
+        /// The error from the operating system.
         source: std::io::Error,
     },
     /// The sidecar refused.

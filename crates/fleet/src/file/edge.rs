@@ -20,7 +20,7 @@ const TAKEN: [&str; 4] = ["agent", "dns", "manifests", "workloads"];
 pub struct EdgeSpec {
     /// Its name and its Service's; default `istio-ingressgateway` or `istio-egressgateway`.
     pub name: String,
-    /// Its role.
+    /// Whether this is an ingress or an egress gateway.
     pub role: EdgeRole,
     /// Labels that Gateways select; default `istio: ingressgateway` or `istio: egressgateway`, and `app: <name>`.
     pub labels: BTreeMap<String, String>,

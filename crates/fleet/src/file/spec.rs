@@ -41,7 +41,7 @@ pub struct ClusterSpec {
     pub gateways: u64,
     /// Ingress and egress gateways.
     pub edges: Vec<EdgeSpec>,
-    /// Its workloads.
+    /// The workloads that run in the cluster.
     pub workloads: Vec<WorkloadSpec>,
 }
 
@@ -81,7 +81,7 @@ pub struct PortSpec {
     pub name: String,
     /// Port number that peers connect to.
     pub port: u16,
-    /// Its protocol.
+    /// The protocol that the application serves on the port.
     pub protocol: PortProtocol,
 }
 

@@ -16,7 +16,7 @@ pub struct RequestRecord {
     pub outcome: Result<u16, String>,
     /// The serving pod, if the response names it.
     pub pod: String,
-    /// Its cluster.
+    /// The cluster of the pod that answered.
     pub cluster: String,
 }
 

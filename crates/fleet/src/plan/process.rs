@@ -73,7 +73,7 @@ pub enum ReadyCheck {
 pub struct ProcessPlan {
     /// `hub-1`, `east/agent`, `east/gateway-1`, `east/istio-ingressgateway`, `east/dns`, `east/web-1/sidecar`, `east/web-1/app`.
     pub name: String,
-    /// Its kind.
+    /// The program that the process runs.
     pub kind: ProcessKind,
     /// Its cluster; `None` for hub nodes.
     pub cluster: Option<String>,

@@ -51,7 +51,7 @@ pub struct CredentialFile {
     /// Path of the pod's token.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub token_file: Option<PathBuf>,
-    /// The cluster.
+    /// The cluster that the credential belongs to.
     pub cluster: ClusterName,
     /// The cluster's trust domain.
     pub trust_domain: TrustDomain,

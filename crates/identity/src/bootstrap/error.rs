@@ -22,7 +22,7 @@ pub enum BootstrapError {
     /// The file is of another form or another workload.
     #[error("{} has an invalid format", path.display())]
     Format {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
         /// What is wrong.
         #[source]
@@ -31,7 +31,7 @@ pub enum BootstrapError {
     /// The file is about another workload than its name says.
     #[error("{} belongs to a different workload, {found}", path.display())]
     WrongWorkload {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
         /// The workload that it is about.
         found: String,
@@ -39,7 +39,7 @@ pub enum BootstrapError {
     /// The credential file leaves something out that the environment does not add.
     #[error("{}: {why}", path.display())]
     Incomplete {
-        /// Which file.
+        /// The path of the file.
         path: PathBuf,
         /// What is missing.
         why: IncompleteCredential,

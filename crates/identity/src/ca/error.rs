@@ -31,7 +31,7 @@ pub enum CaError {
     /// `ca.crt` or `ca.key` is not what it should be.
     #[error("{file} in {directory} is not valid: {why}")]
     Invalid {
-        /// Which file.
+        /// The name of the invalid file.
         file: &'static str,
         /// The CA's directory.
         directory: String,

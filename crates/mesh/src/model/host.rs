@@ -25,7 +25,7 @@ pub enum Host {
     /// `<pod>.<name>.<namespace>.svc.cluster.local` or `<pod>.<cluster>.<name>.<namespace>.svc.clusterset.local`: one pod of
     /// a headless service.
     Pod {
-        /// The service.
+        /// The service that the pod belongs to.
         service: ServiceName,
         /// Where the pod runs; `None`: a name of `cluster.local`, so in this cluster.
         cluster: Option<ClusterName>,

@@ -122,7 +122,7 @@ impl HostPod {
 /// The owner of an address of the cluster.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct AddressEntry {
-    /// The address.
+    /// The IP address of the Service or pod.
     pub address: IpAddr,
     /// The services that have it, or of which the pod is an endpoint.
     pub services: BTreeSet<ServiceName>,

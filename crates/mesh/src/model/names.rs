@@ -152,7 +152,7 @@ impl ServiceName {
         self.name.bytes().any(|byte| matches!(byte, b'.' | b'*' | b':'))
     }
 
-    /// The namespace.
+    /// The namespace of the service.
     pub fn namespace(&self) -> &Namespace {
         &self.namespace
     }

@@ -119,7 +119,7 @@ pub enum Reason {
     AllowedByDefault,
     /// The workload declares no such port; its application may still listen on it.
     UndeclaredPort {
-        /// The port.
+        /// The port that the client called.
         port: u16,
     },
     /// Plain text was accepted in PERMISSIVE mode.

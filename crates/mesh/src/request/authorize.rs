@@ -40,7 +40,7 @@ pub struct AccessRequest<'a> {
     pub http: Option<&'a HttpRequest<'a>>,
     /// The claims of a verified token.
     pub claims: Option<&'a Claims>,
-    /// The connection.
+    /// What is known about the connection that carries the request.
     pub connection: ConnectionFacts<'a>,
 }
 

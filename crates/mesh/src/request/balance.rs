@@ -56,7 +56,7 @@ impl From<u64> for TieBreak<'_> {
 pub struct Pick {
     /// Index of the tier, 0 = preferred.
     pub tier: usize,
-    /// The target.
+    /// The endpoint or cluster that was chosen.
     pub target: Target,
 }
 

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// An HTTP request without its body.
 #[derive(Debug, Clone, Copy)]
 pub struct HttpRequest<'a> {
-    /// The method.
+    /// The HTTP method of the request.
     pub method: &'a str,
     /// `http` or `https`.
     pub scheme: &'a str,
@@ -17,7 +17,7 @@ pub struct HttpRequest<'a> {
     pub authority: &'a str,
     /// The path with its query; begins with `/`, or is `*`.
     pub path_and_query: &'a str,
-    /// The headers.
+    /// The headers of the request.
     pub headers: &'a HeaderMap,
 }
 

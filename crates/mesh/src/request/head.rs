@@ -26,9 +26,9 @@ pub const TARGET_MAX: usize = 32 * 1024;
 /// The parsed head of a request.
 #[derive(Debug, Clone, Copy)]
 pub struct RequestHead<'a> {
-    /// The method.
+    /// The HTTP method of the request.
     pub method: &'a Method,
-    /// The target.
+    /// The request target, as in the request line.
     pub target: &'a Uri,
     /// The version of the connection.
     pub version: Version,

@@ -137,7 +137,7 @@ fn may_dial_ahead(
 /// The parts of a request's head that indicate its duration.
 #[derive(Debug, Clone, Copy)]
 pub struct ShortRequestHead<'a> {
-    /// The method.
+    /// The HTTP method of the request.
     pub method: &'a str,
     /// `content-length`.
     pub content_length: Option<&'a [u8]>,

@@ -127,7 +127,7 @@ impl Zone {
 pub struct DnsDecision {
     /// Our zone that the name is in; a negative answer includes its SOA.
     pub zone: Option<Zone>,
-    /// The answer.
+    /// How the query is answered.
     pub outcome: DnsOutcome,
     /// Addresses of the names that the answer refers to.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -144,14 +144,14 @@ pub enum DnsOutcome {
     Records(Vec<DnsRecord>),
     /// These aliases, which lead to `to`, outside of our zones: resolve it upstream.
     Follow {
-        /// The aliases.
+        /// The CNAME records that were followed.
         aliases: Vec<DnsRecord>,
         /// The target of the last alias.
         to: String,
     },
     /// These aliases, whose target has no such record. Code and SOA are those of the target (RFC 6604, RFC 2308).
     Dangling {
-        /// The aliases.
+        /// The CNAME records that were followed.
         aliases: Vec<DnsRecord>,
         /// Whether the target exists: NOERROR, else NXDOMAIN.
         exists: bool,

@@ -12,7 +12,7 @@ use crate::model::{ClusterName, Denial, Endpoint, GroupKey, Reason, ServiceName,
 /// A tunnel header, parsed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct TunnelRequest {
-    /// The service.
+    /// The exported service that is called.
     pub service: ServiceName,
     /// The service port.
     pub port: u16,
@@ -113,7 +113,7 @@ pub struct DestinationDecision {
 /// An endpoint that the destination gateway may dial.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct EndpointCandidate {
-    /// The pod.
+    /// The name of the candidate pod.
     pub endpoint: String,
     /// Its sidecar's mTLS port; of an unmeshed pod the port that serves the service port.
     pub address: SocketAddr,

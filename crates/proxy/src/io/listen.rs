@@ -160,9 +160,9 @@ impl Lifecycle {
 /// One accepted connection; counts against the listener's limit until it is dropped.
 #[derive(Debug)]
 pub struct AcceptedConnection {
-    /// The connection.
+    /// The accepted socket.
     pub stream: TcpStream,
-    /// Who connected.
+    /// The address of the client.
     pub peer: SocketAddr,
     /// Drop it when the connection ends.
     pub permit: ConnectionPermit,

@@ -19,7 +19,7 @@ const V2_PROXY: u8 = 0x21;
 /// The two ends of the client's connection to the load balancer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct ReportedAddresses {
-    /// The client.
+    /// The client's address, as the load balancer reports it.
     pub source: SocketAddr,
     /// The address that the client connected to.
     pub destination: SocketAddr,

@@ -49,13 +49,13 @@ pub struct PolicyVerdict {
 pub struct ExplainRequest {
     /// The host, as a client names it.
     pub host: String,
-    /// The port.
+    /// The destination port.
     pub port: u16,
-    /// The method.
+    /// The HTTP method of the request.
     pub method: String,
     /// The path with its query.
     pub path: String,
-    /// The headers.
+    /// The headers of the request.
     pub headers: HeaderMap,
     /// The SNI of a TLS connection.
     pub sni: Option<String>,
@@ -103,7 +103,7 @@ pub struct EndpointRow {
 pub struct OriginalDestination {
     /// A name or an address. Requests go there, whatever host they name, unless it is an unknown address.
     pub host: String,
-    /// The port.
+    /// The destination port.
     pub port: u16,
     /// The address of the client workload.
     pub source: Option<SocketAddr>,

@@ -12,7 +12,7 @@ use crate::outbound::ExplainRequest;
 /// A request as the parameters of a page describe it.
 #[derive(Debug, Clone)]
 pub struct DebugRequest {
-    /// The request.
+    /// The request to explain.
     pub request: ExplainRequest,
     /// Method, path or headers were given: it is an HTTP request whatever the port's protocol is.
     pub http: bool,

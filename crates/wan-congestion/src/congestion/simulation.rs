@@ -164,7 +164,7 @@ impl Simulation {
         }
     }
 
-    /// Its start.
+    /// The time at which the simulation started.
     pub(super) fn start(&self) -> Instant {
         self.start
     }

@@ -13,9 +13,9 @@ const EVENT_BYTES: usize = 64;
 /// A resource with its key; all readers share one copy.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Entry {
-    /// The key.
+    /// The key of the resource.
     pub key: Key,
-    /// The resource.
+    /// The resource stored under that key.
     pub resource: Resource,
 }
 

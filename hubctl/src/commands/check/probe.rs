@@ -35,7 +35,7 @@ pub(crate) struct Finding {
 pub(crate) struct Check {
     /// Source and destination.
     pub(crate) hop: String,
-    /// The probe.
+    /// The future that runs the check.
     pub(crate) run: Pin<Box<dyn Future<Output = (Verdict, String)> + Send>>,
 }
 

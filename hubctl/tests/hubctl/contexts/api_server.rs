@@ -22,7 +22,7 @@ use tokio_tungstenite::tungstenite::Message;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
 use tokio_tungstenite::tungstenite::protocol::Role;
 
-/// The cluster.
+/// A stand-in for the Kubernetes API server.
 #[derive(Debug, Default)]
 pub(crate) struct ApiServer {
     /// By the path of their list without a namespace, such as `/api/v1/pods`.

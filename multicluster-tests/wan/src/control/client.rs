@@ -18,17 +18,17 @@ pub enum ControlError {
     #[error("cannot reach a link at {path}\n    hint: check that `isthmus-wan run --control {path}` is running and \
              that this user can write to the socket", path = path.display())]
     Connect {
-        /// The socket.
+        /// The path of the control socket.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         source: io::Error,
     },
     /// The connection broke before a response.
     #[error("the link at {path} did not respond\n    hint: see the link's log for details", path = path.display())]
     Talk {
-        /// The socket.
+        /// The path of the control socket.
         path: PathBuf,
-        /// Why.
+        /// The error from the operating system.
         source: io::Error,
     },
     /// The link rejected the request; nothing has changed.

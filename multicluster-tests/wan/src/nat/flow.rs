@@ -11,7 +11,7 @@ use crate::packet::protocol;
 pub(super) struct Endpoint {
     /// The protocol above IP.
     pub(super) protocol: u8,
-    /// The address.
+    /// The IP address of this end of the flow.
     pub(super) address: Ipv4Addr,
     /// The port; of ICMP echo, the identifier, at both ends.
     pub(super) port: u16,

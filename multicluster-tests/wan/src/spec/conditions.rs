@@ -109,7 +109,7 @@ impl From<BurstLoss> for String {
 /// A field of [`Conditions`], as help texts name it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Setting {
-    /// Its name.
+    /// The name of the setting on the command line.
     pub name: &'static str,
     /// What a value looks like.
     pub form: &'static str,

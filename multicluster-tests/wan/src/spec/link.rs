@@ -33,7 +33,7 @@ impl Side {
         }
     }
 
-    /// Its name.
+    /// The name of the side on the command line.
     pub fn as_str(self) -> &'static str {
         match self {
             Self::Left => "left",

@@ -112,7 +112,7 @@ pub struct TunnelSettings {
     pub post: bool,
     /// The target host.
     pub host: String,
-    /// The port.
+    /// The port that the tunnel's proxy is asked to connect to.
     pub port: u16,
 }
 
@@ -133,7 +133,7 @@ pub enum Balancer {
     ConsistentHash {
         /// What is hashed.
         key: HashKey,
-        /// The algorithm.
+        /// The consistent hashing algorithm.
         table: HashTable,
     },
 }
@@ -193,7 +193,7 @@ pub enum LocalityPolicy {
     },
     /// `failoverPriority`: the more leading labels match the client's, the better; `key` or `key=value`.
     Priority {
-        /// The labels.
+        /// The labels to compare, most important first.
         labels: Vec<String>,
     },
     /// Fixed shares: by locality of the client (prefix with `*`), shares in percent of localities of endpoints.

@@ -132,7 +132,7 @@ pub enum HttpAction {
 /// A destination and its weight.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct WeightedDestination {
-    /// The destination.
+    /// Where this share of the requests goes.
     pub destination: Destination,
     /// Share of the sum of weights. A single destination may have 0, which means all.
     pub weight: u32,

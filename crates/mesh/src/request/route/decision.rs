@@ -225,7 +225,7 @@ pub struct Tier {
 pub enum Target {
     /// An endpoint of the local cluster.
     Local {
-        /// The pod.
+        /// The name of the pod that receives the request.
         endpoint: String,
         /// Pod address and the port that serves the service port.
         address: SocketAddr,
@@ -248,9 +248,9 @@ pub enum Target {
     },
     /// A group of endpoints in another cluster, reached through the local gateways.
     Remote {
-        /// The cluster.
+        /// The cluster that receives the request.
         cluster: ClusterName,
-        /// The group.
+        /// The group of endpoints in that cluster.
         group: GroupKey,
         /// Only this pod of the group.
         #[serde(skip_serializing_if = "Option::is_none")]

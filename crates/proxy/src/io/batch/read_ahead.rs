@@ -24,7 +24,7 @@ impl<T> ReadAhead<T> {
         Self { inner, buffer: Vec::new(), taken: 0 }
     }
 
-    /// The stream.
+    /// Returns the underlying stream.
     pub fn get_ref(&self) -> &T {
         &self.inner
     }

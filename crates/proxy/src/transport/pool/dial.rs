@@ -51,15 +51,15 @@ impl LocalKey {
 /// A group of servers in another cluster.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RemoteKey {
-    /// The cluster.
+    /// The cluster that receives the request.
     pub cluster: ClusterName,
-    /// The service.
+    /// The exported service that is called.
     pub service: ServiceName,
     /// The service port.
     pub port: u16,
     /// Whether it is a UDP port.
     pub udp: bool,
-    /// The group.
+    /// The group of endpoints in that cluster.
     pub group: GroupKey,
     /// Only this pod of it.
     pub pod: Option<String>,
@@ -102,7 +102,7 @@ pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<H2Io>>>;
 
 /// An open stream to a sidecar in another cluster.
 pub struct Remote {
-    /// The stream.
+    /// The byte stream to the remote pod.
     pub io: RemoteIo,
     /// The datagrams on the side channel, for a UDP port.
     pub datagrams: Option<DatagramChannel>,
@@ -110,7 +110,7 @@ pub struct Remote {
     pub peer: PeerIdentity,
     /// The gateways and the path.
     pub via: GatewayPath,
-    /// The pod.
+    /// The name of the pod that the remote gateway chose.
     pub endpoint: String,
     /// Must be kept as long as the stream.
     pub hold: TunnelLease,
@@ -120,7 +120,7 @@ pub struct Remote {
 
 /// A request to the gateways.
 pub struct RemoteRequest<'a> {
-    /// The destination.
+    /// The remote service and cluster to call.
     pub key: &'a RemoteKey,
     /// The server must authenticate as one of them.
     pub expected: &'a BTreeSet<SpiffeId>,

@@ -65,7 +65,7 @@ impl Hash for TlsKey {
     }
 }
 
-/// The connections.
+/// A pool of connections that go directly to a server.
 pub struct DirectPool {
     http1: Http1Pool<DirectKey>,
     http2: Pool<DirectKey, HttpConnection>,

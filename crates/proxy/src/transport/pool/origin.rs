@@ -26,7 +26,7 @@ const RESPONSE_HEAD_MAX: usize = 8 * 1024;
 /// The target of a connection, and its settings.
 #[derive(Clone, Copy)]
 pub struct DialTarget<'a> {
-    /// The server.
+    /// The address of the server.
     pub address: SocketAddr,
     /// The host that certificates are checked against, unless the policy says otherwise.
     pub host: &'a str,

@@ -40,7 +40,7 @@ pub(super) async fn check(
     };
     let (head, body) = response.into_parts();
     if head.status != StatusCode::OK {
-        return Verdict::Failed(format!("it answered {}", head.status.as_u16()));
+        return Verdict::Failed(format!("the authorizer responded with {}", head.status.as_u16()));
     }
     match super::read(body).await {
         Err(error) => Verdict::Failed(error),
@@ -48,7 +48,7 @@ pub(super) async fn check(
             let status = trailers.as_ref().and_then(body::grpc_status).or_else(|| body::grpc_status(&head.headers));
             match status.as_deref() {
                 None | Some("0") => decode_response(bytes),
-                Some(code) => Verdict::Failed(format!("it answered with gRPC status {code}")),
+                Some(code) => Verdict::Failed(format!("the authorizer responded with gRPC status {code}")),
             }
         }
     }
@@ -145,7 +145,7 @@ fn socket_address(address: SocketAddr) -> Address {
 
 /// Reads the single message of the response.
 fn decode_response(mut bytes: Bytes) -> Verdict {
-    let broken = || Verdict::Failed("its answer cannot be read".into());
+    let broken = || Verdict::Failed("cannot read the authorizer's response".into());
     if bytes.len() < 5 || bytes.get_u8() != 0 {
         return broken();
     }
