@@ -112,6 +112,10 @@ pub(crate) struct GatewayOptions {
     /// Annotation for the gateways' Services, for example to select the type of load balancer
     #[arg(long = "gateway-annotation", value_name = "KEY=VALUE", value_parser = parse_pair)]
     pub(crate) annotations: Vec<(String, String)>,
+    /// How long flows survive a failure of the link to another cluster, from 5 to 120 [default: 90]
+    #[arg(long = "gateway-idle-timeout-seconds", value_name = "SECONDS")]
+    #[arg(value_parser = clap::value_parser!(u8).range(5..=120))]
+    pub(crate) idle_timeout_seconds: Option<u8>,
 }
 
 impl Default for GatewayOptions {
@@ -121,6 +125,7 @@ impl Default for GatewayOptions {
             service_type: None,
             addresses: Vec::new(),
             annotations: Vec::new(),
+            idle_timeout_seconds: None,
         }
     }
 }

@@ -167,7 +167,7 @@ pub(super) async fn recorded_member(client: &Client) -> Result<Option<Member>> {
 
 /// The kind of Service is chosen as for the hub.
 pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result<Gateways> {
-    let GatewayOptions { replicas, service_type, addresses, annotations } = options;
+    let GatewayOptions { replicas, service_type, addresses, annotations, idle_timeout_seconds } = options;
     let service_type = match service_type {
         Some(wanted) => wanted,
         None if !addresses.is_empty() => ServiceType::NodePort,
@@ -177,7 +177,13 @@ pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result
         }
     };
     let addresses = gateway_address::given(&addresses, replicas, service_type)?;
-    Ok(Gateways { replicas, service_type, addresses, annotations: annotations.into_iter().collect() })
+    Ok(Gateways {
+        replicas,
+        service_type,
+        addresses,
+        annotations: annotations.into_iter().collect(),
+        idle_timeout_seconds,
+    })
 }
 
 /// A member keeps its name: its certificates and exports have it.

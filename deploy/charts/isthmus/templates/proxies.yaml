@@ -19,6 +19,10 @@
 {{- end }}
 
 {{- $_ := set (get $objects "StatefulSet gateway").spec "replicas" $count }}
+{{- with $gateways.idleTimeoutSeconds }}
+  {{- $data := (get $objects "ConfigMap gateway").data }}
+  {{- $_ := set $data "gateway.yaml" (printf "%stunnel: {idle_timeout_seconds: %d}\n" (get $data "gateway.yaml") (int .)) }}
+{{- end }}
 {{- range $name, $kind := dict "gateway" "StatefulSet" "dns" "Deployment" }}
   {{- $config := get (get $objects (print "ConfigMap " $name)).data (print $name ".yaml") }}
   {{- include "isthmus.setPods" (dict "workload" (get $objects (print $kind " " $name)) "image" $.Values.image "config" $config) }}

@@ -96,6 +96,7 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
         service_type: ServiceType::LoadBalancer,
         addresses: ["a.example:1", "[fd00::1]:2", "192.0.2.1:3"].map(str::to_owned).into(),
         annotations: [("note".to_owned(), AWKWARD.to_owned())].into(),
+        idle_timeout_seconds: Some(20),
     };
     let mut member = Member {
         cluster: "east".parse().unwrap(),

@@ -38,11 +38,21 @@ pub(crate) struct Gateways {
     pub(crate) addresses: Vec<String>,
     /// Annotations for the gateways' Services, for example for the load balancer controller.
     pub(crate) annotations: BTreeMap<String, String>,
+    /// How long flows survive a failure of the link to another cluster, in seconds. The default is 90.
+    #[schemars(range(min = 5, max = 120))]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) idle_timeout_seconds: Option<u8>,
 }
 
 impl Default for Gateways {
     fn default() -> Self {
-        Self { replicas: 2, service_type: ServiceType::NodePort, addresses: Vec::new(), annotations: BTreeMap::new() }
+        Self {
+            replicas: 2,
+            service_type: ServiceType::NodePort,
+            addresses: Vec::new(),
+            annotations: BTreeMap::new(),
+            idle_timeout_seconds: None,
+        }
     }
 }
 
@@ -64,7 +74,7 @@ impl Gateways {
     }
 
     pub(super) fn objects(&self, image: &str) -> Result<Vec<Object>> {
-        let config = config();
+        let config = config(self.idle_timeout_seconds);
         let services = (0..self.replicas).map(|ordinal| Object::new(&self.service(ordinal)));
         let others = [
             Object::new(&config_map(NAME, "gateway.yaml", &config)),
@@ -101,7 +111,10 @@ impl Gateways {
 }
 
 /// The name is overridden by that of the pod.
-fn config() -> String {
+fn config(idle_timeout_seconds: Option<u8>) -> String {
+    // Without the key, an image of 0.1.0 can read the file.
+    let tunnel = idle_timeout_seconds.map(|seconds| format!("tunnel: {{idle_timeout_seconds: {seconds}}}\n"));
+    let tunnel = tunnel.unwrap_or_default();
     format!(
         "name: gateway
 credential: {CONFIG_DIR}/credential.json
@@ -111,7 +124,7 @@ listen:
   quic: '[::]:{TUNNEL}'
   admin: '[::]:{ADMIN_PORT}'
 drain_seconds: {DRAIN_SECONDS}
-"
+{tunnel}"
     )
 }
 

@@ -45,8 +45,7 @@ fn member() -> Vec<Object> {
         ca_hash: "sha256:00".to_owned(),
         trust_domain: None,
     };
-    let gateways =
-        Gateways { replicas: 2, service_type: ServiceType::NodePort, addresses: Vec::new(), annotations: [].into() };
+    let gateways = Gateways::default();
     let secrets_in = vec!["ingress".parse().unwrap()];
     let profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
     let (cluster, image) = ("east".parse().unwrap(), "isthmus:1".to_owned());
@@ -73,6 +72,7 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
         service_type: ServiceType::LoadBalancer,
         addresses: vec!["a.example:15443".to_owned(), "b.example:15443".to_owned()],
         annotations: [("cloud.example/scheme".to_owned(), "internal".to_owned())].into(),
+        idle_timeout_seconds: None,
     };
     let objects = gateways.objects("isthmus:1").unwrap();
     let service = &objects.iter().find(|object| object.title() == "Service gateway-1").unwrap().content;
@@ -81,6 +81,15 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
     let annotations = &service["metadata"]["annotations"];
     assert_eq!(annotations["gateway.isthmus.dev/address"], "b.example:15443");
     assert_eq!(annotations["cloud.example/scheme"], "internal");
+}
+
+#[test]
+fn the_idle_timeout_reaches_the_configuration_of_the_gateways() {
+    let objects = Gateways { idle_timeout_seconds: Some(20), ..Gateways::default() }.objects("isthmus:1").unwrap();
+    let config_map = &objects.iter().find(|object| object.title() == "ConfigMap gateway").unwrap().content;
+    let config: serde_json::Value =
+        serde_saphyr::from_str(config_map["data"]["gateway.yaml"].as_str().unwrap()).unwrap();
+    assert_eq!(config["tunnel"], serde_json::json!({"idle_timeout_seconds": 20}));
 }
 
 #[test]
