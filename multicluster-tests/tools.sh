@@ -31,7 +31,7 @@ need_kind() {
   local tools=${ISTHMUS_KIND_TOOLS:-../shared/tools}
   if [ -x "$tools/kind-node-image" ] && [ -z "${ISTHMUS_KIND_NODE_IMAGE:-}" ]; then
     "$tools/start-docker"
-    ISTHMUS_KIND_NODE_IMAGE=$("$tools/kind-node-image")
+    ISTHMUS_KIND_NODE_IMAGE=$(nice -n 19 "$tools/kind-node-image")
     export ISTHMUS_KIND_NODE_IMAGE BASE=localhost/base PATH="${ISTHMUS_KIND_CACHE:-$HOME/.cache/isthmus-kind}/bin:$PATH"
   fi
 }

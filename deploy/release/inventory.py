@@ -61,7 +61,9 @@ def programs_of(package: dict[str, Any]) -> list[str]:
     """The released programs of a package of `cargo metadata`."""
     if package["source"] is not None:
         return []
-    return sorted({target["name"] for target in package["targets"] if "bin" in target["kind"]} - TEST_TOOLS)
+    # A release is built with the default features.
+    built = [target for target in package["targets"] if not target.get("required-features")]
+    return sorted({target["name"] for target in built if "bin" in target["kind"]} - TEST_TOOLS)
 
 
 def linked_crates(metadata: dict[str, Any]) -> list[Crate]:

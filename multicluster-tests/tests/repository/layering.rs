@@ -37,8 +37,8 @@ const BINARIES: [&str; 8] = [
 #[test]
 fn binaries_never_depend_on_each_other() {
     for (package, dependencies) in arrows() {
-        // These two exist to bring all binaries together.
-        if package == "isthmus-multicluster-tests" || package == "isthmus" {
+        // These exist to bring the code of several binaries together.
+        if ["isthmus", "isthmus-fuzz", "isthmus-multicluster-tests"].contains(&package.as_str()) {
             continue;
         }
         for binary in BINARIES {
