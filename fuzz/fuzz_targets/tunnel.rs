@@ -10,7 +10,8 @@ fuzz_target!(|bytes: &[u8]| {
         if let Ok(header) = &header {
             let _converted = mesh::transport::TunnelRequest::try_from(header);
             // What was read is written and read as the same.
-            let again = proxy::transport::tunnel::to_header_value(header).expect("what was short enough to read can be written");
+            let again = proxy::transport::tunnel::to_header_value(header)
+                .expect("what was short enough to read can be written");
             assert!(from_header_value::<api::tunnel::Header>(&again).is_ok_and(|again| again == *header));
         }
         let _reply = from_header_value::<api::tunnel::Reply>(&value);
