@@ -53,10 +53,15 @@ spec:
 const FLOODER: IpAddr = IpAddr::V4(Ipv4Addr::new(127, 9, 9, 9));
 /// Idle connections of one source.
 const STALLED: usize = 400;
+/// The requests that a proxy lets one HTTP/2 connection have open.
+const OPEN_STREAMS: u32 = 1024;
 /// How long a normal request during a flood may take, on a machine that others use too.
 const BOUND: Duration = Duration::from_secs(8);
-/// How much memory a process may gain, through all floods.
-const GROWTH: u64 = 64 << 20;
+/// How much one flood may raise the peak memory of a process. The open requests of one connection take about 36 MiB.
+const FLOOD_GROWTH: u64 = 64 << 20;
+/// The same for all floods together. Each worker thread has a heap of its own, so a flood may not reuse what an earlier
+/// one has freed.
+const TOTAL_GROWTH: u64 = 2 * FLOOD_GROWTH;
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 
 /// The protocol of a listener.
@@ -216,13 +221,15 @@ fn frames() -> Vec<(&'static str, Vec<u8>, Vec<u8>, usize)> {
     let open = |stream: u32| frame(1, 4, stream, &head());
     let reset = |stream: u32| frame(3, 0, stream, &8_u32.to_be_bytes());
     let pairs: Vec<u8> = (0..4000).flat_map(|n| [open(2 * n + 1), reset(2 * n + 1)].concat()).collect();
-    let streams: Vec<u8> = (0..20_000).flat_map(|n| open(2 * n + 1)).collect();
+    let streams = |count: u32| (0..count).flat_map(|n| open(2 * n + 1)).collect();
     let begun = [preface.clone(), frame(1, 0, 1, &head())].concat();
     let body = [preface.clone(), open(1)].concat();
     let bomb = [0x40, 1, b'a', 0x7f, 0xbd, 0x1d];
     vec![
         ("rapid reset", preface.clone(), pairs, 1),
-        ("streams", preface.clone(), streams, 1),
+        // The listener has no reason to close this connection, so every request reaches the application.
+        ("open streams", preface.clone(), streams(OPEN_STREAMS), 1),
+        ("too many streams", preface.clone(), streams(20_000), 1),
         ("CONTINUATION", begun, frame(9, 0, 1, &[0; 8192]), 4000),
         ("PING", preface.clone(), frame(6, 0, 0, &[0; 8]).repeat(1000), 200),
         ("SETTINGS", preface.clone(), frame(4, 0, 0, &[]).repeat(1000), 200),
@@ -267,16 +274,21 @@ async fn floods_cost_bounded_memory_and_block_no_normal_requests() {
         // The admin listener supports HTTP/1 only.
         if case.address.port() != 15020 && case.address.port() != 15001 {
             for (name, first, again, times) in frames() {
+                let before = scenario.memory(case.process).peak;
                 let (ended, problem) = tokio::join!(case.flood(&first, &again, times), normal(case, name));
                 wrong.extend(problem);
-                println!("  {name}: ended by the listener: {ended:?}");
+                let growth = scenario.memory(case.process).peak.saturating_sub(before);
+                println!("  {name}: ended by the listener: {ended:?}; {} MiB more", growth >> 20);
+                if growth > FLOOD_GROWTH {
+                    wrong.push(format!("{} grew by {growth} bytes during the flood of {name}", case.name));
+                }
             }
         }
     }
     for (process, before) in processes {
         let peak = scenario.memory(process).peak;
         println!("{process}: {} MiB before, {} MiB at most", before >> 20, peak >> 20);
-        if peak.saturating_sub(before) > GROWTH {
+        if peak.saturating_sub(before) > TOTAL_GROWTH {
             wrong.push(format!("{process} grew from {before} to {peak} bytes"));
         }
         let shed = shed(&scenario, process).await;
@@ -391,7 +403,7 @@ async fn dns(scenario: &Scenario, wrong: &mut Vec<String>) {
         wrong.push(format!("dns by TCP with stalled connections: {by_tcp:?}"));
     }
     let peak = scenario.memory(process).peak;
-    if peak.saturating_sub(before) > GROWTH {
+    if peak.saturating_sub(before) > FLOOD_GROWTH {
         wrong.push(format!("{process} grew from {before} to {peak} bytes"));
     }
 }

@@ -165,6 +165,30 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
+    async fn a_request_that_is_reset_before_it_is_accepted_holds_no_memory() {
+        let (mut client, io) = tokio::io::duplex(1 << 20);
+        client.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").await.unwrap();
+        for stream in (1..4000_u32).step_by(2).map(u32::to_be_bytes) {
+            let headers = [&b"\0\0\x06\x01\x04"[..], &stream, b"\x83\x86\x84\x01\x01x"].concat();
+            let reset = [&b"\0\0\x04\x03\0"[..], &stream, b"\0\0\0\x08"].concat();
+            client.write_all(&[headers, reset].concat()).await.unwrap();
+        }
+        let (handlers, (report, mut reports)) = (std::sync::Arc::new(()), tokio::sync::mpsc::unbounded_channel());
+        let handle = handler(move |_| {
+            report.send(std::sync::Arc::strong_count(&handlers) - 1).unwrap();
+            let alive = handlers.clone();
+            async move {
+                let _alive = alive;
+                std::future::pending().await
+            }
+        });
+        tokio::spawn(async { serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handle).await });
+        for _ in 0..2000 {
+            assert_eq!(reports.recv().await, Some(0), "handlers of earlier requests");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
     async fn an_http2_client_that_does_not_answer_pings_is_disconnected() {
         let (seconds, _) = served(&["PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0"], false).await;
         assert!((150..=210).contains(&seconds), "{seconds}");

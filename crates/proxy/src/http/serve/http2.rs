@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::pin::pin;
+use std::task::{Context, Waker};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
@@ -105,6 +106,10 @@ fn spawn_stream(
     let request = Request::from_parts(head, body);
     let relay = InterimRelay::of(&request);
     let mut handler = handle(request);
+    // Reset streams do not count against the stream limit, so one read could otherwise start thousands of tasks.
+    if respond.poll_reset(&mut Context::from_waker(Waker::noop())).is_ready() {
+        return;
+    }
     tokio::spawn(async move {
         let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut()).await else { return };
         drop(handler);
