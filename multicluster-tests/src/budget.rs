@@ -7,7 +7,7 @@ const BUDGETS_VARIABLE: &str = "ISTHMUS_LATENCY_BUDGETS";
 
 /// Prints a latency with its budget. In a tier that runs one test at a time, fails if the latency is over the budget.
 ///
-/// Under `cargo verify` the machine may be busy, so the caller's other assertions check the outcome alone.
+/// Otherwise the machine may be busy, so the caller's other assertions check the outcome alone.
 #[track_caller]
 pub fn check_latency(what: &str, latency: Duration, budget: Duration) {
     println!("{what}: {latency:.1?} of a budget of {budget:.1?}");
