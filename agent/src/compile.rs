@@ -77,7 +77,7 @@ impl Compiler {
         compiler
     }
 
-    /// Goes on to other sources.
+    /// Continues with other sources.
     pub fn update(&mut self, sources: Sources, allocate: AllocatePorts<'_>) -> Recompiled {
         self.compile_touched(&sources, allocate).unwrap_or_else(|| {
             *self = Self::new(sources, allocate);

@@ -26,7 +26,7 @@ pub(crate) use importer::Importer;
 pub(crate) use mirror::HubMirror;
 use mirror::index;
 
-/// A refusal and the hub's revision of what was rejected.
+/// A rejection, with the hub's revision of the rejected fact.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RefusedFact {
     pub(crate) refusal: FactRefusal,

@@ -1,7 +1,7 @@
 //! The agent: the control plane of one cluster. It reads the cluster's manifests, is its certificate authority,
 //! publishes its exports to the hub, verifies what other clusters sign, and serves the result to the cluster's proxies.
 //!
-//! What it is not: part of any data path. Proxies go on without it; it continues without the hub.
+//! What it is not: part of any data path. Proxies keep working without the agent, and the agent without the hub.
 //!
 //! Invariants:
 //! * The configuration of a proxy is [`compile`]d from complete inputs by a pure function.

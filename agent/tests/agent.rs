@@ -136,13 +136,13 @@ impl Cluster {
         Proxy { client, registry, _stop: stop.drop_guard() }
     }
 
-    /// Connects to the discovery listener; returns whether the server goes on after the handshake.
+    /// Connects to the discovery listener; returns whether the server continues after the handshake.
     async fn is_served(&self, credentials: &Credentials) -> bool {
         let policy = PeerPolicy::System { account: "agent", trust_domain: None };
         let config = credentials.client_config(policy, &[b"h2"]).expect("a configuration");
         let tcp = TcpStream::connect(self.discovery).await.expect("connected");
         let Ok((mut stream, _)) = identity::connect_tls(config, tcp, TEST_TIMEOUT).await else { return false };
-        // An HTTP/2 server sends its settings at once; a refusal arrives as an alert.
+        // An HTTP/2 server sends its settings at once; a rejection arrives as an alert.
         matches!(within(stream.read(&mut [0; 1])).await, Ok(1))
     }
 }
@@ -276,7 +276,7 @@ async fn views_outlive_the_agent_and_manifests_its_restart() {
     within(lost).await;
     assert_eq!(proxy.client.service(&name("default/web"), TEST_TIMEOUT).await, ResourcePresence::Present, "last good");
 
-    // Damaged while the agent was down: it goes on with the last good content.
+    // Damaged while the agent was down: it continues with the last good content.
     cluster.write("web.yaml", "kind: [");
     cluster.write("db.yaml", "apiVersion: v1\nkind: Service\nmetadata: {name: db}\nspec: {ports: [{port: 1}]}\n");
     cluster.run().await;

@@ -1,4 +1,4 @@
-//! Puts the ruleset in force in the network namespace of a pod.
+//! Applies the ruleset in the network namespace of a pod.
 
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -128,8 +128,8 @@ impl FieldErrors {
         }
     }
 
-    /// Checks admission rules: an object that breaks one is not let in, and stays in force where it is already. Every rule
-    /// that refuses what a release accepted must be one.
+    /// Checks admission rules: an object that breaks one is not let in, and stays in effect where it is already. Every rule
+    /// that rejects what a release accepted must be one.
     pub(crate) fn at_admission(&mut self, rules: impl FnOnce(&mut Self)) {
         let before = self.0.len();
         rules(self);

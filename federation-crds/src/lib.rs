@@ -6,8 +6,8 @@
 //! Invariants:
 //! * Nothing is ignored silently: an unknown kind of the mesh, an unknown field and a value of the wrong type are errors.
 //!   Objects of other kinds are handed back apart.
-//! * What a release accepted stays in force ([`Purpose::Run`]).
-//! * All errors of a text are reported at once. A text with an error is refused as a whole, so nothing is partly applied.
+//! * What a release accepted stays in effect ([`Purpose::Run`]).
+//! * All errors of a text are reported at once. A text with an error is rejected as a whole, so nothing is partly applied.
 //! * `crds/*.yaml` is generated from the types here; a test fails when it is out of date.
 //!
 //! Start reading at [`parse_manifests`], then [`Manifest`]; the kinds of the Multi-Cluster Services API are in [`mcs`].

@@ -27,7 +27,7 @@ pub use values::yaml_options;
 pub enum Purpose {
     /// To let them into a cluster: every rule holds.
     Admit,
-    /// To report on them. They may be meant for Kubernetes, so its Ingress, NetworkPolicy and Endpoints are passed over.
+    /// To report on them. They may be meant for Kubernetes, so its Ingress, NetworkPolicy and Endpoints are skipped.
     Analyze,
     /// To put into force what a cluster has. Breaking an admission rule is a warning: an earlier release may have let the
     /// object in, and an upgrade must not take it and the policies beside it away.
@@ -41,7 +41,7 @@ pub struct Reading {
     pub manifests: Vec<Manifest>,
     /// The objects of kinds that do not concern the mesh.
     pub others: Vec<Value>,
-    /// Why the text is refused, if it is.
+    /// Why the text is rejected, if it is.
     pub errors: Vec<ManifestError>,
     /// Admission rules that are broken, with [`Purpose::Run`].
     pub warnings: Vec<ManifestError>,

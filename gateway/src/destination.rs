@@ -35,7 +35,7 @@ use crate::withdrawal::until_withdrawn;
 use connect::{ConnectedEndpoint, dial};
 use reply::{send_reply_and_close, write_reply};
 
-/// How long refusing a stream may take.
+/// How long rejecting a stream may take.
 const REFUSE_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often slow readers are checked for.
 const SLOW_READER_INTERVAL: Duration = Duration::from_secs(1);
@@ -76,7 +76,7 @@ fn admit_peer(
     }
 }
 
-/// Starts one stream of a peer, or refuses it when its cluster is at its limit.
+/// Starts one stream of a peer, or rejects it when its cluster is at its limit.
 fn begin_stream(context: &Arc<Context>, peer: &Arc<PeerIdentity>, mut io: TunnelIo) {
     let Some(permit) = context.cluster_streams.try_acquire(peer.id.trust_domain()) else {
         let transport = io.transport().as_str();

@@ -90,7 +90,7 @@ pub(crate) struct Edge {
     listeners: Mutex<listeners::Listeners>,
 }
 
-/// Labels of refused handshakes.
+/// Labels of rejected handshakes.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 struct RefusedLabels {
     /// The port number in the Gateway object.

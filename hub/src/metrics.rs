@@ -9,7 +9,7 @@ use telemetry::Registry;
 /// Counters and gauges of one node; clones share them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Metrics {
-    /// Connections that were refused: handshake failed, or too many.
+    /// Connections that were rejected: handshake failed, or too many.
     pub(crate) connections_refused: Counter,
     /// Commands that this node put into the log as leader.
     pub(crate) commands: Counter,

@@ -64,7 +64,7 @@ pub(crate) async fn operations<T>(
     catch_up: impl Future<Output = Result<T, Status>>,
 ) -> Result<Vec<Operation>, Status> {
     let unverified = operations.into_iter().map(|it| Unverified::decode(it, role)).collect::<Result<Vec<_>, _>>()?;
-    // A refusal is final, and so are new roots: neither may rest on an old bundle.
+    // A rejection is final, and so are new roots: neither may rest on an old bundle.
     let changes_roots = unverified.iter().filter_map(|it| it.put.as_ref()).any(|put| put.bundle.is_some());
     if changes_roots || verify(&unverified, &bundle_of).is_err() {
         catch_up.await?;

@@ -93,7 +93,7 @@ pub(crate) fn to_resource(key: &Key, resource: &Resource) -> pb::Resource {
     pb::Resource { key: Some(to_key(key)), revision: resource.revision, value }
 }
 
-/// The gRPC status of a refusal, with its reason as text and, for machines, in the metadata `isthmus-reason`.
+/// The gRPC status of a rejection, with its reason as text and, for machines, in the metadata `isthmus-reason`.
 pub(crate) fn refusal_status(refusal: &Refusal) -> Status {
     let code = match refusal {
         Refusal::Conflict { .. } => Code::Aborted,

@@ -75,7 +75,7 @@ pub(crate) fn parse(texts: &[SourceText]) -> Result<Vec<Manifest>> {
     parse_each(texts, Purpose::Admit).into_manifests().map_err(|errors| refusal(&errors.0))
 }
 
-/// Reads all texts to their ends, and notes what is passed over. Of an object in two texts the first counts.
+/// Reads all texts to their ends, and notes what is skipped. Of an object in two texts the first counts.
 pub(crate) fn parse_each(texts: &[SourceText], purpose: Purpose) -> Reading {
     let each: Vec<Reading> = texts.iter().map(|text| read_manifests(&text.text, &text.source, purpose)).collect();
     let twice = validate_manifest_set(

@@ -1,4 +1,4 @@
-//! Credentials that must be refused, minted with the real CAs of a fleet.
+//! Credentials that must be rejected, minted with the real CAs of a fleet.
 
 use std::time::{Duration, SystemTime};
 
@@ -51,7 +51,7 @@ impl TestCredentials {
         self.fixed(self.mint(&self.own, 0, 600))
     }
 
-    /// A credential that must be refused.
+    /// A credential that must be rejected.
     pub fn bad(&self, what: BadCredential) -> Credentials {
         match what {
             BadCredential::None => Credentials::anonymous(self.bundles.clone()),

@@ -11,7 +11,7 @@ use crate::{LOCAL_SERVICE, REVIEWS, Scenario, assert_only_in_flight_failed, base
 const SLOW: Duration = Duration::from_millis(500);
 /// Load before a kill, so that pools are warm.
 const WARMUP: Duration = Duration::from_secs(2);
-/// Load while the process is away. On Kubernetes it may be back sooner.
+/// Load while the process is unavailable. On Kubernetes it may be back sooner.
 const OUTAGE: Duration = Duration::from_secs(3);
 /// Load after its return.
 const AFTERMATH: Duration = Duration::from_secs(1);

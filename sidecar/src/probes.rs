@@ -1,6 +1,6 @@
 //! Probes and hooks of the application's containers, done for the kubelet.
 //!
-//! The kubelet has no certificate, so a workload that requires mTLS refuses it. The injector therefore points probes to
+//! The kubelet has no certificate, so a workload that requires mTLS rejects it. The injector therefore points probes to
 //! the sidecar's admin port, and passes the original ones to the sidecar in an environment variable. The sidecar asks the
 //! application as the kubelet would, and answers with what it got.
 

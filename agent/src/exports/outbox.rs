@@ -20,7 +20,7 @@ const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// Retries that may fail in one interval. Each costs the hub an entry of its log.
 const FAILED_RETRIES: usize = 4;
 
-/// The operations of the current round, and the refusals of all rounds.
+/// The operations of the current round, and the rejections of all rounds.
 #[derive(Debug, Default)]
 pub(super) struct Outbox {
     transactions: VecDeque<Vec<Operation>>,

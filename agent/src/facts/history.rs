@@ -42,7 +42,7 @@ pub(crate) struct AwaitedCluster {
 enum Standing {
     Unlisted,
     Live,
-    /// Its agent is away. Lost contact deletes nothing, so there is no deadline.
+    /// Its agent is unavailable. Lost contact deletes nothing, so there is no deadline.
     Stale,
 }
 
@@ -56,7 +56,7 @@ enum Lag {
 }
 
 impl History {
-    /// Goes on to a mirror. `seen` is the last revision: at feature level 1 only that shows a restore.
+    /// Continues with a mirror. `seen` is the last revision: at feature level 1 only that shows a restore.
     pub(super) fn follow(&self, accepted: &AcceptedFacts, mirror: &HubMirror, seen: u64, now_ms: u64) -> Self {
         let id = identity::hex(&mirror.history_id);
         let is_restored =

@@ -63,7 +63,7 @@ impl Membership {
             self.metrics.certificate_ends(expires_at_ms / 1000);
             match self.client.sync_roots(SyncRootsRequest { stored_roots, expires_at_ms }).await {
                 Ok(roots) => drop(announce.send_replace(Some(roots))),
-                // The lease warns of a hub that is away, and one of the first release has no such call.
+                // The lease warns of a hub that is unavailable, and one of the first release has no such call.
                 Err(error) => tracing::debug!(%error, "failed to fetch the hub's roots"),
             }
             let _ = timeout(interval, bundles.changed()).await;

@@ -29,7 +29,7 @@ impl Lineage {
     }
 
     /// Whether it claims to be of a cluster that was made again. It may have nothing to do with roots that were `seen`,
-    /// in force or retired, or the hub could roll a cluster back, and a retired key could take it over.
+    /// in effect or retired, or the hub could roll a cluster back, and a retired key could take it over.
     pub(super) fn begins_anew(&self, seen: &BTreeSet<String>, accepted: Option<&String>) -> bool {
         (self.is_first || self.is_accepted_by(accepted))
             && self.roots.is_disjoint(seen)

@@ -105,7 +105,7 @@ pub(crate) fn policy() -> AcceptancePolicy {
     }
 }
 
-/// The facts with one more, or why it is refused; then nothing has changed.
+/// The facts with one more, or why it is rejected; then nothing has changed.
 fn accepted(
     previous: &AcceptedFacts,
     policy: &AcceptancePolicy,

@@ -16,7 +16,7 @@ use tokio_util::sync::CancellationToken;
 /// Name of the Secret that lists the accepted clusters.
 const NAME: &str = "agent-state-accepted";
 
-/// Keeps the files as the Secret is, until shutdown. While the API server is away they stay as they are.
+/// Keeps the files as the Secret is, until shutdown. While the API server is unavailable they stay as they are.
 pub(crate) async fn follow(client: kube::Client, data_dir: &Path, shutdown: CancellationToken) {
     let directory = data_dir.join("accepted");
     let secrets: Api<Secret> = Api::namespaced(client, SYSTEM_NAMESPACE);

@@ -10,7 +10,7 @@ use mesh::model::{ClusterName, MeshId};
 
 use super::imports::{FIELD_MANAGER, MANAGED_BY, labels};
 
-/// While the API server is away, or has no such kind.
+/// While the API server is unavailable, or has no such kind.
 const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(3600));
 
 /// Returns when both properties exist. One that somebody else wrote stays as it is: others may rely on it.

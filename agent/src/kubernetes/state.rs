@@ -1,4 +1,4 @@
-//! What the agent keeps under `data_dir` lies in Secrets of `isthmus-system`: a pod's disk ends with the pod.
+//! What the agent keeps under `data_dir` is in Secrets of `isthmus-system`: a pod's disk ends with the pod.
 //!
 //! A file is the Secret `agent-state-…` with an index and the content. A large file has its pieces in Secrets of their own,
 //! which are never changed; the index names them. So one write of one object replaces the file, and the API server

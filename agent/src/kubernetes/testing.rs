@@ -1,4 +1,4 @@
-//! An API server for tests: it stores objects, refuses outdated writes, lists, and watches. A [`kube::Client`] talks to it
+//! An API server for tests: it stores objects, rejects outdated writes, lists, and watches. A [`kube::Client`] talks to it
 //! without a network.
 
 use std::collections::BTreeMap;

@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 /// Key of the user's extra information with the pod to which the token is bound.
 const POD_NAME: &str = "authentication.kubernetes.io/pod-name";
-/// Reviews at one time. Whoever reaches the listener can cause them, and the API server has other clients.
+/// Maximum of concurrent reviews. Any client of the listener can cause them, and the API server has other clients.
 const MAX_REVIEWS: usize = 16;
 /// For waiting and for the review. The client's request ends after 10 s.
 const TIMEOUT: Duration = Duration::from_secs(5);

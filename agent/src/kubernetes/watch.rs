@@ -79,7 +79,7 @@ pub(crate) async fn run(
                 }
                 if observed.handle(watch, change, SystemTime::now()) {
                     pace.handle_change(Instant::now());
-                    // Only news: while the server is away, watches fail again and again.
+                    // Only news: while the server is unavailable, watches fail again and again.
                     if let Some(error) = failure {
                         tracing::error!(
                             %watch,

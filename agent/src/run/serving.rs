@@ -18,7 +18,7 @@ use crate::trust::ca::CaService;
 
 /// ALPN of gRPC.
 const ALPN: &[&[u8]] = &[b"h2"];
-/// How long streams may go on after the first signal.
+/// How long streams may continue after the first signal.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The open listeners.

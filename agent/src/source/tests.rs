@@ -1,4 +1,4 @@
-//! What is in force as files change and agents restart.
+//! What is in effect as files change and agents restart.
 
 use super::*;
 

@@ -1,4 +1,4 @@
-//! Replaces with `null` what the API server stores and our parsers refuse. Pure, and independent of where chunks end.
+//! Replaces with `null` what the API server stores and our parsers reject. Pure, and independent of where chunks end.
 //!
 //! Whoever may write an object can put both of these into its `managedFields`, also for Kubernetes' own kinds:
 //! * values that are nested more deeply than `serde_json` reads;

@@ -18,13 +18,13 @@ pub(crate) const PROXY_CONFIG_ANNOTATION: &str = "proxy.istio.io/config";
 /// The objects of one cluster. A directory of manifests and the Kubernetes API both come down to it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Inventory {
-    /// Every object in force, in the order in which it counts if two are alike.
+    /// Every object in effect, in the order in which it counts if two are alike.
     pub manifests: Vec<Manifest>,
     /// The pods, by `<namespace>/<name>`. EndpointSlices name them in `endpoints[].targetRef`.
     pub pods: OrdMap<String, Pod>,
     /// What the source could not use, with the reason.
     pub problems: Vec<String>,
-    /// What was in force and cannot be read any more.
+    /// What was in effect and cannot be read any more.
     pub lost: Vec<LostObject>,
 }
 

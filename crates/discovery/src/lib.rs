@@ -7,7 +7,7 @@
 //! Invariants:
 //! * A view is replaced as a whole; nobody sees half of a response.
 //! * A change of endpoints sends no configuration, and no service arrives without its endpoints.
-//! * A resource that cannot be converted is refused by name and its previous version is kept; the others apply.
+//! * A resource that cannot be converted is rejected by name and its previous version is kept; the others apply.
 //! * Without its agent a client keeps its last view and reports its age. What the view lacks comes from the standby
 //!   copy of all Services and addresses (ADR 16).
 //! * A server holds at most one unacknowledged response per type and stream, so that a slow client delays only itself.

@@ -8,7 +8,7 @@ use api::wire::WireError;
 use imbl::OrdMap;
 use prost::Message;
 
-/// Why a resource is refused. The text goes into a nack.
+/// Why a resource is rejected. The text goes into a nack.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 pub(crate) enum ResourceError {
     #[error("unexpected resource type {0:?} for this response")]
@@ -25,7 +25,7 @@ pub(crate) enum ResourceError {
     OtherConfiguration,
 }
 
-/// The parts of a resource that are not in force because its reader does not know them.
+/// The parts of a resource that are not in effect because its reader does not know them.
 pub(crate) type NotUnderstood = Vec<String>;
 
 /// The field of a view that holds the resources of one kind.

@@ -12,10 +12,10 @@ pub const TYPE_URL_PREFIX: &str = "type.isthmus.dev/isthmus.discovery.v1.";
 ///
 /// | level | a client | a server |
 /// |---|---|---|
-/// | 1, not announced | refuses resources with fields that it does not know | ends a stream that asks for a kind that it does not know |
+/// | 1, not announced | rejects resources with fields that it does not know | ends a stream that asks for a kind that it does not know |
 /// | 2 | keeps what it understands, and says in its ack what it does not | answers such a request with nothing |
 /// | 3 | takes [`api::discovery::Endpoints`] in place of a service that it has | sends them if nothing else changed |
-/// | 4 | refuses revoked peers, and knows federated trust domains | has both kinds |
+/// | 4 | rejects revoked peers, and knows federated trust domains | has both kinds |
 pub const LEVEL: u32 = 4;
 /// The gRPC header with the [`LEVEL`] of client and server.
 pub const LEVEL_HEADER: &str = "isthmus-discovery-level";
@@ -36,7 +36,7 @@ pub const MESH_NAME: &str = "mesh";
 pub const REVOCATIONS_NAME: &str = "revocations";
 /// Subscribes to every resource of a type (xDS "wildcard").
 pub const WILDCARD: &str = "*";
-/// Resources that a refusal or a remark names.
+/// Resources that a rejection or a remark names.
 pub(crate) const NAMED_MAX: usize = 10;
 
 /// What a client of discovery is. It decides what the client subscribes to and what the server lets it see.
@@ -68,7 +68,7 @@ impl Role {
         }
     }
 
-    /// The role as it stands in a node id.
+    /// The role's name in a node id.
     pub fn as_str(self) -> &'static str {
         match self {
             Role::Sidecar => "sidecar",

@@ -18,7 +18,7 @@ pub struct Forward {
 
 impl Forward {
     /// Forwards every connection of `listener` to `host:port` through the sidecar at `proxy`. A connection that the sidecar
-    /// refuses is closed and reported to `on_error`. Must be called in a tokio runtime.
+    /// rejects is closed and reported to `on_error`. Must be called in a tokio runtime.
     pub fn start(
         listener: TcpListener,
         proxy: SocketAddr,

@@ -2,7 +2,7 @@
 //! to its backends.
 //!
 //! The agent reports the backends (`/debug/addresses`). When they change, the ruleset of every pod is replaced in one
-//! transaction; open connections keep their backend. Without the agent the last rules stay in force. Like bridges and
+//! transaction; open connections keep their backend. Without the agent the last rules stay in effect. Like bridges and
 //! links, this belongs to the emulated network, not to the mesh.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,7 +68,7 @@ pub fn ruleset(ports: &[VirtualPort]) -> String {
     )
 }
 
-/// Updates the rules of a cluster's unmeshed pods, for ever. Its control socket accepts once all of them are in force.
+/// Updates the rules of a cluster's unmeshed pods, for ever. Its control socket accepts once all of them are in effect.
 /// `warn` is called once with the reason when they cannot be updated.
 pub async fn run(fleet: &Fleet, cluster: &str, warn: impl Fn(&str)) -> Result<()> {
     let cluster = fleet.cluster(cluster)?;

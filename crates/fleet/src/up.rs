@@ -89,7 +89,7 @@ pub async fn up(request: UpRequest, progress: Progress<'_>) -> Result<Fleet> {
     }
 }
 
-/// Takes down what a crashed `up` left in the way, and refuses if a whole fleet is in the way: in the same directory or, since
+/// Takes down what a crashed `up` left in the way, and fails if a whole fleet is in the way: in the same directory or, since
 /// clusters of kind are named after their fleet, under the same name.
 async fn clear_leftovers(request: &UpRequest, progress: Progress<'_>) -> Result<()> {
     let directory = std::path::absolute(&request.directory)?;

@@ -63,7 +63,7 @@ impl World {
         (client, self.incoming.next().await.unwrap().unwrap())
     }
 
-    /// How many connections were refused, after the last handshake has ended.
+    /// How many connections were rejected, after the last handshake has ended.
     async fn refused(mut self) -> u64 {
         self.shutdown.cancel();
         assert!(self.incoming.next().await.is_none(), "nobody else was accepted");
@@ -86,7 +86,7 @@ async fn connections_beyond_the_limit_of_their_source_are_closed_until_another_o
 async fn only_clients_with_a_certificate_are_accepted_where_one_is_required() {
     let mut world = World::new(8).await;
     let config = world.credentials.client_config_without_client_cert(PeerPolicy::AnyKnown, ALPN).unwrap();
-    // In TLS 1.3 the client finishes first: that it is refused shows only when it reads.
+    // In TLS 1.3 the client finishes first: that it is rejected shows only when it reads.
     let mut anonymous = world.connect(config).await.unwrap();
     let error = anonymous.read_u8().await.unwrap_err();
     assert!(error.to_string().contains("CertificateRequired"), "{error}");

@@ -36,7 +36,7 @@ pub enum HubError {
     /// The hub rejected the request.
     #[error("the hub rejected the request: {message}")]
     Refused {
-        /// gRPC's class of the refusal, such as [`Code::PermissionDenied`].
+        /// gRPC's class of the rejection, such as [`Code::PermissionDenied`].
         code: Code,
         /// The hub's message.
         message: String,
@@ -50,7 +50,7 @@ pub enum HubError {
 }
 
 impl HubError {
-    /// The code of a refusal; `None` if no node answered.
+    /// The code of a rejection; `None` if no node answered.
     pub fn code(&self) -> Option<Code> {
         match self {
             Self::Refused { code, .. } => Some(*code),

@@ -36,7 +36,7 @@ pub enum EndReason {
 }
 
 impl EndReason {
-    /// How long requests in flight may go on: as `usual`, but not at all with a revoked peer.
+    /// How long requests in flight may continue: as `usual`, but not at all with a revoked peer.
     pub fn grace_period(&self, usual: Duration) -> Duration {
         if matches!(self, Self::NotTrusted(PeerError::Revoked { .. })) { Duration::ZERO } else { usual }
     }

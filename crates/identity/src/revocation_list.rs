@@ -27,7 +27,7 @@ pub const MAX_ANNOUNCED_BYTES: usize = 32 * 1024;
 pub enum Subject {
     /// Another member, with all its workloads and gateways.
     Cluster(ClusterName),
-    /// Whoever has this identity, in any trust domain.
+    /// Any peer with this identity, in any trust domain.
     Workload(SpiffeId),
 }
 

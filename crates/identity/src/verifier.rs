@@ -57,7 +57,7 @@ pub(crate) fn verify_peer(
     Ok(())
 }
 
-/// A refusal as rustls knows it; [`crate::TlsError`] finds the reason again.
+/// A rejection as rustls knows it; [`crate::TlsError`] finds the reason again.
 pub(crate) fn to_rustls_error(error: PeerError) -> rustls::Error {
     tracing::debug!(%error, "rejected a peer");
     rustls::Error::InvalidCertificate(CertificateError::Other(OtherError(Arc::new(error))))

@@ -32,7 +32,7 @@ capture: {mark: 0}
 /// How the sidecar runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SidecarKind {
-    /// An init container that goes on running. It ends after the application, so that Jobs end.
+    /// An init container that keeps running. It ends after the application, so that Jobs end.
     Native,
     /// A container beside those of the application, for clusters without native sidecars.
     Ordinary,
@@ -61,7 +61,7 @@ pub(crate) fn capture(by: Capture, options: &Options, resources: &Value) -> Valu
             "runAsUser": 0,
             "seccompProfile": {"type": "RuntimeDefault"},
         },
-        // `kubectl describe pod` then shows which annotation is refused.
+        // `kubectl describe pod` then shows which annotation is rejected.
         "terminationMessagePolicy": "FallbackToLogsOnError",
         "volumeMounts": [{"name": CONFIG_VOLUME, "mountPath": "/etc/isthmus", "readOnly": true}],
     });

@@ -1,4 +1,4 @@
-//! Injection into whatever contains a pod template, as it stands in a manifest.
+//! Injection into the pod templates of manifests.
 
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Map, Value, json};

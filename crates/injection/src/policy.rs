@@ -107,7 +107,7 @@ pub fn has_sidecar(pod: &Pod) -> bool {
     containers.any(|container| container.name == SIDECAR_CONTAINER)
 }
 
-/// Pods for which a sidecar cannot work, whoever wants it.
+/// Pods in which a sidecar cannot work, even if one is requested.
 fn unsuitable(pod: &Pod) -> Option<SkipReason> {
     let spec = pod.spec.as_ref()?;
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);

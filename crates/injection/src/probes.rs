@@ -1,6 +1,6 @@
 //! Probes that the sidecar takes over.
 //!
-//! The kubelet has no certificate, so a workload that requires mTLS refuses its probes. It therefore asks the sidecar's
+//! The kubelet has no certificate, so a workload that requires mTLS rejects its probes. It therefore asks the sidecar's
 //! admin port, which nothing captures, and the sidecar asks the application. Paths are Istio's.
 
 use k8s_openapi::api::core::v1::{Container, ContainerPort, HTTPGetAction, PodSpec, Probe};
@@ -66,7 +66,7 @@ fn requests(container: &Container) -> Vec<KubeletRequest> {
     probes.chain(hooks).collect()
 }
 
-/// `None` for probes that do not use the pod's network, and those that the kubelet itself will refuse.
+/// `None` for probes that do not use the pod's network, and those that the kubelet itself will reject.
 fn probe_handler(probe: &Probe, ports: &[ContainerPort]) -> Option<(&'static str, Value)> {
     let (handler, action) = if let Some(get) = &probe.http_get {
         ("httpGet", json!(http_get(get, ports)?))

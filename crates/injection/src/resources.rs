@@ -29,7 +29,7 @@ impl Default for Resources {
     }
 }
 
-/// Why the API server would refuse every pod with these resources.
+/// Why the API server would reject every pod with these resources.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum ResourcesError {
     /// A value is not a valid quantity.
@@ -41,7 +41,7 @@ pub enum ResourcesError {
 }
 
 impl Resources {
-    /// What to write instead of resources that [`Self::check`] refuses.
+    /// What to write instead of resources that [`Self::check`] rejects.
     pub const HINT: &str = "use quantities such as 100m or 128Mi, and limits that are at least as high as the requests";
 
     /// Checks that the resources are valid for a container.

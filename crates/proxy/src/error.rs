@@ -114,7 +114,7 @@ impl UpstreamError {
         Self::connect(format!("connecting to {peer} timed out"))
     }
 
-    /// A proxy on the path refused; nothing reached an application.
+    /// A proxy on the path rejected; nothing reached an application.
     pub fn denied(denial: Denial, message: impl Into<String>) -> Self {
         let flag = match denial {
             // Envoy has no flag for what its policies deny.

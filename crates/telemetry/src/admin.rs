@@ -28,7 +28,7 @@ use crate::shutdown::Shutdown;
 
 /// How many connections are served at a time; more are closed at once.
 const MAX_CONNECTIONS: usize = 256;
-/// Of these, of one source: whoever stalls them must not keep probes and scrapers out.
+/// The connection limit per source, so that a client that stalls cannot keep probes and scrapers out.
 const MAX_CONNECTIONS_PER_SOURCE: usize = 64;
 /// How long a request's header may take, also on a connection that is kept alive.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(5);
@@ -112,7 +112,7 @@ impl Admin {
         self.subtrees.iter().find(|(prefix, _)| path.starts_with(**prefix)).map(|(_, handler)| handler)
     }
 
-    /// Serves until the process ends; it goes on while it drains, so that the drain can be watched.
+    /// Serves until the process ends; it continues while it drains, so that the drain can be watched.
     pub async fn serve(self, listener: TcpListener, shutdown: Shutdown) -> Result<(), AdminError> {
         let ended = shutdown.ended();
         let serving = Arc::new(AdminService { admin: self, shutdown });

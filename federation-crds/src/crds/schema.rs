@@ -46,7 +46,7 @@ fn reduced(schema: &Value, strictness: Strictness) -> Value {
     Value::Object(result)
 }
 
-/// The first field of a value that a schema would drop or refuse.
+/// The first field of a value that a schema would drop or reject.
 pub(super) fn misfit(schema: &Value, value: &Value, path: &str) -> Option<String> {
     match (schema["type"].as_str(), value) {
         _ if schema[PRESERVE] == true => None,

@@ -171,10 +171,10 @@ pub enum TlsProtocol {
     #[default]
     #[serde(rename = "TLS_AUTO")]
     Auto,
-    /// Refused.
+    /// Rejected.
     #[serde(rename = "TLSV1_0")]
     V10,
-    /// Refused.
+    /// Rejected.
     #[serde(rename = "TLSV1_1")]
     V11,
     /// TLS 1.2.

@@ -34,7 +34,7 @@ pub(super) fn objects(text: &str) -> Result<Vec<Value>, (usize, ValidationError)
         if is_joined(text) {
             return Err(error);
         }
-        // Charts repeat labels and leave hashes such as 12e4567 unquoted. In objects that are passed over, that is no matter.
+        // Charts repeat labels and leave hashes such as 12e4567 unquoted. In objects that are skipped, that is no matter.
         let mut lenient = yaml_options();
         lenient.duplicate_keys = serde_saphyr::DuplicateKeyPolicy::LastWins;
         lenient.non_finite_float_policy = serde_saphyr::NonFiniteFloatPolicy::AsString;

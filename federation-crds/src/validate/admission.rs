@@ -1,5 +1,5 @@
-//! Admission rules: what Istio refuses although it can be compiled. Releases of Isthmus accepted it, so such an object
-//! stays in force in a cluster that has it.
+//! Admission rules: what Istio rejects although it can be compiled. Releases of Isthmus accepted it, so such an object
+//! stays in effect in a cluster that has it.
 
 mod destination_rule;
 mod listeners;

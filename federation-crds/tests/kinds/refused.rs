@@ -74,7 +74,7 @@ fn export_to_of_a_service_needs_names_of_namespaces() {
     }
 }
 
-/// One object per line: `ok` or the end of the field that an admission rule refuses, the kind, the specification.
+/// One object per line: `ok` or the end of the field that an admission rule rejects, the kind, the specification.
 const ADMISSION: &str = include_str!("admission.txt");
 
 #[test]

@@ -138,7 +138,7 @@ impl Edge {
         }
     }
 
-    /// Terminates TLS. Every refusal is logged with the Gateway and the client.
+    /// Terminates TLS. Every rejection is logged with the Gateway and the client.
     async fn accept_tls(
         &self,
         acceptor: TlsAcceptor,
@@ -243,7 +243,7 @@ impl Edge {
 }
 
 /// The ALPN protocols to offer. A client that supports none is served without ALPN, as by Envoy, instead of being
-/// refused.
+/// rejected.
 fn protocols(server: &Server, hello: &ClientHelloInfo) -> &'static [&'static [u8]] {
     const HTTP: [&[u8]; 2] = [b"h2", b"http/1.1"];
     let supported = hello.alpn.iter().any(|name| HTTP.contains(&name.as_slice()));

@@ -51,7 +51,7 @@ async fn a_cluster_with_too_many_streams_is_refused_more_and_gets_permits_back()
     let reply = ask_on(&connections[0], &probe()).await;
     assert_eq!(reason(reply), "overloaded");
     assert_eq!(streams(), 50);
-    // Those of the other connection may be refused later than the one that asked.
+    // Those of the other connection may be rejected later than the one that asked.
     let refused = "isthmus_gateway_refused_streams_total{transport=\"quic\"} 151\n";
     until(Duration::from_secs(10), "151 refused", || west.registry.encode().contains(refused)).await;
     // The gateway does not wait for a header forever, even if the stream is kept open.
@@ -125,7 +125,7 @@ async fn a_flood_of_incomplete_handshakes_keeps_nobody_out() {
     });
     let retried = "isthmus_gateway_refused_connections_total{listener=\"quic\",reason=\"retry\"}";
     until(Duration::from_secs(30), "address validation", || west.registry.encode().contains(retried)).await;
-    // While the flood goes on.
+    // While the flood continues.
     let connection = tokio::time::timeout(Duration::from_secs(10), dial(&west, &trust)).await.expect("connected");
     assert!(is_accepted(&ask_on(&connection, &probe()).await));
     assert!(!flood.is_finished());

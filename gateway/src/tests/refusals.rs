@@ -1,4 +1,4 @@
-//! Peers and flows that are refused, on QUIC and on HBONE.
+//! Peers and flows that are rejected, on QUIC and on HBONE.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant, SystemTime};
@@ -72,7 +72,7 @@ pub(super) fn reason(reply: Result<Reply, String>) -> String {
     }
 }
 
-/// Peers that must be refused, as `account` of the trust domain `east.demo`.
+/// Peers that must be rejected, as `account` of the trust domain `east.demo`.
 fn strangers(trust: &Trust, account: &str) -> Vec<(&'static str, Credentials)> {
     let name = format!("spiffe://east.demo/ns/{account}");
     let now = SystemTime::now();
@@ -121,7 +121,7 @@ async fn hbone_refuses_unauthenticated_peers() {
             credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap()
         };
         let stream = tokio::net::TcpStream::connect(world.east.hbone()).await.unwrap();
-        // TLS 1.3 clients finish first, so the refusal may show only on the first answer.
+        // TLS 1.3 clients finish first, so the rejection may show only on the first answer.
         let answered = match identity::connect_tls(config, stream, Duration::from_secs(5)).await {
             Err(_) => false,
             Ok((stream, _)) => {

@@ -52,7 +52,7 @@ impl Runtime for BatchingRuntime {
     }
 }
 
-/// The retry delay after the kernel has refused a packet, if the socket cannot be registered.
+/// The retry delay after the kernel has rejected a packet, if the socket cannot be registered.
 const SEND_RETRY_DELAY: Duration = Duration::from_millis(1);
 
 /// A duplicate of the socket, registered with tokio: its events wake the process as long as it exists.
@@ -64,7 +64,7 @@ struct Socket {
     state: UdpSocketState,
     /// Used by the one task that receives; never contended.
     receive_half: Mutex<ReceiveHalf>,
-    /// The kernel has refused a packet, and the socket was not seen writable since.
+    /// The kernel has rejected a packet, and the socket was not seen writable since.
     send_blocked: AtomicBool,
     /// The registration for writability, while a task waits for it.
     writable: Mutex<Weak<TokioSocket>>,
@@ -174,7 +174,7 @@ impl AsyncUdpSocket for Socket {
         let send = || self.state.send((&self.socket).into(), transmit);
         let watch = self.writable().upgrade();
         let sent = match watch {
-            // So that a refusal clears the readiness for those that wait.
+            // So that a rejection clears the readiness for those that wait.
             Some(watch) => watch.try_io(Interest::WRITABLE, send),
             None => send(),
         };

@@ -77,7 +77,7 @@ impl Consensus {
         }))
     }
 
-    /// Runs until it is dropped. Returns only if the node cannot go on, for example because a disk failed: the process
+    /// Runs until it is dropped. Returns only if the node cannot continue, for example because a disk failed: the process
     /// must end then.
     pub(crate) async fn run(self: &Arc<Self>) -> anyhow::Error {
         let mut tasks = JoinSet::new();

@@ -98,7 +98,7 @@ impl Operator {
         self.voters.push(id);
     }
 
-    /// The node goes on running for a while.
+    /// The node keeps running for a while.
     pub(super) async fn remove(&mut self, id: NodeId) {
         self.change(id, MemberChange::Remove).await;
         self.voters.retain(|voter| *voter != id);

@@ -122,7 +122,7 @@ impl Snapshots {
         }
     }
 
-    /// Fails whoever waits for a snapshot.
+    /// Fails the callers that wait for a snapshot.
     pub(super) fn end(&self) {
         self.durable.send_modify(|durable| durable.ended = true);
     }

@@ -1,4 +1,4 @@
-//! Why commands are rejected. Refusals travel between nodes, so new variants go at the end.
+//! Why commands are rejected. Rejections travel between nodes, so new variants go at the end.
 
 use mesh::model::{ClusterName, TrustDomain};
 use serde::{Deserialize, Serialize};

@@ -94,7 +94,7 @@ async fn every_rpc_has_a_role() {
     assert_eq!(denied(&agent), [&operators[..], &peers[..]].concat());
 
     let operator = codes(&address, &hub.operator.to_credentials().unwrap()).await;
-    // The unknown token is a refusal of the state, not of the role.
+    // The unknown token is a rejection of the state, not of the role.
     assert_eq!(denied(&operator), [&["renew_lease", "revoke_token"][..], &peers[..]].concat());
 
     let node = hub.root().issue_with_new_key(&id("hub.demo", "hub"), HOUR, SystemTime::now()).unwrap();
@@ -178,7 +178,7 @@ async fn a_root_signs_for_its_own_trust_domain_only() {
     // A certificate of west's trust domain, signed by east's root.
     let request = identity::KeyRequest::generate().unwrap();
     let issued = east.ca.issue(request.csr_der(), &id("west.demo", "agent"), HOUR, SystemTime::now());
-    // Our own CA refuses; a malicious one would not. Either way it must not be admitted.
+    // Our own CA rejects this; a malicious one would not. Either way it must not be admitted.
     if let Ok(chain) = issued {
         let chain = chain.into_iter().map(|der| der.to_vec()).collect();
         let svid = request.complete(chain).unwrap();

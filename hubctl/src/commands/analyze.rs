@@ -12,7 +12,7 @@ use crate::findings;
 use crate::manifests;
 use crate::output::{self, note};
 
-/// Exit code 1 if there is an error among the findings, or if an object is refused. The others are analyzed all the same.
+/// Exit code 1 if there is an error among the findings, or if an object is rejected. The others are analyzed all the same.
 pub(super) async fn run(context: &Context, options: &Analyze) -> Result<u8> {
     let mut read = manifests::parse_each(&manifests::read(&options.files)?, Purpose::Analyze);
     let refused = std::mem::take(&mut read.errors);

@@ -62,7 +62,7 @@ fn inject_text(text: &str, options: &Options) -> Result<(String, Vec<ObjectOutco
         yaml.legacy_octal_numbers = true;
         let mut object: Value = serde_saphyr::from_str_with_options(content, yaml)
             .map_err(|error| format!("document {} is not valid YAML: {}", index + 1, error.without_snippet()))?;
-        // Whoever calls this wants sidecars, whatever the labels of the namespace say.
+        // The user asked for sidecars, so the labels of the namespace do not matter.
         let changes = inject_object(&mut object, NamespacePolicy::Enabled, options);
         if changes.iter().any(|change| matches!(change, ObjectOutcome::Injected { .. })) {
             result.push_str(head);

@@ -172,7 +172,7 @@ impl Plan {
     }
 }
 
-/// They are the operator's: made once, never changed or deleted. Mesh-wide policies lie in the root namespace.
+/// They are the operator's: made once, never changed or deleted. Mesh-wide policies are in the root namespace.
 async fn missing_namespaces(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let names = objects.iter().filter_map(|object| object.namespace.as_deref()).chain([ROOT_NAMESPACE]);
     let mut missing = Vec::new();

@@ -104,7 +104,7 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
     crds::until_served(client, &crds).await?;
     apply::apply(client, &control_plane).await?;
     if !options.no_dns {
-        // CoreDNS takes its time to load it, so that goes on beside the rest.
+        // CoreDNS takes its time to load it, so the other steps run meanwhile.
         cluster_dns::point_at_shim(client).await?;
     }
     wait::until_ready(client, &["agent"], deadline).await?;

@@ -158,7 +158,7 @@ pub(super) async fn exports(context: &Context) -> Result<u8> {
     let mut unready = unready_exports(context).await;
     for (cluster, export) in &exports {
         let service = format!("{}/{}", export.namespace, export.name);
-        // The hub may have an earlier content of an export that is refused now.
+        // The hub may have an earlier content of an export that is rejected now.
         let refused = unready.remove(&(cluster.clone(), service.clone()));
         let same = exports.iter().map(|(_, other)| other);
         let all = merged(same.filter(|other| (&other.namespace, &other.name) == (&export.namespace, &export.name)));
@@ -213,7 +213,7 @@ fn why_unready(conditions: &Value) -> Option<String> {
     failed["reason"].as_str().map(str::to_owned)
 }
 
-/// The conditions of invalid and refused ServiceExports, by cluster and service. Only the clusters' agents know them, and
+/// The conditions of invalid and rejected ServiceExports, by cluster and service. Only the clusters' agents know them, and
 /// are queried if they can be reached.
 async fn unready_exports(context: &Context) -> BTreeMap<(String, String), Value> {
     let Ok(installation) = context.installation().await else { return BTreeMap::new() };

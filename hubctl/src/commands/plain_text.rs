@@ -1,4 +1,4 @@
-//! `hubctl plain-text`: who would be refused if workloads became STRICT.
+//! `hubctl plain-text`: who would be rejected if workloads became STRICT.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

@@ -1,4 +1,4 @@
-//! `hubctl version`: which versions run, as an upgrade goes on.
+//! `hubctl version`: which versions are running, for example during an upgrade.
 
 use std::collections::BTreeMap;
 

@@ -28,7 +28,7 @@ impl Kubernetes {
     pub(crate) async fn open(files: Machines, mut installation: HubInstallation, timeout: Duration) -> Result<Self> {
         let client = connect(&installation.context).await?;
         let cluster_uid = hub_plan::cluster_uid(&client).await?;
-        // A cluster that was made anew may get the hub by a restore, unless it has another.
+        // A recreated cluster may get the hub by a restore, unless it has another.
         if cluster_uid != installation.cluster_uid && hub_pods::replicas(&client).await?.is_some() {
             let message = format!("{} is not the cluster on which this hub was installed", installation.context);
             return Err(Hint::error(message, "check KUBECONFIG, or pass the other hub's credential with --operator"));
@@ -67,7 +67,7 @@ impl Kubernetes {
         pods.map(|(pod, address)| (self.installation.node_id(pod), voter(pod, address))).collect()
     }
 
-    /// Gives a pod a new id, a new certificate and an empty volume. The other pods go on running.
+    /// Gives a pod a new id, a new certificate and an empty volume. The other pods keep running.
     pub(crate) async fn prepare(&mut self, id: u64, node: &Node) -> Result<()> {
         let pod = self.assign(id, node)?;
         apply::apply(&self.client, &self.save()?.files_of(pod)?).await?;

@@ -64,7 +64,7 @@ impl Platform {
         }
     }
 
-    /// Refuses addresses that are not the operator's to choose.
+    /// Rejects addresses that are not the operator's to choose.
     pub(crate) fn check_address(&self, wanted: &NodeAddress) -> Result<()> {
         match self {
             Self::Fleet(_) | Self::Kubernetes(_) if wanted.address.is_some() => Err(only_for_machines("--address")),

@@ -89,7 +89,7 @@ async fn cluster(entry: &ClusterEntry) -> Cluster {
     cluster
 }
 
-/// Null if the proxy does not answer: whoever needs it reports that.
+/// Null if the proxy does not answer: the caller reports that if it needs the answer.
 async fn view(admin: &Listener) -> Value {
     let mut page = admin.get_json("/debug/view", REQUEST_TIMEOUT).await.unwrap_or_default();
     page.get_mut("view").map(Value::take).unwrap_or(page)

@@ -63,7 +63,7 @@ impl fmt::Display for Change {
     }
 }
 
-/// The objects that are missing or differ. Fails if the API server would refuse one, or if one is somebody else's.
+/// The objects that are missing or differ. Fails if the API server would reject one, or if one is somebody else's.
 pub(crate) async fn of_applying(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let mut changes = Vec::new();
     for object in objects {
@@ -78,7 +78,7 @@ async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
     let api = api(client, object);
     let live = api.get_opt(&object.name).await.map_err(explain)?;
     let is_ours = |live: &DynamicObject| live.labels().get(MANAGED_BY.0).is_some_and(|it| it == MANAGED_BY.1);
-    // Only these lie in namespaces that others use too, such as Istio.
+    // Only these are in namespaces that others use too, such as Istio.
     let is_of_profile = object.content["metadata"]["labels"][OF_PROFILE.0] == OF_PROFILE.1;
     if is_of_profile && live.as_ref().is_some_and(|live| !is_ours(live)) {
         let hint = format!(

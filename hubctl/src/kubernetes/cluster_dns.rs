@@ -20,7 +20,7 @@ use crate::output::note;
 const NAMESPACE: &str = "kube-system";
 const CONFIG_MAP: &str = "coredns";
 const COREFILE: &str = "Corefile";
-/// Where providers that write the Corefile anew let their users add to it.
+/// Where providers that overwrite the Corefile let their users add to it.
 const CUSTOM_CONFIG_MAP: &str = "coredns-custom";
 const CUSTOM_KEY: &str = "isthmus.server";
 /// The pods of CoreDNS, as every distribution labels them.

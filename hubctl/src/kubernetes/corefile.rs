@@ -45,7 +45,7 @@ pub(crate) fn without_zone(corefile: &str) -> Result<String, CorefileError> {
     Ok(format!("{before}{}", after.strip_prefix('\n').unwrap_or(after)))
 }
 
-/// Whether CoreDNS also reads the keys `*.server` of the ConfigMap `coredns-custom`. Providers that write the Corefile anew
+/// Whether CoreDNS also reads the keys `*.server` of the ConfigMap `coredns-custom`. Providers that overwrite the Corefile
 /// have it, for whatever their users add.
 pub(crate) fn imports_servers(corefile: &str) -> bool {
     corefile.lines().map(str::trim).any(|line| line.starts_with("import ") && line.ends_with("/*.server"))

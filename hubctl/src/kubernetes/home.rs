@@ -24,7 +24,7 @@ const RECORD: &str = "installation.json";
 pub(crate) struct HubInstallation {
     /// The context of the cluster that the hub runs on.
     pub(crate) context: String,
-    /// The UID of its namespace `kube-system`: a cluster that was made anew has another one.
+    /// The UID of its namespace `kube-system`: a recreated cluster has a different one.
     pub(crate) cluster_uid: String,
     pub(crate) mesh_id: MeshId,
     pub(crate) image: String,

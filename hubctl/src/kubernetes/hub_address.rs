@@ -53,7 +53,7 @@ pub(crate) fn given(addresses: &[String], voters: u64) -> Result<Vec<Address>> {
     }
 }
 
-/// The address of a further pod, if those before it are at the ports of the nodes, or at ports of one host.
+/// The address of an additional pod, if those before it are at the ports of the nodes, or at ports of one host.
 pub(crate) fn continued(before: &[Address], nodes: &[Node], pod: u64) -> Option<Address> {
     let patterns = [at_nodes(nodes, pod), given(std::slice::from_ref(&before.first()?.api), pod)];
     patterns.into_iter().flatten().find(|addresses| addresses.starts_with(before))?.pop()

@@ -30,7 +30,7 @@ pub(crate) async fn replicas(client: &Client) -> Result<Option<u64>> {
     Ok(set.map(|set| set.spec.replicas.unwrap_or(1).unsigned_abs().into()))
 }
 
-/// Deletes a pod with its volume claim. If the StatefulSet has the pod, it makes both anew.
+/// Deletes a pod with its volume claim. If the StatefulSet has the pod, it recreates both.
 pub(crate) async fn discard(client: &Client, pod: u64, deadline: Instant) -> Result<()> {
     let (claims, pods) = (api::<PersistentVolumeClaim>(client), api::<Pod>(client));
     // The claim first: no new pod starts with one that is being deleted.

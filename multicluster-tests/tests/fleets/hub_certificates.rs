@@ -127,7 +127,7 @@ async fn the_root_is_rotated_while_the_hub_takes_writes() {
     let (client, done) = (hub_client::member_client(&hub.agent_data()).unwrap(), AtomicBool::new(false));
     let rotating = async {
         scenario.ok(&hub.command("hub rotate-root")).await;
-        // It trusts the new root, so that it is the hub which refuses.
+        // It trusts the new root, so the rejection comes from the hub.
         let old = OperatorCredential { hub_roots_pem: hub.operator().hub_roots_pem, ..old_credential };
         old.client().unwrap().with_deadline(Duration::from_secs(2)).status().await.unwrap_err();
         done.store(true, Ordering::Relaxed);

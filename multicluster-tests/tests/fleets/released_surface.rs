@@ -1,4 +1,4 @@
-//! What users of a released build wrote against it goes on working: command lines, fleet files, manifests, CRDs, the keys of
+//! What users of a released build wrote against it keeps working: command lines, fleet files, manifests, CRDs, the keys of
 //! JSON output and of access logs, admin routes, metrics and their labels, the keys of configuration files.
 //!
 //! `surface.json`, `configuration.json` and `flags.json` in `data/released/<commit>` hold the keys of that build.

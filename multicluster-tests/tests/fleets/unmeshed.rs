@@ -1,4 +1,4 @@
-//! Unmeshed clients and servers across clusters: refused until policy allows them, then under the identities that it
+//! Unmeshed clients and servers across clusters: rejected until policy allows them, then under the identities that it
 //! names, and reported as unmeshed.
 
 use std::net::SocketAddr;

@@ -82,7 +82,7 @@ async fn resolving_load(scenario: &KindScenario) -> LoadProcess {
     LoadProcess::start(command).await.expect("the load starts")
 }
 
-/// Traffic would go on without a control plane, so this shows that there is one.
+/// Traffic would continue without a control plane, so this shows that there is one.
 async fn assert_new_export_arrives(scenario: &KindScenario, name: &str) {
     step("a new export");
     scenario.kubectl_apply("west", &exported_service(name)).await;

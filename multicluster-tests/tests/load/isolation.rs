@@ -215,7 +215,7 @@ async fn misbehave(target: &Target) -> impl Sized {
     )
 }
 
-/// Cancels a burst of calls, and checks that another call on the same connection goes on.
+/// Cancels a burst of calls, and checks that another call on the same connection continues.
 async fn cancel_calls(target: &Target) {
     let client = Http2Client::connect(&target.http).await;
     let (mut ticks, _request) = client.begin("/ticks", false, 1).await.remove(0);

@@ -162,7 +162,7 @@ impl Crate {
         }
     }
 
-    /// What a path means that stands in `module`; `None` for what other crates define.
+    /// Resolves a path that is written in `module`; `None` for what other crates define.
     fn resolve(&self, module: usize, path: &[String], depth: usize) -> Option<Target> {
         let (first, rest) = path.split_first()?;
         let start = match first.as_str() {

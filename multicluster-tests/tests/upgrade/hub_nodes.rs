@@ -115,7 +115,7 @@ impl<'a> HubNodes<'a> {
         holds(installed() > before, "the leader still had the log")
     }
 
-    /// Raises the level; the released program then refuses a node's data, with which this one goes on.
+    /// Raises the level; the released binary then rejects a node's data, and this build still opens it.
     pub(crate) async fn close_the_way_back(&mut self) {
         assert_eq!(self.agree().await.feature_level, release().feature_level, "nothing raises it but the command");
         if !can_be_raised() {

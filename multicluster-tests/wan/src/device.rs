@@ -30,7 +30,7 @@ pub enum DeviceError {
     /// Its namespace cannot be entered.
     #[error(transparent)]
     Namespace(#[from] NamespaceError),
-    /// The kernel refuses it.
+    /// The kernel rejects it.
     #[error("cannot create the TUN device {name} in {namespace}\n    hint: {}", open_hint(source))]
     Open {
         /// The name of the network device.
@@ -48,7 +48,7 @@ pub enum DeviceError {
         /// The error from the operating system.
         source: io::Error,
     },
-    /// An address or a route is refused.
+    /// An address or a route is rejected.
     #[error("cannot configure {name} in {namespace}: {message}\n    hint: the commands were: {commands}")]
     Configure {
         /// The name of the network device.

@@ -24,7 +24,7 @@ const KNOWN: [(&str, Setting); 9] = [
     (REROUTE, Setting::VirtualInterfaces),
 ];
 
-/// Why annotations are refused.
+/// Why annotations are rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AnnotationError {
     /// A value is invalid.

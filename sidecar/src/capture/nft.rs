@@ -17,7 +17,7 @@ pub enum NftError {
     /// Writing to `nft` or reading its output failed.
     #[error("nft did not read the ruleset")]
     Io(#[source] io::Error),
-    /// The kernel or `nft` refused; nothing was changed.
+    /// The kernel or `nft` rejected; nothing was changed.
     #[error(
         "nft rejected the ruleset, nothing was changed: {output}\nhint: capture needs CAP_NET_ADMIN in this \
          network namespace, and a kernel with nf_tables and NAT (for UDP also TPROXY; for interceptionMode \

@@ -184,7 +184,7 @@ fn to_all(redirect: &str) -> String {
     format!("meta l4proto tcp {redirect}")
 }
 
-/// One rule for each family that has networks. Networks inside others are removed: nft refuses overlaps.
+/// One rule for each family that has networks. Networks inside others are removed: nft rejects overlaps.
 fn networks(ranges: &[IpNet], verdict: &str) -> Vec<String> {
     let aggregated = IpNet::aggregate(&ranges.to_vec());
     let of = |family: &str, wanted: fn(&IpNet) -> bool| {

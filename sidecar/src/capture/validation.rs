@@ -1,4 +1,4 @@
-//! Finds out without any privilege whether somebody else, the CNI plugin, has put the ruleset in force.
+//! Finds out without any privilege whether somebody else, the CNI plugin, has applied the ruleset.
 
 use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -16,7 +16,7 @@ const PAUSE: Duration = Duration::from_millis(200);
 /// After this time the log says what it waits for.
 const PATIENCE: Duration = Duration::from_secs(5);
 
-/// Waits until a ruleset with [`Options::validation`] is in force. It takes the sidecar's port, so it runs before that.
+/// Waits until a ruleset with [`Options::validation`] is in effect. It takes the sidecar's port, so it runs before that.
 pub async fn wait_until_applied(options: &Options) -> io::Result<()> {
     let _listener = TcpListener::bind(SocketAddr::from((Ipv4Addr::LOCALHOST, options.outbound_port))).await?;
     let mut warn_at = Some(Instant::now() + PATIENCE);

@@ -42,7 +42,7 @@ impl Importer {
         )
     }
 
-    /// The exports in force afterwards, and what is refused.
+    /// The exports in effect afterwards, and what is rejected.
     fn sees(&mut self, resources: Vec<Resource>, now_ms: u64) -> Vec<String> {
         self.revision += 1;
         let mirror = HubMirror { history_id: self.history_id.clone(), ..mirror(self.revision, resources) };

@@ -17,7 +17,7 @@ use super::services::ClustersetService;
 const KUBERNETES_SERVICE_NAME: &str = federation_crds::SERVICE_NAME_LABEL;
 /// The label that tells Kubernetes' own controller to keep its hands off.
 const SLICE_MANAGED_BY: &str = "endpointslice.kubernetes.io/managed-by";
-/// The label that tells kube-proxy to pass over a slice.
+/// The label that tells kube-proxy to skip a slice.
 const HEADLESS: &str = "service.kubernetes.io/headless";
 /// Endpoints of one slice (a limit of the API).
 const MAX_ENDPOINTS: usize = 1000;

@@ -165,7 +165,7 @@ fn conditions_are_written_only_when_they_change() {
     let found = changes(&in_force(ROUTES, 10, &[]), &[], &mut known, 4);
     check(&found, &[(OBJECT, &[good[0], "Findings=False NoFindings  @4"], &["Normal NoFindings"])]);
 
-    // An edit is in force since its own revision; the status did not change, and neither does its time.
+    // An edit takes effect at its own revision. The status is unchanged, so its time is too.
     let edited = ROUTES.replace("generation: 1", "generation: 2");
     let found = changes(&in_force(&edited, 11, &[]), &[], &mut known, 5);
     let since = "Programmed=True Programmed since revision 11 @1";

@@ -3,7 +3,7 @@
 
 use serde_json::Value;
 
-/// Ends the refusal of such an object, and so the message of its condition. Later releases look for these words.
+/// Ends the rejection of such an object, and so the message of its condition. Later releases look for these words.
 const WAS_IN_FORCE: &str = "\nthe object was in force before";
 
 /// Marks a rejection message as belonging to an object that was previously in effect.

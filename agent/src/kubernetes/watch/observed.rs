@@ -220,7 +220,7 @@ impl Watched {
                 return (changed, first || back || !gone.is_empty());
             }
             Change::Lost(loss) => {
-                // Whoever may not read a Secret has lost nothing until the server is away, too.
+                // Whoever may not read a Secret has lost nothing until the server is unavailable, too.
                 let same = self.lost.as_ref().filter(|(_, previous)| previous.forbidden == loss.forbidden);
                 let since = same.map_or(now, |(since, _)| *since);
                 let next = Some((since, loss));

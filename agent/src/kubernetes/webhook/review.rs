@@ -5,7 +5,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::core::DynamicObject;
 use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview, Operation};
 
-/// The question is none. The API server shows the text to whoever created the pod.
+/// The request is not a valid review. The API server shows the message to the user who created the pod.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ReviewError {
     /// The body is not a review.

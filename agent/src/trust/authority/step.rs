@@ -14,7 +14,7 @@ use super::{Authority, Rotation};
 const RENEW_BEFORE: Duration = Duration::from_secs(60 * 24 * 3600);
 /// So close to the end of the old root, waiting for one cluster would cut off all.
 const FORCE_BEFORE: Duration = Duration::from_secs(3600);
-/// So close to it, the new CA issues whoever knows it: the old one is about to issue nothing.
+/// This close to the old CA's expiry, the new CA issues certificates even if some peers do not trust it yet.
 const SWITCH_BEFORE: Duration = Duration::from_secs(60);
 
 /// The world, as far as it decides.
@@ -41,7 +41,7 @@ pub(crate) enum Step {
         options: Options,
     },
     SetOptions(Options),
-    /// Go on above what was signed before the state was lost.
+    /// Use serial numbers above those that were signed before the state was lost.
     SetSerial(u64),
     BeginOverlap,
     Enter(Phase),
@@ -128,7 +128,7 @@ fn holds_up(blocker: &Blocker, rotation: &Rotation, observed: &Observed) -> bool
     let is_forced = rotation.options.force || rotation.old_expires_at <= observed.now + FORCE_BEFORE;
     match blocker {
         Blocker::Hub | Blocker::Webhook => true,
-        // Force is meant for a cluster that is away. It must not cut off proxies here whose certificates are still valid.
+        // Force is meant for a cluster that is unavailable. It must not cut off proxies here whose certificates are still valid.
         Blocker::Proxy(_) | Blocker::Agent(_) if rotation.phase == Phase::Reissuing => {
             !is_forced || elapsed(rotation.phase_began_at, observed) < observed.svid_ttl
         }

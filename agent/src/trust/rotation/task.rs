@@ -198,7 +198,7 @@ impl Rotator {
         Ok(())
     }
 
-    /// Writes the bundle and the acknowledgements, singly, so that one refusal holds up no other.
+    /// Writes the bundle and the acknowledgements, singly, so that one rejection holds up no other.
     async fn publish(&self, round: &Round) -> Result<(), Failure> {
         let Some(client) = self.client.borrow().clone().filter(|_| round.mirror.revision > 0) else { return Ok(()) };
         let (own, authority) = (self.own_facts(round), &round.authority);

@@ -52,7 +52,7 @@ pub(super) fn build(context: &Context<'_>, gateways: &[SelectedGateway<'_>], com
 }
 
 /// Rules name the port of their own server, and proxies compare it with that of the listener. Swapping the two numbers
-/// keeps the rules for the one in force, and those for the other out.
+/// keeps the rules for the one in effect, and those for the other out.
 fn renumber(server: &mut Server, own: u16, of_listener: u16) {
     if own == of_listener {
         return;

@@ -1,4 +1,4 @@
-//! Objects that were in force and that this build cannot read.
+//! Objects that were in effect and that this build cannot read.
 
 use federation_crds::Kind;
 use federation_crds::istio::PolicyTargetReference;
@@ -6,7 +6,7 @@ use mesh::model::{Labels, ObjectRef};
 use serde::Deserialize as _;
 use serde_json::Value;
 
-/// An object that was in force and cannot be read any more. It stays lost until somebody mends or deletes it.
+/// An object that was in effect and cannot be read any more. It stays lost until somebody fixes or deletes it.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct LostObject {
     /// `None` if not even its name can be read.
@@ -55,7 +55,7 @@ impl Outline {
         };
         let hosts = hosts.unwrap_or_default();
         let names_targets = !spec["targetRef"].is_null() || !spec["targetRefs"].is_null();
-        // With both, it is unknown which of them was in force.
+        // With both, it is unknown which of them was in effect.
         if names_targets && !labels.is_empty() {
             return Self { hosts, ..Self::default() };
         }

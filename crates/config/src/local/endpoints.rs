@@ -1,6 +1,6 @@
 //! One endpoint out of several EndpointSlices, and the ports at which it may be used.
 //!
-//! A pod stands in several slices of a Service if it has both IP families, or while its ports change. Each slice has a
+//! A pod is in several slices of a Service if it has both IP families, or while its ports change. Each slice has a
 //! readiness of its own, but an [`Endpoint`] has only one. So a ready endpoint has only the ports that it is ready for.
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -40,7 +40,7 @@ fn number_of(port: &EndpointPort) -> Option<u16> {
     port.port.and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0)
 }
 
-/// Adds the ports of a slice to a workload that stands in it.
+/// Adds the ports of a slice to a workload that is in it.
 pub(super) fn add_ports(workload: &mut Workload, service: &[ServicePort], slice: &[EndpointPort]) {
     for port in slice.iter().filter(|port| is_supported_protocol(port.protocol.as_deref())) {
         let Some(number) = number_of(port) else { continue };

@@ -51,7 +51,7 @@ pub(super) struct Issuer {
     dialer: Dialer,
     /// The identity of unmeshed pods to request, instead of the proxy's own.
     unmeshed_identity: Option<SpiffeId>,
-    /// Notified when the agent has a CA that discovery has not told of, and so may refuse the SVID.
+    /// Notified when the agent has a CA that discovery has not told of, and so may reject the SVID.
     pub(super) missed_rotation: Arc<Notify>,
 }
 

@@ -29,7 +29,7 @@ struct ReceivedResources {
     not_understood: OrdMap<String, NotUnderstood>,
 }
 
-/// A refused resource: the previous version stays.
+/// A rejected resource: the previous version stays.
 #[derive(Debug, Clone, PartialEq, thiserror::Error)]
 #[error("{kind} {name:?} was rejected: {error}")]
 pub(crate) struct RejectedResource {
@@ -87,7 +87,7 @@ impl ExportedState {
 pub(crate) struct HandledResponse {
     /// The ack or nack to send.
     pub(crate) reply: DeltaDiscoveryRequest,
-    /// Resources that were refused.
+    /// Resources that were rejected.
     pub(crate) rejected: Vec<RejectedResource>,
     /// Resources of the response of which a part is not understood: `Service "default/web": …`.
     pub(crate) not_understood: Vec<String>,
@@ -198,7 +198,7 @@ impl Session {
         let whole = response.resources.iter().filter(|resource| !is_only_endpoints(resource));
         let not_understood = whole.filter_map(|resource| held.get_key_value(&resource.name)).map(remark).collect();
         let error_detail = if rejected.is_empty() {
-            // Agents of level 1 take every detail for a refusal.
+            // Agents of level 1 take every detail for a rejection.
             (self.agent_level > 1 && !held.is_empty()).then(|| status(OK, held.iter().map(remark)))
         } else {
             Some(status(INVALID_ARGUMENT, rejected.iter()))

@@ -112,7 +112,7 @@ impl Server {
     }
 
     /// The tonic service. It needs connections from [`super::accept_mtls`]: without a TLS identity every stream is
-    /// refused.
+    /// rejected.
     pub fn into_service(self) -> AggregatedDiscoveryServiceServer<Self> {
         AggregatedDiscoveryServiceServer::new(self).max_decoding_message_size(MAX_MESSAGE)
     }

@@ -41,7 +41,7 @@ pub struct SyncProgress {
     pub acked_revision: u64,
     /// Resources that the client has.
     pub resources: usize,
-    /// The last refusal's text.
+    /// The last rejection's text.
     pub refused: Option<String>,
     /// What the client has and does not wholly understand, because it is older than the agent.
     pub not_understood: Option<String>,

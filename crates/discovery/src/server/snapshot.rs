@@ -85,7 +85,7 @@ pub struct Peer {
     pub node: NodeId,
 }
 
-/// Why a client's claimed role is refused.
+/// Why a client's claimed role is rejected.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum AdmissionError {
     /// A system role without the system identity.

@@ -38,7 +38,7 @@ pub(super) struct Subscription {
     in_doubt: BTreeSet<String>,
     /// The names in the last response.
     last_sent: Vec<String>,
-    /// What was left out of the resources because the client would refuse it.
+    /// What was left out of the resources because the client would reject it.
     pub(super) left_out: Vec<String>,
 }
 
@@ -72,7 +72,7 @@ impl Subscription {
         }
     }
 
-    /// The client refused a part of the last response; a nack says only in words which.
+    /// The client rejected a part of the last response; a nack says only in words which.
     pub(super) fn handle_refusal(&mut self) {
         self.in_doubt.extend(self.last_sent.drain(..));
         self.in_doubt.retain(|name| self.sent_versions.contains_key(name));

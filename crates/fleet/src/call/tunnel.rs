@@ -31,7 +31,7 @@ pub enum ConnectError {
         /// The error from the operating system.
         source: std::io::Error,
     },
-    /// The sidecar refused.
+    /// The sidecar rejected.
     #[error("the sidecar rejected CONNECT {authority}: {answer}")]
     Refused {
         /// The requested destination.

@@ -18,7 +18,7 @@ pub const ENV_BIN_DIR: &str = "ISTHMUS_BIN_DIR";
 /// The executable with the echo server and the load generator.
 pub const PLAYGROUND: &str = "isthmus-playground";
 
-/// The executables that must lie in one directory for a fleet. `hubctl` may lie in another.
+/// The executables that must be in one directory for a fleet. `hubctl` may be in another.
 pub const BINARIES: [&str; 6] =
     ["isthmus-hub", "isthmus-agent", "isthmus-gateway", "isthmus-sidecar", "isthmus-dns", PLAYGROUND];
 

@@ -54,7 +54,7 @@ impl IpFamily {
     }
 }
 
-/// Refuses what the ground cannot do, before anything is made.
+/// Rejects what the ground cannot do, before anything is made.
 pub(crate) fn check_file(file: &FleetFile) -> Result<()> {
     let refuse = |what: &str, hint: &str| Err(Hint::error(format!("{what} with `ground: kind`"), hint));
     if file.hub_nodes > 3 {

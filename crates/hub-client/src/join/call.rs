@@ -100,7 +100,7 @@ impl<'a> Nodes<'a> {
         &self.addresses[self.turn % self.addresses.len()]
     }
 
-    /// Goes on to the next node, after a pause if all were tried. Returns the error if no retry helps or it is too late.
+    /// Continues with the next node, after a pause if all were tried. Returns the error if no retry helps or it is too late.
     async fn handle_failure(&mut self, error: JoinAttemptError) -> Result<(), JoinError> {
         let why = match error {
             JoinAttemptError::Permanent(error) => return Err(error),

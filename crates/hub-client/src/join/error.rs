@@ -69,7 +69,7 @@ pub enum JoinError {
     /// The hub rejected the join.
     #[error("the hub rejected the request: {message}{}", default_hint(.message))]
     Refused {
-        /// gRPC's class of the refusal.
+        /// gRPC's class of the rejection.
         code: tonic::Code,
         /// The hub's message.
         message: String,

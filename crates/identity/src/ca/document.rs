@@ -1,4 +1,4 @@
-//! A whole CA as one PEM text: its key, then a section with everything else, which other readers of keys pass over.
+//! A whole CA as one PEM text: its key, then a section with everything else, which other readers of keys skip.
 
 use std::time::SystemTime;
 

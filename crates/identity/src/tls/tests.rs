@@ -112,7 +112,7 @@ async fn peers_that_fail_verification_are_refused_and_notified() {
         let (refused, _) = handshake_between(&world.api(), &client).await;
         assert!(matches!(&refused, Err(TlsError::Peer(error)) if *error == why), "{refused:?} instead of {why:?}");
 
-        // The same as a server: the client refuses it, and the server is notified.
+        // The same as a server: the client rejects it, and the server is notified.
         let (notified, refused) = handshake_between(&client, &world.api()).await;
         assert!(matches!(&refused, Err(TlsError::Peer(error)) if *error == why), "{refused:?} instead of {why:?}");
         assert!(matches!(notified, Err(TlsError::Refused(_))), "{notified:?}");

@@ -5,7 +5,7 @@
 //! * A type with `deny_unknown_fields` would match or allow more without the field, so that the rule, setting or server
 //!   around it is left out as a whole. So is one with an unknown value.
 //! * Rules about who gets in are made stricter instead (`inbound.rs`).
-//! * Where nothing can be left out, the document is refused, and the proxy goes on with its last good one.
+//! * Where nothing can be left out, the document is rejected, and the proxy continues with its last good one.
 
 mod inbound;
 mod step;
@@ -32,7 +32,7 @@ const SETTINGS: [(&str, &str); 10] = [
     ("ports", "outlier"),
     ("inbound", "pool"),
 ];
-/// A document with more unknown parts is refused.
+/// A document with more unknown parts is rejected.
 const LEFT_OUT_MAX: usize = 100;
 
 /// Why a document cannot be used, not even in part.
@@ -45,7 +45,7 @@ pub struct DocumentError {
     why: serde_json::Error,
 }
 
-/// Reads a document. The texts name what is not in force because this version does not know it.
+/// Reads a document. The texts name what is not in effect because this version does not know it.
 pub fn read_document<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, Vec<String>), DocumentError> {
     let mut unknown = Vec::new();
     let mut reader = serde_json::Deserializer::from_slice(bytes);

@@ -1,4 +1,4 @@
-//! Documents for proxies of level 1, which refuse a resource because of one name that they do not know (ADR 9).
+//! Documents for proxies of level 1, which reject a resource because of one name that they do not know (ADR 9).
 //!
 //! The agent does for them what later proxies do themselves. It disguises every name that is not in `level_1.txt`, so
 //! that [`read_document`] does not know it either, and writes what that keeps. Rules about access thus become stricter in
@@ -37,7 +37,7 @@ impl Document for WorkloadConfig {
 
 /// The document without what proxies of level 1 do not know, and texts that name it.
 ///
-/// `None` if it is to be sent as it is: they know all of it, or nothing can be left out safely, so that they must refuse
+/// `None` if it is to be sent as it is: they know all of it, or nothing can be left out safely, so that they must reject
 /// it and keep their last good one.
 pub fn document_for_level_1<T: Document>(bytes: &[u8]) -> Option<(Vec<u8>, Vec<String>)> {
     LEVEL_1.rewrite::<T>(bytes)
@@ -101,7 +101,7 @@ fn is_partial_wildcard(host: &str) -> bool {
 }
 
 /// A JWT rule that is not wholly understood accepts no token. If it requires one, nobody may get in; but level 1 does
-/// not know `required`, and would let in whoever has none.
+/// not know `required`, and would admit clients without a token.
 fn deny_if_a_token_is_required(document: &mut Value) {
     let mut rules = document["inbound"]["tokens"].as_array().into_iter().flatten();
     let Some(origin) = rules.find(|rule| rule["required"] == true).map(|rule| &rule["origin"]) else { return };

@@ -11,7 +11,7 @@
 //!   a new variant of an enum: they leave out the rule or setting around what they do not know
 //!   ([`read_document`](crate::model::read_document)).
 //! * Whatever decides who gets in is a rule of `authorization`, or a field of one. They never let more in.
-//! * For proxies that refuse what is new, the agent leaves it out by the same rules
+//! * For proxies that reject what is new, the agent leaves it out by the same rules
 //!   ([`document_for_level_1`](crate::model::document_for_level_1)).
 //!
 //! Defaults and precedence follow Istio (<https://istio.io/latest/docs/reference/config/networking/>,
@@ -269,7 +269,7 @@ pub enum UnknownHosts {
     /// ALLOW_ANY: dial the host that the client requested.
     #[default]
     Allow,
-    /// REGISTRY_ONLY: refuse.
+    /// REGISTRY_ONLY: reject unknown destinations.
     Refuse,
     /// `egressProxy`: send it to this destination.
     Through(Destination),

@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::names::{SpiffeId, TrustDomain};
 
-/// Who is refused although the certificate is valid.
+/// Who is rejected although the certificate is valid.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
 pub struct Revocations {
     /// Single identities.

@@ -172,7 +172,7 @@ pub fn admit_request(head: &RequestHead<'_>) -> Result<AdmittedRequest, HeadRefu
 }
 
 /// Whether a successful response to CONNECT is that of a proxy: `200 Connection established`, without a length (RFC 9110
-/// §9.3.6). An application that answers every method alike goes on reading requests, and through a tunnel they would pass no
+/// §9.3.6). An application that answers every method alike keeps reading requests, and through a tunnel they would pass no
 /// policy. Its server may leave the length out too, so the reason phrase counts.
 pub fn is_tunnel_response(status: StatusCode, reason: &[u8], headers: &HeaderMap) -> bool {
     status == StatusCode::OK

@@ -11,7 +11,7 @@ const LINE_MAX: usize = 128;
 /// What some bytes at the front of the input are.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Scanned {
-    /// So many belong to a target that goes on in the next input.
+    /// So many belong to a target that continues in the next input.
     TargetPart(usize),
     /// So many, possibly none, complete a target.
     TargetEnd(usize),

@@ -5,7 +5,7 @@
 
 use std::fmt::Write;
 
-/// What [`http::Uri`] refuses in a path, apart from spaces, control characters and invalid UTF-8.
+/// What [`http::Uri`] rejects in a path, apart from spaces, control characters and invalid UTF-8.
 const RAW_IN_PATH: &str = "<>`";
 /// Like [`RAW_IN_PATH`], for the query.
 const RAW_IN_QUERY: &str = "\"<>";

@@ -120,7 +120,7 @@ pub enum Failure {
     /// The server responded with an error.
     #[serde(rename = "answer")]
     ErrorResponse(ResponseStatus),
-    /// A timeout of the whole request, or a refusal that holds for all targets: never retried.
+    /// A timeout of the whole request, or a rejection that holds for all targets: never retried.
     Timeout,
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::model::Denial;
 
-/// Backoff before gateways are queried again. They wait a second and more for a path themselves before they refuse.
+/// Backoff before gateways are queried again. They wait over a second for a path before they reject a flow.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
 /// A flow that no target accepted.
@@ -40,7 +40,7 @@ pub enum UpstreamWait {
 ///
 /// When every path to a cluster is dead, they are tried again, as Envoy does with hosts in its panic mode: most outages
 /// are short, nothing of the flow has been sent, and the client's own timeout still applies. A flow that can go
-/// elsewhere does so at once, and one that is refused for another reason does not wait.
+/// elsewhere does so at once, and one that is rejected for another reason does not wait.
 pub fn wait_for_healthy_upstream(flow: &NoHealthyUpstream) -> UpstreamWait {
     if flow.denial != Some(Denial::ClusterUnreachable) || flow.has_untried_targets {
         return UpstreamWait::DoNotWait;

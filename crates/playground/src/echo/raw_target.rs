@@ -1,4 +1,4 @@
-//! Raw characters in a target, which most servers take and hyper refuses. Proxies send such a request on a connection of its
+//! Raw characters in a target, which most servers take and hyper rejects. Proxies send such a request on a connection of its
 //! own, so only the first line needs a look.
 
 use std::io::{self, Cursor};

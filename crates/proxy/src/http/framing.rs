@@ -1,4 +1,4 @@
-//! Where a body ends. The parser of one hop decides it, and the next hop gets it written anew (RFC 9112 §6).
+//! Where a body ends. The parser of one hop decides it, and the next hop gets new framing (RFC 9112 §6).
 
 use http::header::{CONTENT_LENGTH, HeaderValue, TRANSFER_ENCODING};
 use http::{Request, Response, StatusCode};
@@ -40,7 +40,7 @@ pub(crate) fn reframe_http1_response<B>(
     if no_content || headers.contains_key(TRANSFER_ENCODING) {
         headers.remove(CONTENT_LENGTH);
     }
-    // The parser has refused lengths that differ. HTTP/2 does not allow equal ones either.
+    // The parser has rejected lengths that differ. HTTP/2 does not allow equal ones either.
     let mut lengths = headers.get_all(CONTENT_LENGTH).iter().flat_map(elements);
     let repeated = lengths.nth(1).and_then(|length| HeaderValue::from_bytes(length).ok());
     drop(lengths);

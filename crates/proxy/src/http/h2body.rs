@@ -94,7 +94,7 @@ pub(crate) fn open(
     request: Request<Body>,
 ) -> Result<impl Future<Output = Result<Response<Body>, h2::Error>> + use<>, h2::Error> {
     let (mut head, body) = request.into_parts();
-    // A rule may have added one, and h2 refuses them.
+    // A rule may have added one, and h2 rejects them.
     crate::http::headers::strip_hop_by_hop(&mut head.headers);
     let has_content =
         !matches!(head.method, Method::GET | Method::HEAD | Method::DELETE | Method::CONNECT | Method::OPTIONS);

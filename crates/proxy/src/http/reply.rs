@@ -29,7 +29,7 @@ pub fn text(status: StatusCode, message: &str) -> Response<Body> {
     build(status, None, message, false)
 }
 
-/// The response to a request whose head is refused. The rest of an HTTP/1 connection is not read.
+/// The response to a request whose head is rejected. The rest of an HTTP/1 connection is not read.
 pub fn for_refused_head(refusal: HeadRefusal, version: Version, grpc: bool) -> Response<Body> {
     let mut response = build(refusal.status(), None, &format!("the request was rejected: {refusal}"), grpc);
     if response.status() == StatusCode::METHOD_NOT_ALLOWED {
@@ -46,7 +46,7 @@ pub fn text_or_grpc(status: StatusCode, message: &str, grpc: bool) -> Response<B
     build(status, None, message, grpc)
 }
 
-/// A refusal of a proxy in front of an application; its peer reads the reason from the header.
+/// A rejection of a proxy in front of an application; its peer reads the reason from the header.
 pub fn denied(status: StatusCode, denial: Denial, message: &str, grpc: bool) -> Response<Body> {
     build(status, Some(denial), message, grpc)
 }

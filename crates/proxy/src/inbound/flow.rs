@@ -63,7 +63,7 @@ impl Engine {
         }
     }
 
-    /// A CONNECT to an opaque port: everything is decided before it is accepted, so that its peer gets the reason of a refusal.
+    /// A CONNECT to an opaque port: everything is decided before it is accepted, so that its peer gets the reason of a rejection.
     async fn serve_opaque_connect(&self, incoming: Incoming, mut connection: InboundConnection) {
         let permit = match self.enforce_policy(&mut connection).await {
             Ok(pass) => pass,
@@ -195,7 +195,7 @@ impl Engine {
         }
     }
 
-    /// Policies refuse opaque bytes, so the application is not connected to; the client may still send a request.
+    /// Policies reject opaque bytes, so the application is not connected to; the client may still send a request.
     async fn serve_silent_client_http_only(
         self: Arc<Self>,
         mut io: BoxedStream,
@@ -269,7 +269,7 @@ impl Engine {
         }
     }
 
-    /// Applies policies and connection limits to an opaque connection; the record gets the reason of a refusal.
+    /// Applies policies and connection limits to an opaque connection; the record gets the reason of a rejection.
     pub(super) async fn enforce_policy(
         &self,
         connection: &mut InboundConnection,
@@ -361,7 +361,7 @@ impl Engine {
     }
 }
 
-/// Refuses a CONNECT; the peer reads the reason from the header.
+/// Rejects a CONNECT; the peer reads the reason from the header.
 pub(super) fn refuse_connect(incoming: Incoming, denial: Denial) {
     let status = if denial.is_retriable() { StatusCode::SERVICE_UNAVAILABLE } else { StatusCode::FORBIDDEN };
     incoming.refuse(status, vec![(DENIAL, HeaderValue::from_static(denial.as_str()))]);

@@ -1,4 +1,4 @@
-//! Who connects to the workload without mutual TLS, and would be refused if it became STRICT.
+//! Who connects to the workload without mutual TLS, and would be rejected if it became STRICT.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;

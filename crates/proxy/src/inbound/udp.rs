@@ -18,7 +18,7 @@ use crate::udp::flow::{self, DatagramCounters, FlowEnd, LocalEndpoint};
 use crate::udp::side_channel::DatagramChannel;
 
 impl Engine {
-    /// Serves one flow. Everything is decided before it is accepted, so that its peer gets the reason of a refusal.
+    /// Serves one flow. Everything is decided before it is accepted, so that its peer gets the reason of a rejection.
     pub(super) async fn serve_connect_udp(
         &self,
         incoming: Incoming,

@@ -154,7 +154,7 @@ impl BidirectionalCopy {
         CopyProgress { a_to_b: self.forward.written, b_to_a: self.backward.written }
     }
 
-    /// Goes on until both directions ended (`None`) or one failed. Cancelling it loses nothing.
+    /// Continues until both directions ended (`None`) or one failed. Cancelling it loses nothing.
     async fn run(&mut self, a: &mut dyn ChunkStream, b: &mut dyn ChunkStream) -> Option<io::Error> {
         poll_fn(|cx| self.poll(cx, a, b)).await
     }

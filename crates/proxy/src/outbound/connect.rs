@@ -278,7 +278,7 @@ async fn send_connect(
         // It was accepted and reset at once, as by a policy on a port without a declared protocol. Its reads say so.
         Ok(Err(error)) if early.is_in_doubt && error.is_cancellation() => Ok(connecting.io),
         Ok(Err(error)) => {
-            // A sidecar reads nothing of a flow that it refuses.
+            // A sidecar reads nothing of a flow that it rejects.
             early.is_in_doubt &= !error.is_refusal();
             Err(UpstreamError::from_connect(&error, &authority))
         }

@@ -19,7 +19,7 @@ use crate::io::stream::BoxFuture;
 use crate::records::access::{ClosedBy, Record, Reporter, Server};
 use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 
-/// How long datagrams to a refused destination are dropped before the next attempt, so that a flood of them causes no flood
+/// How long datagrams to a rejected destination are dropped before the next attempt, so that a flood of them causes no flood
 /// of attempts.
 const REFUSED_FOR: Duration = Duration::from_secs(1);
 

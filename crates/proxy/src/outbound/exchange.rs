@@ -190,7 +190,7 @@ impl Engine {
             response = sent => response?,
             error = path_down(&lease, outgoing) => return Err(error),
         };
-        // A refusal that is not retriable is the response: its text is from the server's sidecar.
+        // A rejection that is not retriable is the response: its text is from the server's sidecar.
         let refusal = UpstreamError::from_response(response.status(), response.headers(), upstream);
         if let Some(error) = refusal.filter(|error| error.denial.is_some_and(mesh::model::Denial::is_retriable)) {
             return Err(error);

@@ -160,7 +160,7 @@ impl CircuitBreaker {
         Ok(Some(Permit { breaker: self.clone(), connection: exclusive, request: true, retry: false }))
     }
 
-    /// Admits an opaque connection, or refuses it at once.
+    /// Admits an opaque connection, or rejects it at once.
     pub(crate) fn admit_connection(self: &Arc<Self>, pool: &ConnectionPool) -> Result<Permit, Overflow> {
         let mut running = self.lock();
         if !below(running.connections, pool.max_connections) {

@@ -81,7 +81,7 @@ pub struct Admission {
     pub audit: bool,
 }
 
-/// A request that is refused.
+/// A request that is rejected.
 pub struct Refusal {
     /// The response to the client, headers complete.
     pub response: Response<Body>,
@@ -98,7 +98,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    /// Records the refusal and returns its response.
+    /// Records the rejection and returns its response.
     pub fn respond(self, mut record: OpenRecord) -> Response<Body> {
         let Self { response, denial, flag, details, reasons, audit } = self;
         record.update(|record| {
@@ -122,7 +122,7 @@ pub struct ConnectionAdmission {
     pub audit: bool,
 }
 
-/// A connection that is refused.
+/// A connection that is rejected.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConnectionRefusal {
     /// The reason for the denial.

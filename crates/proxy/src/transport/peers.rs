@@ -26,7 +26,7 @@ use crate::transport::renewal;
 pub trait PeerHandler: Send + Sync + 'static {
     /// A request, still with the mesh's internal headers.
     fn request(self: Arc<Self>, request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<'static, Response<Body>>;
-    /// A flow, to be accepted or refused.
+    /// A flow, to be accepted or rejected.
     fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
 }
 

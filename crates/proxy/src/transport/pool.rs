@@ -79,7 +79,7 @@ struct SlotState<C> {
     dialling: usize,
     /// The last failed dial, for the callers that waited for it.
     failed: Option<(Instant, UpstreamError)>,
-    /// When a dial for a further pod last got a known one.
+    /// When a dial for an additional pod last got a known one.
     found_no_new_pod: Option<Instant>,
 }
 
@@ -217,7 +217,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         }
     }
 
-    /// Gives no more requests to some connections of some destinations. Those in flight go on.
+    /// Gives no more requests to some connections of some destinations. Those in flight continue.
     pub fn evict(&self, destinations: impl Fn(&K) -> bool, selected: impl Fn(&C) -> bool) {
         for (_, slot) in lock(&self.slots).iter().filter(|((_, key), _)| destinations(key)) {
             lock(&slot.state).connections.retain(|member| !selected(&member.connection));

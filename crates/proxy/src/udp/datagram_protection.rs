@@ -6,7 +6,7 @@
 //! construction is that of DTLS 1.3 and QUIC packets without what those need for handshakes.
 //!
 //! **Invariant:** a number is used once with a key. **Invariant:** a datagram is delivered once; numbers that are
-//! [`REPLAY_WINDOW`] or more behind the highest are refused. docs/reference/datagram-protection.md is the specification.
+//! [`REPLAY_WINDOW`] or more behind the highest are rejected. docs/reference/datagram-protection.md is the specification.
 
 use aws_lc_rs::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use bytes::{BufMut, Bytes, BytesMut};

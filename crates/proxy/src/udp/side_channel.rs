@@ -24,7 +24,7 @@ use crate::udp::flow::QUEUE_CAPACITY;
 const TLS_BUFFER_SIZE: usize = 64 * 1024;
 /// Bytes of TLS in one capsule.
 const CHUNK: usize = 16 * 1024;
-/// How long one direction may go on without the other.
+/// How long one direction may continue without the other.
 const HALF_CLOSE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A stream as it is, or the part of it that is TLS.

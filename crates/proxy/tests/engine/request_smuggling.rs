@@ -103,7 +103,7 @@ async fn read_chunks(stream: &mut BufReader<TcpStream>) -> Option<String> {
 /// Sends bytes, reads until the end, and returns the statuses.
 async fn statuses(at: SocketAddr, bytes: &[u8]) -> Vec<u16> {
     let mut stream = TcpStream::connect(at).await.unwrap();
-    // A server that refuses early need not read the rest.
+    // A server that rejects early need not read the rest.
     let _ = stream.write_all(bytes).await;
     let mut answer = Vec::new();
     let read = tokio::time::timeout(Duration::from_secs(20), stream.read_to_end(&mut answer)).await;
@@ -318,7 +318,7 @@ async fn the_application_receives_only_requests_that_the_proxies_have_counted() 
 /// The differences from the expected result.
 fn check(case: &Case, got: &[u16], seen: &[String], records: &[Record]) -> Vec<String> {
     let mut wrong = Vec::new();
-    // A chunk may break when the head was forwarded already; then the refusal is another one.
+    // A chunk may break when the head was forwarded already; then the rejection is another one.
     let broken = case.name.starts_with("a chunk");
     if broken && !got.iter().all(|status| *status >= 400) || !broken && got != case.statuses {
         wrong.push(format!("answered {got:?}, not {:?}", case.statuses));

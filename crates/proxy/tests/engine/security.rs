@@ -1,4 +1,4 @@
-//! Refused clients and servers.
+//! Rejected clients and servers.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -64,7 +64,7 @@ async fn a_peer_without_a_certificate_or_with_one_of_an_unknown_root_is_refused(
             credentials.client_config(PeerPolicy::AnyKnown, &[b"h2"]).unwrap()
         };
         let stream = TcpStream::connect((server.ip, MTLS_PORT)).await.unwrap();
-        // TLS 1.3 clients notice a refusal at the first read.
+        // TLS 1.3 clients notice a rejection at the first read.
         let refused = match identity::connect_tls(config, stream, Duration::from_secs(5)).await {
             Err(_) => true,
             Ok((mut tls, _)) => {

@@ -80,7 +80,7 @@ fn balancer(path: &str, balancer: &Option<LoadBalancer>, errors: &mut FieldError
     check_failover(&path, &zones.failover, errors);
 }
 
-/// Refuses a locality that an earlier one contains. A wildcard may follow its exceptions.
+/// Rejects a locality that an earlier one contains. A wildcard may follow its exceptions.
 fn disjoint<'a>(path: &str, localities: impl Iterator<Item = &'a String>, errors: &mut FieldErrors) {
     let mut earlier: Vec<(Vec<&str>, &String)> = Vec::new();
     for locality in localities {

@@ -1,4 +1,4 @@
-//! One test per rule: what is refused, for which reason, and what a retry does.
+//! One test per rule: what is rejected, for which reason, and what a retry does.
 
 mod fan_out;
 mod golden;

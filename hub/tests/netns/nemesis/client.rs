@@ -73,7 +73,7 @@ impl Client {
         let result = match self.hub.transact(request).await {
             Ok(response) => Ok(response.revision),
             Err(error) if error.code() == Some(Code::Aborted) => Err(Outcome::Conflict),
-            // Also after a refusal: an earlier attempt of the same call may still be under way.
+            // Also after a rejection: an earlier attempt of the same call may still be under way.
             Err(error) => {
                 self.receipt += 1;
                 Err(Outcome::Indeterminate { error: format!("{:#}", anyhow::Error::new(error)) })

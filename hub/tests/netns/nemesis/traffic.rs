@@ -47,7 +47,7 @@ impl Traffic {
         traffic
     }
 
-    /// Waits for open calls. The watchers go on until this value is dropped.
+    /// Waits for open calls. The watchers continue until this value is dropped.
     pub(crate) async fn stop_clients(&mut self) {
         self.stop.cancel();
         std::mem::take(&mut self.clients).join_all().await;

@@ -40,7 +40,7 @@ impl Authority {
         let operator_file = operator_file.unwrap_or_else(|| path.join(OPERATOR));
         let operator = OperatorCredential::load(&operator_file)?;
         let lock = File::open(path).with_context(|| format!("--dir: {} cannot be opened", path.display()))?;
-        // A file system that has no locks is no reason to refuse.
+        // A file system that has no locks is not an error.
         if let Err(TryLockError::WouldBlock) = lock.try_lock() {
             return Err(Hint::error(
                 format!("another hubctl is using {}", path.display()),

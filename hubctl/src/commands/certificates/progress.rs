@@ -83,7 +83,7 @@ impl Step<'_> {
         pending
     }
 
-    /// Whether the hub would go on working with only the nodes that took this step.
+    /// Whether the hub would keep working with only the nodes that took this step.
     pub(super) fn has_quorum(&self, report: &Report) -> bool {
         let voters = || report.nodes.iter().filter(|node| node.voter);
         2 * voters().filter(|node| self.taken_by_node(node)).count() > voters().count()

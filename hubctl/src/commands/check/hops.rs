@@ -94,7 +94,7 @@ fn components(cluster: &Cluster) -> Vec<Check> {
     checks
 }
 
-/// A cluster whose facts are refused is missing among the imports, and no other hop says why.
+/// A cluster whose facts are rejected is missing among the imports, and no other hop says why.
 async fn facts(agent: Listener) -> Result<String, String> {
     let imports = agent.get_json("/debug/imports", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
     match imports["refused"][0]["message"].as_str() {

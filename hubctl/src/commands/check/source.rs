@@ -1,4 +1,4 @@
-//! What of a cluster's own objects is not in force.
+//! What of a cluster's own objects is not in effect.
 
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::installation::{Cluster, Listener};

@@ -1,4 +1,4 @@
-//! Waits until changes are in force: read by the agent, compiled, and acknowledged by its proxies. It polls the current
+//! Waits until changes are in effect: read by the agent, compiled, and acknowledged by its proxies. It polls the current
 //! state, so that earlier events do not matter.
 
 use std::collections::BTreeMap;

@@ -23,7 +23,7 @@ use crate::installation::Installation;
 use crate::manifests::{self, SourceText};
 use crate::output::{self, Table, note};
 
-/// Applies. Findings are warnings, as with `kubectl apply` and `istioctl analyze`; with `--strict` an error refuses.
+/// Applies. Findings are warnings, as with `kubectl apply` and `istioctl analyze`; with `--strict` an error rejects the manifests.
 pub(super) async fn apply(context: &Context, options: &Apply) -> Result<u8> {
     let fleet = context.fleet()?;
     let cluster = fleet.cluster(&options.manifests.cluster)?;

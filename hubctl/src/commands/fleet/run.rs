@@ -91,7 +91,7 @@ pub(super) async fn forward(fleet: &Fleet, workload: &str, target: &str, local: 
     Ok(0)
 }
 
-/// Updates the rules of unmeshed pods until SIGTERM or Ctrl-C; they stay in force.
+/// Updates the rules of unmeshed pods until SIGTERM or Ctrl-C; they stay in effect.
 pub(super) async fn kube_proxy(fleet: &Fleet, cluster: &str) -> Result<u8> {
     let mut terminate = signal(SignalKind::terminate())?;
     tokio::select! {

@@ -15,7 +15,7 @@ use crate::output::note;
 /// The labels of Isthmus; Kubernetes copies those of a Service to its EndpointSlices, where they mean nothing.
 const OWN_PREFIX: &str = "isthmus.dev/";
 
-/// Every object that the agent of a cluster would read. One that it refuses is left out, and is a finding.
+/// Every object that the agent of a cluster would read. One that it rejects is left out, and is a finding.
 pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding>)> {
     let (mut manifests, mut findings) = (Vec::new(), Vec::new());
     for kind in Kind::ALL.iter().copied().filter(|kind| *kind != Kind::Secret) {
@@ -71,7 +71,7 @@ fn read(kind: Kind, mut object: DynamicObject, findings: &mut Vec<Finding>) -> O
     let parsed = parse_served(kind, object, "the cluster");
     match &parsed {
         Ok(_) => findings.extend(condition),
-        // A newer Kubernetes has fields that this build does not know, and the agent passes over them.
+        // A newer Kubernetes has fields that this build does not know, and the agent skips them.
         Err(errors)
             if !kind.descriptor().is_configuration() && errors.0.iter().all(|it| it.message == "unknown field") =>
         {

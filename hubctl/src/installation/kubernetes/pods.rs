@@ -53,7 +53,7 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>, now: Timestamp) -
             admin: listener(pod, ADMIN),
         };
         let found: Vec<Process> = system(component).iter().map(process).collect();
-        // One that should be there is reported by whoever asks it.
+        // If an expected proxy is missing, the command that queries it reports that.
         let missing = || Process { name: role.to_owned(), node: String::new(), admin: missing(component) };
         if found.is_empty() { vec![missing()] } else { found }
     };

@@ -20,7 +20,7 @@ const NAME: &str = "agent";
 const DISCOVERY: u16 = 15010;
 const CA: u16 = 15012;
 const WEBHOOK: u16 = 15017;
-/// Lifetime of certificates in seconds, as in Istio. None is issued while the API server is away, and a proxy may have only
+/// Lifetime of certificates in seconds, as in Istio. None is issued while the API server is unavailable, and a proxy may have only
 /// half of it left when that begins.
 const SVID_TTL: u32 = 24 * 3600;
 /// Where the Secret `join` is mounted.

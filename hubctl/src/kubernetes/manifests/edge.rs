@@ -23,7 +23,7 @@ use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
 /// The label of its pods, with `ingress` or `egress`.
 pub(crate) const ROLE_LABEL: &str = config::GATEWAY_ROLE_LABEL;
 const MTLS: u16 = 15008;
-/// Open connections may go on for so long while a gateway ends.
+/// Open connections may continue for so long while a gateway ends.
 const DRAIN_SECONDS: i64 = 20;
 
 pub(super) fn objects(gateway: &EdgeGateway, image: &str) -> Result<Vec<Object>> {

@@ -32,7 +32,7 @@ pub(super) struct ProgramPod<'a> {
     /// The component; also its service account.
     pub(super) component: &'a str,
     pub(super) image: &'a str,
-    /// The configuration file, as text: a change starts the pods anew.
+    /// The configuration file, as text: a change restarts the pods.
     pub(super) config: &'a str,
     pub(super) arguments: Vec<String>,
     pub(super) ports: Vec<ContainerPort>,

@@ -31,7 +31,7 @@ impl Fields {
         self.take(path).parse()
     }
 
-    /// Kubernetes' types pass over fields that they do not know, so what is read is compared with what was written.
+    /// Kubernetes' types skip fields that they do not know, so what is read is compared with what was written.
     pub(super) fn parse<T: DeserializeOwned + Serialize>(&self) -> Result<Option<T>> {
         let hint = "docs/install/profiles.md lists the supported fields";
         let typed: Option<T> = serde_json::from_value(self.value.clone()).map_err(|error| self.refuse(error, hint))?;

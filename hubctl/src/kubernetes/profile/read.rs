@@ -1,4 +1,4 @@
-//! From IstioOperator to a [`Profile`]. Every field is in force, named as without effect, or refused.
+//! From IstioOperator to a [`Profile`]. Every field is in effect, named as without effect, or rejected.
 
 use anyhow::Result;
 use config::analyze::codes;
@@ -128,7 +128,7 @@ fn sidecar_resources(fields: Fields) -> Result<Option<Quantities>> {
     Ok(Some(fields.quantities(&defaults)?).filter(|quantities| *quantities != defaults))
 }
 
-/// It is read as the agent will read it. What the agent would call invalid is refused here.
+/// It is read as the agent will read it. What the agent would call invalid is rejected here.
 fn mesh_config(spec: &mut Fields, without_effect: &mut Vec<(String, String)>) -> Result<Map<String, Value>> {
     let network = spec.get::<String>("values.global.network")?.filter(|name| !name.is_empty());
     let mut merged = network.map_or_else(|| json!({}), |network| json!({"isthmus": {"network": network}}));

@@ -51,7 +51,7 @@ impl Mesh {
         self.scenario.ok(&line.split_whitespace().skip(1).collect::<Vec<_>>()).await;
     }
 
-    /// Waits until east's agent knows only this root of west, and refuses nothing.
+    /// Waits until east's agent knows only this root of west, and rejects nothing.
     async fn until_east_trusts(&self, fingerprint: &Value) {
         let admin = std::net::SocketAddr::from((self.scenario.fleet.cluster("east").unwrap().agent, 15020));
         eventually("east follows", WITHIN, async || {

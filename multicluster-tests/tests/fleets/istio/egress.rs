@@ -1,4 +1,4 @@
-//! Hosts outside the mesh: known by ServiceEntry, reached or refused, and reached through the egress gateway.
+//! Hosts outside the mesh: known by ServiceEntry, reached or rejected, and reached through the egress gateway.
 
 use fleet::call::connect;
 use multicluster_tests::{

@@ -72,7 +72,7 @@ pub(crate) fn credential(scenario: &Scenario, workload: &str) -> Credential {
     Credential::load(&scenario.fleet.layout.pod(cluster.name.as_str(), &pod.name).join("credential.json")).unwrap()
 }
 
-/// The identity that the cluster's CA certifies for a credential, or its refusal.
+/// The identity that the cluster's CA certifies for a credential, or its rejection.
 pub(crate) async fn issue(credential: &Credential, stand_in: &str) -> Result<String, String> {
     let anonymous = Credentials::anonymous(credential.bundle().unwrap().into());
     let config = anonymous.client_config_without_client_cert(PeerPolicy::AnyKnown, &[b"h2"]).unwrap();

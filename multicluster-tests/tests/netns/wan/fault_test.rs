@@ -10,7 +10,7 @@ use crate::wan::traffic::Traffic;
 
 /// A request that takes longer was disturbed; the round trip of the fleet is 80 ms.
 const SLOW: Duration = Duration::from_secs(1);
-/// How long traffic goes on after the last flow has recovered.
+/// How long traffic continues after the last flow has recovered.
 const CALM: Duration = Duration::from_secs(5);
 /// How long to wait for recovery before the scenario fails as a whole.
 const GIVE_UP: Duration = Duration::from_secs(90);

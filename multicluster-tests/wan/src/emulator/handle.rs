@@ -61,7 +61,7 @@ impl Handle {
     /// Changes the link, as [`LinkSpec::changed`](crate::LinkSpec::changed) says, between two packets.
     ///
     /// # Errors
-    /// The change is refused, or the link has ended.
+    /// The change is rejected, or the link has ended.
     pub fn set(&self, change: Map<String, Value>) -> Result<Status, EmulatorError> {
         Ok(self.ask(|reply| Command::Set(change, reply))??)
     }

@@ -129,7 +129,7 @@ impl FromStr for Size {
     }
 }
 
-/// A decimal number with one of `units`, in the smallest unit; `0` needs none. Digits below the smallest unit are refused.
+/// A decimal number with one of `units`, in the smallest unit; `0` needs none. Digits below the smallest unit are rejected.
 fn parse_scaled(text: &str, units: &[(&str, u128)]) -> Option<u128> {
     let text = text.trim().to_ascii_lowercase();
     if text == "0" {
@@ -216,7 +216,7 @@ as_text!(Delay, Percent, Rate, Size);
 mod tests {
     use super::*;
 
-    /// Parses `text` as each quantity and writes what came out; `-` where it is refused.
+    /// Parses `text` as each quantity and writes what came out; `-` where it is rejected.
     fn check(text: &str, expect: [&str; 4]) {
         let show = |result: Result<String, String>| result.unwrap_or_else(|_| "-".to_owned());
         let found = [

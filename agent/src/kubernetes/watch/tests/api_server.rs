@@ -89,7 +89,7 @@ impl ApiServer {
         state.happen(collection, key.to_owned(), json!({"type": "DELETED", "object": object}));
     }
 
-    /// Refuses every request for a collection, or no more.
+    /// Rejects every request for a collection, or no more.
     pub(super) fn forbid(&self, collection: &str, forbidden: bool) {
         let mut state = self.state();
         match forbidden {
@@ -137,7 +137,7 @@ impl ApiServer {
         self.state().requests.clone()
     }
 
-    /// `None` while the server is away.
+    /// `None` while the server is unavailable.
     fn answer(&self, request: &Request<Body>) -> Option<Answer> {
         let mut state = self.state();
         let (path, arguments) = (request.uri().path(), request.uri().query().unwrap_or_default());

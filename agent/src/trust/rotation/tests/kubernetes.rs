@@ -110,7 +110,7 @@ async fn a_rotation_to_a_secret_waits_for_replica_and_webhook_and_outlives_its_l
     let second = start(&server, "b").await;
     until_status(&server, waits_for(vec![Blocker::Webhook])).await;
 
-    // The first gives up the Lease and goes on as a follower.
+    // The first gives up the Lease and continues as a follower.
     first.shutdown.drain();
     server
         .wait_until(|server| {

@@ -2,7 +2,7 @@
 //!
 //! An ALLOW rule is left out, while its policy stays, so that nothing is allowed by default. A rule of any other action
 //! loses the conditions that are not understood, so that it matches more, and denies what it matches if its action is not
-//! understood. This relies on two rules for newer versions: a new field is a further condition, as all fields of a rule
+//! understood. This relies on two rules for newer versions: a new field is an additional condition, as all fields of a rule
 //! are, and a new action restricts what it matches, as DENY and CUSTOM do.
 
 use std::sync::Arc;
@@ -42,7 +42,7 @@ pub(super) fn restrict(document: &mut Value, path: &[Step]) -> Option<String> {
     Some(format!("stricter {}", text(&path[..length])))
 }
 
-/// Without keys every token of the issuer is refused.
+/// Without keys every token of the issuer is rejected.
 fn refuse_tokens(rule: &mut Value, field: &Step) -> Option<()> {
     let rule = rule.as_object_mut()?;
     rule.remove(&field.name)?;

@@ -1,4 +1,4 @@
-//! One helper: `check(document, expected)` compares what is in force and what is reported.
+//! One helper: `check(document, expected)` compares what is in effect and what is reported.
 
 use serde_json::{Value, json};
 

@@ -91,7 +91,7 @@ pub struct TokenRule {
     /// Claims besides `scope` whose text is a list separated by spaces.
     #[serde(default)]
     pub space_delimited_claims: Vec<String>,
-    /// A request without a token that this rule accepts is refused.
+    /// A request without a token that this rule accepts is rejected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub required: bool,
 }

@@ -1,7 +1,7 @@
 //! Peers of federated trust domains get in only by an ALLOW rule that names their trust domain.
 //!
 //! Namespaces and accounts mean the same in all members, but a foreign CA may issue any of them. A rule such as
-//! `namespaces: [shop]`, or the absence of any policy, must not begin to admit strangers when their bundle is imported.
+//! `namespaces: [shop]`, or the absence of any policy, must not begin to admit untrusted clients when their bundle is imported.
 
 use std::borrow::Cow;
 use std::sync::Arc;

@@ -42,7 +42,7 @@ mod tests {
 
     const REFUSED: FailedAttempt =
         FailedAttempt { failure: Failure::Connect, denial: None, has_untried_target: true, attempts_made: 1 };
-    /// Refused by an intermediate gateway.
+    /// Rejected by an intermediate gateway.
     const DENIED: FailedAttempt =
         FailedAttempt { failure: Failure::Refused, denial: Some(Denial::ClusterUnreachable), ..REFUSED };
     const PATH_DOWN: FailedAttempt = FailedAttempt { failure: Failure::PathDown, ..REFUSED };

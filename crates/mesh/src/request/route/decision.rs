@@ -125,7 +125,7 @@ static DEFAULT_POLICY: LazyLock<Arc<TrafficPolicy>> = LazyLock::new(Arc::default
 static DEFAULT_RETRY: LazyLock<Arc<RetryPolicy>> = LazyLock::new(Arc::default);
 
 impl RouteDecision {
-    /// The initial decision: refused.
+    /// The initial decision: rejected.
     pub(super) fn undecided(view: &View, request: &RouteRequest<'_>) -> Self {
         Self {
             revision: view.revision,
@@ -151,13 +151,13 @@ impl RouteDecision {
         }
     }
 
-    /// Refuses, for this reason.
+    /// Rejects the request for this reason.
     pub(super) fn refuse(&mut self, reason: Reason) {
         self.outcome = RouteOutcome::Refuse;
         self.reasons.push(reason);
     }
 
-    /// Refuses because no route matches the request (Istio: 404 with the flag NR).
+    /// Rejects because no route matches the request (Istio: 404 with the flag NR).
     pub(super) fn no_route(&mut self, object: Option<&ObjectRef>) {
         self.reasons.extend(object.map(|object| Reason::NoRule { object: object.clone() }));
         self.refuse(Reason::NoRoute);

@@ -105,7 +105,7 @@ pub fn apply_headers(edits: &HeaderEdits, headers: &mut HeaderMap) {
     if edits.is_empty() {
         return;
     }
-    // If the slot holds a value of another type, the edits are parsed anew: they are never skipped.
+    // If the slot holds a value of another type, the edits are parsed again: they are never skipped.
     let unshared = OnceLock::new();
     let kept = edits.derived.get::<OnceLock<ParsedEdits>>().unwrap_or(&unshared);
     let ParsedEdits { remove, set, add } = kept.get_or_init(|| ParsedEdits::of(edits));
@@ -133,7 +133,7 @@ impl ParsedEdits {
             let internal = name.starts_with(':') || name.eq_ignore_ascii_case("host");
             if internal { None } else { HeaderName::try_from(name).ok() }
         };
-        // Bytes, because conversions from text refuse what is not ASCII.
+        // Bytes, because conversions from text reject what is not ASCII.
         let pair =
             |(key, value): (&String, &String)| Some((name(key)?, HeaderValue::from_bytes(value.as_bytes()).ok()?));
         let [set, add] = [&edits.set, &edits.add].map(|all| all.iter().filter_map(pair).collect());

@@ -18,7 +18,7 @@ use super::outbox::Outbox;
 use crate::http::target::RawTarget;
 use crate::io::batch::Corked;
 
-/// How long a request goes on after its client has closed. A client that has left looks like one that closed only its sending
+/// How long a request continues after its client has closed. A client that has left looks like one that closed only its sending
 /// side and still waits, as `printf … | nc` does.
 const HALF_CLOSE_GRACE: Duration = Duration::from_millis(500);
 
@@ -94,7 +94,7 @@ impl<T> ClientStream<T> {
                 Scanned::Other(_) => None,
                 Scanned::TargetPart(_) => {
                     self.partial_target.extend_from_slice(bytes);
-                    // One that is too long is for the parser to refuse.
+                    // One that is too long is for the parser to reject.
                     let too_long = self.partial_target.len() > TARGET_MAX;
                     Some(if too_long { std::mem::take(&mut self.partial_target) } else { Vec::new() })
                 }

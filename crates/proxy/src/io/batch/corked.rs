@@ -91,7 +91,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         if self.is_corked && self.read_in_turn >= TURN {
             self.read_in_turn = 0;
-            // A peer that has sent all and closed refuses window updates. The rest must be read before that counts.
+            // A peer that has sent all and closed rejects window updates. The rest must be read before that counts.
             let _later = self.poll_due_flush(cx);
             cx.waker().wake_by_ref();
             return Poll::Pending;

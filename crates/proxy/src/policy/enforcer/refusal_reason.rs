@@ -1,4 +1,4 @@
-//! Why a request is refused, and the response to its client.
+//! Why a request is rejected, and the response to its client.
 
 use std::borrow::Cow;
 
@@ -16,7 +16,7 @@ use crate::http::headers;
 /// The client aborted its request while it was read.
 const CLIENT: &str = flag::DOWNSTREAM_CONNECTION_TERMINATION;
 
-/// The reasons to refuse.
+/// Why a request can be rejected.
 pub(super) enum RefusalReason {
     /// A token is not valid.
     InvalidToken(TokenError),

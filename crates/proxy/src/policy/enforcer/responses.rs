@@ -1,4 +1,4 @@
-//! Responses to refused clients.
+//! Responses to rejected clients.
 
 use bytes::Bytes;
 use http::header::{CONTENT_TYPE, HeaderName, HeaderValue, SERVER, WWW_AUTHENTICATE};
@@ -9,7 +9,7 @@ use crate::http::reply;
 
 use super::tokens::TokenError;
 
-/// A refusal in the client's protocol: gRPC expects its status in headers.
+/// A rejection in the client's protocol: gRPC expects its status in headers.
 pub(super) fn refusal_response(status: StatusCode, message: &str, grpc: bool) -> Response<Body> {
     let mut response = if grpc {
         reply::trailers_only(grpc_code(status), message)

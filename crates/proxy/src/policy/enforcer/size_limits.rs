@@ -8,7 +8,7 @@ use super::PolicyEvaluation;
 use super::refusal_reason::RefusalReason;
 use crate::http::body::{self, Body, LimitedBody};
 
-/// Applies the size limit to a request's body. One whose declared length is too large is refused before it counts anywhere.
+/// Applies the size limit to a request's body. One whose declared length is too large is rejected before it counts anywhere.
 pub(super) fn limit_body(
     policy: &InboundPolicy,
     request: &mut Request<Body>,

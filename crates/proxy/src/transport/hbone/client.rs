@@ -63,7 +63,7 @@ impl ResponseError {
         match self {
             Self::Refused(_) => true,
             Self::Failed(error) => match error.get_io() {
-                // With TLS 1.3 a client learns only now that its certificate is refused. h2 keeps just the text of the error.
+                // With TLS 1.3 a client learns only now that its certificate is rejected. h2 keeps just the text of the error.
                 Some(error) => error.to_string().starts_with("received fatal alert"),
                 None => error.is_remote() && (error.is_go_away() || error.reason() == Some(h2::Reason::REFUSED_STREAM)),
             },
@@ -91,7 +91,7 @@ struct HboneState {
     ended: CancellationToken,
     /// Ends the connection at once.
     abort: CancellationToken,
-    /// Whether flows that are open may go on, but none may begin.
+    /// Whether flows that are open may continue, but none may begin.
     retired: AtomicBool,
     liveness: Arc<Liveness>,
     unanswered: Unanswered,

@@ -19,7 +19,7 @@ use crate::transport::http2::{self, Liveness, PENDING_RESETS_MAX, PeerIo, Pings,
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
-/// Every stream's handler runs on a task of its own. `drain` sends GOAWAY; streams that are open go on. Dropping the future
+/// Every stream's handler runs on a task of its own. `drain` sends GOAWAY; streams that are open continue. Dropping the future
 /// ends the connection and thereby all its streams at once. An error after the handshake is not returned: the streams report
 /// it.
 pub async fn serve<T, H, F>(

@@ -211,7 +211,7 @@ async fn first_answer<'a, T>(
     .await
 }
 
-/// Waits briefly for the proxy's own certificate: without one every peer would refuse, and count as failed.
+/// Waits briefly for the proxy's own certificate: without one every peer would reject the connection and count as failed.
 async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamError> {
     if credentials.svid().is_some() {
         return Ok(());
@@ -265,7 +265,7 @@ async fn open_through(
         }
         tls = handshake.as_mut() => match tls {
             Ok(tls) => (Ok(tls), answer.await.map_err(|error| refusal(&error, &upstream))?),
-            // The handshake breaks when the gateway refuses; the response contains the reason.
+            // The handshake breaks when the gateway rejects the flow; the response contains the reason.
             Err(error) => match tokio::time::timeout(Duration::from_millis(200), answer).await {
                 Ok(Err(answer)) => return Err(refusal(&answer, &upstream)),
                 _ => (Err(error), http::Response::new(()).into_parts().0),

@@ -6,7 +6,7 @@ use identity::{Credentials, PeerIdentity};
 
 use crate::transport::hbone::HboneConnection;
 
-/// How long a connection may go on after its peer's identity expired: the design allows 5 s, the rest is for closing.
+/// How long a connection may continue after its peer's identity expired: the design allows 5 s, the rest is for closing.
 pub const END_GRACE: Duration = Duration::from_secs(3);
 
 /// Retires a connection before its peer's identity expires, and ends it when that has expired or is no longer trusted.

@@ -38,7 +38,7 @@ enum PreconnectStep<C: Pooled> {
 }
 
 impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
-    /// As [`Pool::get_with_policy`], with preconnected connections where the policy says so: a dial goes on without the
+    /// As [`Pool::get_with_policy`], with preconnected connections where the policy says so: a dial continues without the
     /// caller for whom it began, and the caller takes whichever connection is ready first. `dial` gets the pods that it should
     /// avoid.
     pub async fn get_preconnected<D, F>(

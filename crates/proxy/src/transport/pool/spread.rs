@@ -29,7 +29,7 @@ pub(super) fn pods_if_too_few<C: Pooled>(state: &SlotState<C>, healthy: usize, n
     Some(pods)
 }
 
-/// Whether to dial for a further pod.
+/// Whether to dial for an additional pod.
 pub(super) fn should_search<C: Pooled>(state: &SlotState<C>, healthy: usize, now: Instant) -> bool {
     let is_backing_off = state.found_no_new_pod.is_some_and(|at| now.duration_since(at) < SEARCH_BACKOFF);
     healthy > 1 && state.dialling == 0 && !is_backing_off && pods_if_too_few(state, healthy, now).is_some()

@@ -1,4 +1,4 @@
-//! The bytes of every command, outcome, row and refusal at each feature level.
+//! The bytes of every command, outcome, row and rejection at each feature level.
 //!
 //! The file of a released level never changes; `hub_state::format` says how to add a field. That of the latest level is
 //! written by `ISTHMUS_WRITE_GOLDEN=1`. `level-1.txt` is what commit 1db5370 makes of the same commands.

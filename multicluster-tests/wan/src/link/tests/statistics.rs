@@ -142,7 +142,7 @@ proptest! {
     ) {
         let mut bench = LinkHarness::new("", seed);
         for (setting, length, left, gap) in steps {
-            // A queue without a rate is refused; that too must change nothing.
+            // A queue without a rate is rejected; that too must change nothing.
             let change = crate::spec::parse_change(SETTINGS[setting].split(' ')).unwrap();
             if let Ok(spec) = bench.link.spec().changed(&change) {
                 bench.link.set(bench.now, spec);
