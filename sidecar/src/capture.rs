@@ -7,14 +7,11 @@
 //! **Invariant:** the whole ruleset is one table that is replaced in one transaction: no connection is ever subject to
 //! half of it, applying it twice changes nothing, and removing the table leaves nothing.
 
-mod annotations;
 mod nft;
-mod options;
 mod ruleset;
 mod validation;
 
-pub use annotations::{AnnotationError, INTERCEPTION_MODE, read_annotations};
+pub use capture_options::{Options, Setting, read_annotations};
 pub use nft::{NftError, apply, remove};
-pub use options::{IncludeList, Interface, Options, OptionsError, Setting};
 pub use ruleset::{TABLE, UDP_MARK, removal, ruleset};
 pub use validation::wait_until_applied;

@@ -29,6 +29,10 @@ bind: 0.0.0.0
 capture: {mark: 0}
 ";
 
+/// Sends SIGUSR1 to the sidecar in the same container, which it recognizes by the mount namespace. With `hostPID` the
+/// sidecars of all pods on the node are visible, and with `shareProcessNamespace` the sidecar is not process 1.
+pub const SIGNAL_OWN_SIDECAR: &str = "for pid in $(pidof isthmus-sidecar); do if [ /proc/$pid/ns/mnt -ef /proc/self/ns/mnt ]; then kill -USR1 $pid; fi; done";
+
 /// How the sidecar runs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SidecarKind {
@@ -124,9 +128,8 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
     }
     if kind == SidecarKind::Native {
         container["restartPolicy"] = json!("Always");
-        // The hook runs when the pod begins to terminate, long before SIGTERM. The pod may share its process ids.
-        let tell = ["sh", "-c", "kill -USR1 $(pidof isthmus-sidecar)"];
-        container["lifecycle"] = json!({"preStop": {"exec": {"command": tell}}});
+        // The hook runs when the pod begins to terminate, long before SIGTERM.
+        container["lifecycle"] = json!({"preStop": {"exec": {"command": ["sh", "-c", SIGNAL_OWN_SIDECAR]}}});
     }
     set_pull_policy(&mut container, options);
     container
@@ -171,8 +174,17 @@ pub(crate) fn allow_foreign_addresses(capture: &mut Value, sidecar: &mut Value, 
 }
 
 fn add_arguments(container: &mut Value, more: &[&str]) {
-    if let Some(arguments) = container["args"].as_array_mut() {
-        arguments.extend(more.iter().map(|word| json!(word)));
+    list(container, "args").extend(more.iter().map(|word| json!(word)));
+}
+
+/// A field of an object that is a list. It becomes an empty list if it is anything else.
+pub(crate) fn list<'a>(object: &'a mut Value, field: &str) -> &'a mut Vec<Value> {
+    let value = &mut object[field];
+    loop {
+        match value {
+            Value::Array(elements) => return elements,
+            _ => *value = Value::Array(Vec::new()),
+        }
     }
 }
 

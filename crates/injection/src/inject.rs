@@ -1,23 +1,23 @@
 //! The decision about one pod.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use json_patch::Patch;
-use k8s_openapi::api::core::v1::{Pod, PodSpec};
+use k8s_openapi::api::core::v1::{Container, Pod, PodSpec};
 use serde_json::{Map, Value, json};
 
-use crate::containers::{self, SidecarKind, VOLUMES};
+use crate::containers::{self, SidecarKind};
 use crate::names::{
     CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_INTERCEPTION_MODE, ISTIO_NATIVE_SIDECAR,
     ISTIO_REWRITE_PROBES, MESHED_LABEL, REVISION_LABEL, SIDECAR_CONTAINER,
 };
 use crate::options::{Capture, Options, PROXY_USER};
 use crate::patch::PatchBuilder;
-use crate::policy::{Namespace, SkipReason, skip_reason};
-use crate::probes;
+use crate::policy::{Namespace, SkipReason, invalid_request, skip_reason};
 use crate::proxy_config::ProxyConfig;
 use crate::refusal::Refusal;
 use crate::resources::resources;
+use crate::{annotations, overrides, probes, user_volumes};
 
 /// What happens to a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -49,38 +49,44 @@ pub fn inject(pod: &Pod, namespace: Namespace<'_>, options: &Options) -> Decisio
 
 fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let (no_spec, no_annotations) = (PodSpec::default(), BTreeMap::new());
-    let spec = pod.spec.as_ref().unwrap_or(&no_spec);
+    let written = pod.spec.as_ref().unwrap_or(&no_spec);
     let annotations = pod.metadata.annotations.as_ref().unwrap_or(&no_annotations);
-    if let Some(field) = field_with_proxy_id(spec, "runAsUser") {
+    if let Some(field) = field_with_proxy_id(written, "runAsUser") {
         return Err(Refusal::ProxyUser { field });
     }
     let ProxyConfig { hold_application, mut warnings } = ProxyConfig::read(annotations)?;
-    let resources = resources(annotations, &options.resources)?;
+    warnings.extend(invalid_request(pod));
+    let (mut patch, mut spec) = (PatchBuilder::default(), written.clone());
+    let placeholder = overrides::take(&mut spec, &mut patch, &mut warnings);
+    let (spec, placeholder) = (&spec, placeholder.as_ref());
+    let defaults = options.resources.clone().within_pod(spec.resources.as_ref());
+    let resources = resources(annotations, placeholder.and_then(|container| container.resources.as_ref()), defaults)?;
     let native = boolean(annotations, ISTIO_NATIVE_SIDECAR)?.unwrap_or(options.native_sidecar);
     let kind = if native { SidecarKind::Native } else { SidecarKind::Ordinary };
 
     let udp = boolean(annotations, CAPTURE_UDP)? == Some(true);
     let tproxy = is_tproxy(annotations)?;
+    annotations::check_capture(annotations)?;
     let root_for = udp.then_some(CAPTURE_UDP).or(tproxy.then_some(ISTIO_INTERCEPTION_MODE));
     // A pod whose sidecar runs as root has privileges anyway.
     let mut capture =
         containers::capture(root_for.map_or(options.capture, |_| Capture::InitContainer), options, &resources);
 
-    let mut patch = PatchBuilder::default();
     let no_labels = pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty);
     let mut labels = Map::from_iter([(MESHED_LABEL.to_owned(), json!("true"))]);
     labels.extend(options.revision.as_ref().map(|revision| (REVISION_LABEL.to_owned(), json!(revision))));
     patch.extend_map(&["metadata", "labels"], no_labels, labels);
-    let added = new_annotations(spec, annotations, (&capture, kind), options);
+    let volumes = [containers::volumes(), user_volumes::volumes(spec, annotations, &mut warnings)].concat();
+    let added = new_annotations(spec, annotations, kind, &record(options, &capture, &volumes, placeholder));
     patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), added);
-    let no_volumes = spec.volumes.as_ref().is_none_or(Vec::is_empty);
-    patch.append(&["spec", "volumes"], no_volumes, containers::volumes());
     // Before the lists of containers change, because probes are found by their container's index.
     let probes = match boolean(annotations, ISTIO_REWRITE_PROBES)? {
         Some(false) => Map::new(),
         _ => probes::take_over(spec, &mut patch),
     };
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
+    warnings.extend(customize(&mut sidecar, (spec, &volumes), annotations, placeholder));
+    patch.append(&["spec", "volumes"], spec.volumes.as_ref().is_none_or(Vec::is_empty), volumes);
     if hold_application {
         containers::hold_application(kind, &mut sidecar);
     }
@@ -95,7 +101,7 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         warnings.push(format!("{ISTIO_INTERCEPTION_MODE}: with TPROXY the sidecar runs as root with NET_RAW"));
     }
     if let Some(annotation) = root_for {
-        if let Some(field) = field_with_proxy_id(spec, "runAsGroup") {
+        if let Some(field) = field_with_proxy_id(written, "runAsGroup") {
             return Err(Refusal::ProxyGroup { field, annotation });
         }
         containers::allow_foreign_addresses(&mut capture, &mut sidecar, udp);
@@ -114,16 +120,34 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     Ok(Injection { patch: patch.finish(), warnings })
 }
 
+/// Applies the pod's own settings to the sidecar, and returns warnings. `volumes` are the volumes that the injection adds.
+fn customize(
+    sidecar: &mut Value,
+    (spec, volumes): (&PodSpec, &[Value]),
+    annotations: &BTreeMap<String, String>,
+    placeholder: Option<&Container>,
+) -> Vec<String> {
+    let mut warnings = annotations::tune(sidecar, annotations);
+    let mut mounts = user_volumes::mounts(annotations, &mut warnings);
+    if let Some(placeholder) = placeholder {
+        warnings.extend(overrides::apply(sidecar, placeholder));
+        mounts.extend(placeholder.volume_mounts.iter().flatten().map(|mount| json!(mount)));
+    }
+    let mut names: BTreeSet<&str> = spec.volumes.iter().flatten().map(|volume| volume.name.as_str()).collect();
+    names.extend(volumes.iter().filter_map(|volume| volume["name"].as_str()));
+    warnings.extend(user_volumes::mount(sidecar, mounts, &names));
+    warnings
+}
+
 /// The field that gives the application the sidecar's user or group. Init containers may have them: with Istio that is how
 /// they bypass the mesh on purpose.
 fn field_with_proxy_id(spec: &PodSpec, member: &str) -> Option<String> {
     let of_pod = json!(spec.security_context)[member].as_i64();
-    spec.containers.iter().enumerate().find_map(|(index, container)| {
-        match (json!(container.security_context)[member].as_i64(), of_pod) {
-            (Some(PROXY_USER), _) => Some(format!("spec.containers[{index}].securityContext.{member}")),
-            (None, Some(PROXY_USER)) => Some(format!("spec.securityContext.{member}")),
-            _ => None,
-        }
+    let mut applications = spec.containers.iter().enumerate().filter(|(_, it)| !overrides::is_placeholder(it));
+    applications.find_map(|(index, container)| match (json!(container.security_context)[member].as_i64(), of_pod) {
+        (Some(PROXY_USER), _) => Some(format!("spec.containers[{index}].securityContext.{member}")),
+        (None, Some(PROXY_USER)) => Some(format!("spec.securityContext.{member}")),
+        _ => None,
     })
 }
 
@@ -145,15 +169,24 @@ fn boolean(annotations: &BTreeMap<String, String>, annotation: &'static str) -> 
     }
 }
 
+/// What the injection adds and removes, so that it can be undone.
+fn record(options: &Options, capture: &Value, volumes: &[Value], placeholder: Option<&Container>) -> Value {
+    let containers = json!([capture["name"], SIDECAR_CONTAINER]);
+    let volumes: Vec<&Value> = volumes.iter().map(|volume| &volume["name"]).collect();
+    let mut record = json!({"image": options.image, "containers": containers, "volumes": volumes});
+    if let Some(placeholder) = placeholder {
+        record["overrides"] = json!(placeholder);
+    }
+    record
+}
+
 fn new_annotations(
     spec: &PodSpec,
     annotations: &BTreeMap<String, String>,
-    (capture, kind): (&Value, SidecarKind),
-    options: &Options,
+    kind: SidecarKind,
+    record: &Value,
 ) -> Map<String, Value> {
-    let containers = json!([capture["name"], SIDECAR_CONTAINER]);
-    let injected = json!({"image": options.image, "containers": containers, "volumes": VOLUMES});
-    let mut added = Map::from_iter([(INJECTED_ANNOTATION.to_owned(), json!(injected.to_string()))]);
+    let mut added = Map::from_iter([(INJECTED_ANNOTATION.to_owned(), json!(record.to_string()))]);
     // Istio's injector is asked after ours, by the order of their names. Its label is left alone: selectors may have it.
     added.insert(ISTIO_INJECT.to_owned(), json!("false"));
     // `kubectl exec` and `kubectl logs` choose the first container, which an ordinary sidecar now is.

@@ -6,11 +6,14 @@
 //!
 //! What it is not: it has no client and no server. The agent's webhook and `hubctl inject` call it.
 //!
-//! **Invariant:** a patch only adds to a pod, except for probes that the sidecar takes over. What the caller's version
-//! of Kubernetes knows and this crate does not stays in the pod. **Invariant:** twice is once.
+//! **Invariant:** a patch only adds to a pod, except for probes that the sidecar takes over and containers with the image
+//! `auto`. Fields that this crate does not know stay in the pod.
+//!
+//! **Invariant:** a second injection with the same options changes nothing.
 //!
 //! Start reading at [`inject`].
 
+mod annotations;
 mod containers;
 #[cfg(test)]
 mod golden;
@@ -18,17 +21,22 @@ mod inject;
 mod names;
 mod object;
 mod options;
+mod overrides;
 mod patch;
 mod policy;
 mod probes;
 mod proxy_config;
 mod refusal;
+mod removal;
 mod resources;
 mod revision;
+#[cfg(test)]
+mod tests;
+mod user_volumes;
 mod validator;
 mod webhook;
 
-pub use containers::{SIDECAR_CONFIG, capture_arguments};
+pub use containers::{SIDECAR_CONFIG, SIGNAL_OWN_SIDECAR, capture_arguments};
 pub use inject::{Decision, Injection, inject};
 pub use json_patch::Patch;
 pub use names::{

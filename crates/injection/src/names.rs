@@ -34,6 +34,12 @@ pub(crate) const ISTIO_REWRITE_PROBES: &str = "sidecar.istio.io/rewriteAppHTTPPr
 pub(crate) const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
 /// Istio's annotation that lets the application see the addresses of its clients.
 pub(crate) const ISTIO_INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
+/// Istio's annotation with volumes to add to the pod, as JSON.
+pub(crate) const ISTIO_USER_VOLUME: &str = "sidecar.istio.io/userVolume";
+/// Istio's annotation with volumes to mount in the sidecar, as JSON.
+pub(crate) const ISTIO_USER_VOLUME_MOUNT: &str = "sidecar.istio.io/userVolumeMount";
+/// The container of Istio's sidecar.
+pub(crate) const ISTIO_SIDECAR_CONTAINER: &str = "istio-proxy";
 /// The annotation that enables UDP capture.
 pub(crate) const CAPTURE_UDP: &str = "isthmus.dev/capture-udp";
 /// Port of the sidecar's admin listener, also in Istio.

@@ -6,6 +6,7 @@ use serde_json::{Map, Value, json};
 use crate::inject::{Decision, inject};
 use crate::options::Options;
 use crate::policy::{Namespace, NamespacePolicy, SkipReason};
+use crate::removal::without_sidecar;
 
 /// What happened to one object that is or makes pods. `object` is its kind, namespace and name.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -61,6 +62,7 @@ fn template_path(kind: &str) -> Option<&'static str> {
     }
 }
 
+/// Injects a template. If it has a sidecar already, the sidecar is replaced.
 fn inject_template(
     template: &mut Value,
     path: &str,
@@ -69,7 +71,8 @@ fn inject_template(
     options: &Options,
 ) -> ObjectOutcome {
     let prefix: String = path.split('/').skip(1).map(|member| format!("{member}.")).collect();
-    let pod: Pod = match serde_json::from_value(without_quantities(template)) {
+    let mut injected = without_sidecar(template).unwrap_or_else(|| template.clone());
+    let pod: Pod = match serde_json::from_value(readable(&injected)) {
         Ok(pod) => pod,
         Err(error) => {
             let at = prefix.strip_suffix('.').unwrap_or("spec");
@@ -84,28 +87,41 @@ fn inject_template(
         Decision::Skip(reason) => return ObjectOutcome::Skipped { object, reason },
         Decision::Refuse(refusal) => return ObjectOutcome::Refused { object, why: format!("{prefix}{refusal}") },
     };
-    if template.get("metadata").is_none_or(Value::is_null) {
-        template["metadata"] = Map::new().into();
+    if injected.get("metadata").is_none_or(Value::is_null) {
+        injected["metadata"] = Map::new().into();
     }
-    match json_patch::patch(template, &injection.patch) {
-        Ok(()) => ObjectOutcome::Injected { object, warnings: injection.warnings },
+    match json_patch::patch(&mut injected, &injection.patch) {
+        Ok(()) if injected == *template => ObjectOutcome::Skipped { object, reason: SkipReason::AlreadyInjected },
+        Ok(()) => {
+            *template = injected;
+            ObjectOutcome::Injected { object, warnings: injection.warnings }
+        }
         Err(error) => ObjectOutcome::Refused { object, why: error.to_string() },
     }
 }
 
 /// The part of a pod that [`inject`] reads. People write quantities as numbers, which only the API server accepts.
-fn without_quantities(template: &Value) -> Value {
+fn readable(template: &Value) -> Value {
     let mut pod = json!({"metadata": template["metadata"], "spec": template["spec"]});
+    quote_resources(&mut pod["spec"]);
     let Some(spec) = pod["spec"].as_object_mut() else { return pod };
     spec.remove("overhead");
-    spec.remove("resources");
     for list in ["containers", "initContainers", "ephemeralContainers"] {
-        for container in spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten() {
-            container.as_object_mut().and_then(|container| container.remove("resources"));
-        }
+        spec.get_mut(list).and_then(Value::as_array_mut).into_iter().flatten().for_each(quote_resources);
     }
     for volume in spec.get_mut("volumes").and_then(Value::as_array_mut).into_iter().flatten() {
         *volume = json!({"name": volume["name"]});
     }
     pod
+}
+
+/// Turns the requests and limits of a container or pod into strings, and drops those that are null.
+fn quote_resources(owner: &mut Value) {
+    for path in ["/resources/requests", "/resources/limits"] {
+        let Some(quantities) = owner.pointer_mut(path).and_then(Value::as_object_mut) else { continue };
+        quantities.retain(|_, quantity| !quantity.is_null());
+        for quantity in quantities.values_mut().filter(|quantity| quantity.is_number()) {
+            *quantity = quantity.to_string().into();
+        }
+    }
 }

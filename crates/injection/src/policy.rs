@@ -3,11 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Pod, PodSpec};
 
 use crate::names::{
-    CAPTURE_CONTAINER, INJECTION_LABEL, ISTIO_INJECT, ISTIO_INJECTION_LABEL, ISTIO_REVISION_LABEL, SIDECAR_CONTAINER,
+    CAPTURE_CONTAINER, INJECTION_LABEL, ISTIO_INJECT, ISTIO_INJECTION_LABEL, ISTIO_REVISION_LABEL,
+    ISTIO_SIDECAR_CONTAINER, SIDECAR_CONTAINER,
 };
+use crate::overrides::is_placeholder;
 use crate::revision::DEFAULT_REVISION;
 
 /// Their pods never get a sidecar: Kubernetes and the mesh must start without the mesh.
@@ -56,6 +58,8 @@ pub enum SkipReason {
     AlreadyInjected,
     /// It has one of Istio, and only one can capture its connections.
     IstioSidecar,
+    /// It is a gateway that Istio's injector is meant to complete.
+    IstioGateway,
     /// It shares the node's network.
     HostNetwork,
     /// It is for Windows.
@@ -68,6 +72,8 @@ pub enum SkipReason {
     NamespaceDisabled,
     /// A pod label or annotation disables injection.
     Declined,
+    /// The same, with a value such as `no` that Istio would ignore.
+    DeclinedByOtherValue,
     /// Neither the namespace nor the pod asks for a sidecar.
     NotRequested,
 }
@@ -77,14 +83,32 @@ impl fmt::Display for SkipReason {
         f.write_str(match self {
             Self::AlreadyInjected => "it already has a sidecar",
             Self::IstioSidecar => "it has an Istio sidecar",
+            Self::IstioGateway => "it is an Istio gateway",
             Self::HostNetwork => "it uses the host's network",
             Self::Windows => "it runs on Windows",
             Self::MirrorPod => "it is the mirror of a static pod",
             Self::SystemNamespace => "pods in its namespace never get a sidecar",
             Self::NamespaceDisabled => "a label on its namespace disables injection",
-            Self::Declined => "sidecar.istio.io/inject disables injection",
+            Self::Declined | Self::DeclinedByOtherValue => "sidecar.istio.io/inject disables injection",
             Self::NotRequested => "injection is not enabled on the pod or its namespace",
         })
+    }
+}
+
+impl SkipReason {
+    /// A warning for the pod's owner, who may expect a sidecar.
+    pub fn warning(self) -> Option<&'static str> {
+        match self {
+            Self::IstioGateway => Some(
+                "the container istio-proxy keeps the image auto, which only Istio's injector replaces; to run this \
+                 gateway with Isthmus, create it with `hubctl install`",
+            ),
+            Self::DeclinedByOtherValue => Some(
+                "the pod gets no sidecar because of sidecar.istio.io/inject; use \"false\" for this, because Istio \
+                 ignores other values",
+            ),
+            _ => None,
+        }
     }
 }
 
@@ -95,9 +119,9 @@ pub(crate) fn skip_reason(pod: &Pod, namespace: Namespace<'_>) -> Option<SkipRea
     }
     unsuitable(pod).or(match (namespace.policy, request(pod)) {
         (NamespacePolicy::Disabled, _) => Some(SkipReason::NamespaceDisabled),
-        (_, Request::Decline) => Some(SkipReason::Declined),
-        (NamespacePolicy::OnRequest, Request::None) => Some(SkipReason::NotRequested),
-        (_, Request::Sidecar) | (NamespacePolicy::Enabled, Request::None) => None,
+        (_, Request::Decline(reason)) => Some(reason),
+        (NamespacePolicy::OnRequest, Request::None | Request::Invalid(_)) => Some(SkipReason::NotRequested),
+        (_, Request::Sidecar) | (NamespacePolicy::Enabled, _) => None,
     })
 }
 
@@ -111,42 +135,75 @@ pub fn has_sidecar(pod: &Pod) -> bool {
 fn unsuitable(pod: &Pod) -> Option<SkipReason> {
     let spec = pod.spec.as_ref()?;
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
-    let names: Vec<&str> = containers.map(|container| container.name.as_str()).collect();
+    let names: Vec<&str> =
+        containers.filter(|container| !is_placeholder(container)).map(|container| container.name.as_str()).collect();
     if names.contains(&SIDECAR_CONTAINER) || names.contains(&CAPTURE_CONTAINER) {
         return Some(SkipReason::AlreadyInjected);
     }
-    if names.contains(&"istio-proxy") {
+    if names.contains(&ISTIO_SIDECAR_CONTAINER) {
         return Some(SkipReason::IstioSidecar);
+    }
+    if is_istio_gateway(pod, spec) {
+        return Some(SkipReason::IstioGateway);
     }
     if spec.host_network == Some(true) {
         return Some(SkipReason::HostNetwork);
     }
-    if spec.os.as_ref().is_some_and(|os| os.name == "windows") {
+    if is_for_windows(spec) {
         return Some(SkipReason::Windows);
     }
     let annotations = pod.metadata.annotations.as_ref();
     annotations.is_some_and(|all| all.contains_key("kubernetes.io/config.mirror")).then_some(SkipReason::MirrorPod)
 }
 
+/// A pod of Istio's gateway chart: it names the template `gateway`, or has no container but the placeholder.
+fn is_istio_gateway(pod: &Pod, spec: &PodSpec) -> bool {
+    let templates = pod.metadata.annotations.as_ref().and_then(|all| all.get("inject.istio.io/templates"));
+    let names_template = templates.is_some_and(|names| names.split(',').any(|name| name.trim() == "gateway"));
+    spec.containers.iter().any(is_placeholder) && (names_template || spec.containers.iter().all(is_placeholder))
+}
+
+/// Most Windows pods select their nodes and do not set `spec.os`.
+fn is_for_windows(spec: &PodSpec) -> bool {
+    let selected = |label: &str| spec.node_selector.as_ref()?.get(label);
+    let named = [spec.os.as_ref().map(|os| &os.name), selected("kubernetes.io/os"), selected("beta.kubernetes.io/os")];
+    named.into_iter().flatten().any(|os| os == "windows")
+}
+
 /// What the pod itself says.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum Request {
+enum Request<'a> {
     None,
     Sidecar,
-    Decline,
+    Decline(SkipReason),
+    /// The value has no meaning, so the namespace decides.
+    Invalid(&'a str),
 }
 
 /// What the label of a pod must say for a sidecar.
 pub(crate) const AFFIRMATIONS: [&str; 4] = ["true", "yes", "y", "on"];
 
-/// As in Istio, the label overrides the annotation, and any value that is not empty or affirmative disables injection.
-fn request(pod: &Pod) -> Request {
-    let value = |members: &Option<BTreeMap<String, String>>| members.as_ref()?.get(ISTIO_INJECT).cloned();
-    match value(&pod.metadata.labels).or_else(|| value(&pod.metadata.annotations)).as_deref() {
+/// Values that clearly decline a sidecar, in any case. Istio knows only `false`, but released versions honoured these too.
+const NEGATIONS: [&str; 7] = ["false", "f", "no", "n", "off", "0", "disabled"];
+
+/// As in Istio, the label overrides the annotation.
+fn request(pod: &Pod) -> Request<'_> {
+    let maps = [&pod.metadata.labels, &pod.metadata.annotations];
+    match maps.into_iter().flatten().find_map(|members| members.get(ISTIO_INJECT)).map(String::as_str) {
         None | Some("") => Request::None,
+        Some("false") => Request::Decline(SkipReason::Declined),
         Some(value) if AFFIRMATIONS.contains(&value) => Request::Sidecar,
-        Some(_) => Request::Decline,
+        Some(value) if NEGATIONS.iter().any(|negation| value.eq_ignore_ascii_case(negation)) => {
+            Request::Decline(SkipReason::DeclinedByOtherValue)
+        }
+        Some(value) => Request::Invalid(value),
     }
+}
+
+/// A warning if the pod's `sidecar.istio.io/inject` has no meaning.
+pub(crate) fn invalid_request(pod: &Pod) -> Option<String> {
+    let Request::Invalid(value) = request(pod) else { return None };
+    Some(format!("{ISTIO_INJECT}: ignored invalid value {value:?}: expected \"true\" or \"false\""))
 }
 
 #[cfg(test)]
@@ -165,7 +222,7 @@ mod tests {
         const NONE: &str = "{}";
         const FOR: &str = "{metadata: {labels: {sidecar.istio.io/inject: 'true'}}}";
         const AGAINST: &str = "{metadata: {labels: {sidecar.istio.io/inject: 'false'}}}";
-        const ANNOTATED: &str = "{metadata: {annotations: {sidecar.istio.io/inject: 'no'}}}";
+        const ANNOTATED: &str = "{metadata: {annotations: {sidecar.istio.io/inject: 'false'}}}";
         const BOTH: &str =
             "{metadata: {labels: {sidecar.istio.io/inject: 'on'}, annotations: {sidecar.istio.io/inject: 'no'}}}";
         let cases = [
@@ -193,6 +250,8 @@ mod tests {
         let cases = [
             ("{spec: {hostNetwork: true, containers: []}}", SkipReason::HostNetwork),
             ("{spec: {os: {name: windows}, containers: []}}", SkipReason::Windows),
+            ("{spec: {nodeSelector: {kubernetes.io/os: windows}, containers: []}}", SkipReason::Windows),
+            ("{spec: {containers: [{name: istio-proxy, image: auto}]}}", SkipReason::IstioGateway),
             ("{spec: {containers: [{name: istio-proxy}]}}", SkipReason::IstioSidecar),
             ("{spec: {containers: [{name: isthmus-sidecar}]}}", SkipReason::AlreadyInjected),
             ("{spec: {initContainers: [{name: isthmus-capture}], containers: []}}", SkipReason::AlreadyInjected),

@@ -31,6 +31,19 @@ pub(crate) fn take_over(spec: &PodSpec, patch: &mut PatchBuilder) -> Map<String,
     taken
 }
 
+/// Undoes [`take_over`] for one container. A port that had a name keeps its number.
+pub(crate) fn restore(container: &mut Value, taken: &Map<String, Value>) {
+    for member in ["/livenessProbe", "/readinessProbe", "/startupProbe", "/lifecycle/postStart", "/lifecycle/preStop"] {
+        let Some(probe) = container.pointer_mut(member).and_then(Value::as_object_mut) else { continue };
+        let path = probe.get("httpGet").and_then(|get| get["path"].as_str());
+        let Some(original) = path.and_then(|path| taken.get(path)) else { continue };
+        probe.shift_remove("httpGet");
+        for handler in ["httpGet", "tcpSocket", "grpc"] {
+            probe.extend(original.get(handler).map(|action| (handler.to_owned(), action.clone())));
+        }
+    }
+}
+
 /// A request that the kubelet makes to a container.
 struct KubeletRequest {
     /// Path of the field within the container.

@@ -1,5 +1,7 @@
 //! Why a pod that should get a sidecar cannot.
 
+use capture_options::AnnotationError;
+
 use crate::names::{ISTIO_INTERCEPTION_MODE, ISTIO_PROXY_CONFIG};
 use crate::options::PROXY_USER;
 
@@ -30,6 +32,9 @@ pub enum Refusal {
          remove the annotation, or use TPROXY if the application needs the addresses of its clients"
     )]
     InterceptionMode(String),
+    /// An annotation for traffic capture is unknown or has an invalid value.
+    #[error("metadata.annotations: {0}")]
+    Capture(AnnotationError),
     /// Istio's ProxyConfig cannot be read.
     #[error(
         "metadata.annotations[{ISTIO_PROXY_CONFIG}]: {why}\nhint: use a value such as \

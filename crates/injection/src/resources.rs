@@ -1,7 +1,8 @@
-//! The resources of the added containers: the installation's, and those of Istio's annotations.
+//! The resources of the added containers: the installation's defaults, changed by the pod.
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::api::core::v1::ResourceRequirements;
 use serde_json::{Value, json};
 
 use crate::refusal::Refusal;
@@ -56,10 +57,47 @@ impl Resources {
     }
 }
 
+/// Whether an annotation sets a request or a limit.
+pub(crate) fn is_resource_annotation(name: &str) -> bool {
+    ANNOTATIONS.iter().any(|(_, names)| names.contains(&name))
+}
+
+impl Resources {
+    /// Removes the defaults for resources that the pod sets as a whole (`spec.resources`). Kubernetes rejects a pod whose
+    /// containers request more than that, so the sidecar shares the pod's amount.
+    pub(crate) fn within_pod(mut self, of_pod: Option<&ResourceRequirements>) -> Self {
+        for name in of_pod.iter().flat_map(|pod| [&pod.requests, &pod.limits]).flatten().flat_map(BTreeMap::keys) {
+            self.requests.remove(name);
+            self.limits.remove(name);
+        }
+        self
+    }
+
+    /// Applies the resources of a container with the image `auto`. A value that contradicts one of them is dropped.
+    fn apply_overrides(&mut self, overrides: &ResourceRequirements) {
+        for (name, request) in overrides.requests.iter().flatten() {
+            self.requests.insert(name.clone(), request.0.clone());
+            if self.limits.get(name).is_some_and(|limit| quantity(&request.0) > quantity(limit)) {
+                self.limits.remove(name);
+            }
+        }
+        for (name, limit) in overrides.limits.iter().flatten() {
+            self.limits.insert(name.clone(), limit.0.clone());
+            if self.requests.get(name).is_some_and(|request| quantity(request) > quantity(&limit.0)) {
+                self.requests.remove(name);
+            }
+        }
+    }
+}
+
 /// Requests and limits. An annotation replaces both defaults of its resource, so that a request never exceeds a default
-/// limit, nor a default request the limit.
-pub(crate) fn resources(annotations: &BTreeMap<String, String>, defaults: &Resources) -> Result<Value, Refusal> {
-    let Resources { mut requests, mut limits } = defaults.clone();
+/// limit, nor a default request the limit. Overrides take precedence over annotations.
+pub(crate) fn resources(
+    annotations: &BTreeMap<String, String>,
+    overrides: Option<&ResourceRequirements>,
+    defaults: Resources,
+) -> Result<Value, Refusal> {
+    let Resources { mut requests, mut limits } = defaults;
     for (resource, names) in ANNOTATIONS {
         if !names.iter().any(|name| annotations.contains_key(*name)) {
             continue;
@@ -72,7 +110,11 @@ pub(crate) fn resources(annotations: &BTreeMap<String, String>, defaults: &Resou
             };
         }
     }
-    Ok(json!({"requests": requests, "limits": limits}))
+    let mut resources = Resources { requests, limits };
+    if let Some(overrides) = overrides {
+        resources.apply_overrides(overrides);
+    }
+    Ok(json!({"requests": resources.requests, "limits": resources.limits}))
 }
 
 /// The value of what Kubernetes reads as a quantity: a number with a suffix or an exponent.
@@ -97,7 +139,7 @@ mod tests {
     use super::*;
 
     fn annotated(annotations: &str) -> Result<Value, Refusal> {
-        resources(&serde_saphyr::from_str(annotations).unwrap(), &Resources::default())
+        resources(&serde_saphyr::from_str(annotations).unwrap(), None, Resources::default())
     }
 
     #[test]

@@ -38,7 +38,10 @@ fn report(outcomes: &[ObjectOutcome]) -> Result<()> {
                 note(&format!("{object}: its pods get a sidecar"));
                 warnings.iter().for_each(|warning| note(&format!("warning: {object}: {warning}")));
             }
-            ObjectOutcome::Skipped { object, reason } => note(&format!("{object}: unchanged, {reason}")),
+            ObjectOutcome::Skipped { object, reason } => {
+                note(&format!("{object}: unchanged, {reason}"));
+                reason.warning().iter().for_each(|warning| note(&format!("warning: {object}: {warning}")));
+            }
             ObjectOutcome::Refused { object, why } => {
                 anyhow::bail!("{object}: {why}");
             }

@@ -49,7 +49,7 @@ async fn pods_are_captured_by_their_node(scenario: &KindScenario) {
         until_rolled_out(scenario, cluster, "isthmus-system").await;
     }
     scenario.sh("west rollout restart deployment").await;
-    for (name, ports) in [("first", "1"), ("excluded", "9080"), ("mistaken", "http")] {
+    for (name, ports) in [("first", "1"), ("excluded", "9080")] {
         scenario.sh(&pod(name, ports)).await;
     }
     until_rolled_out(scenario, "west", "default").await;
@@ -65,10 +65,9 @@ async fn pods_are_captured_by_their_node(scenario: &KindScenario) {
     step("annotations");
     scenario.sh("east wait --for=condition=Ready pod/excluded --timeout=120s").await;
     scenario.try_sh(&call_from("excluded")).await.expect_err("without the sidecar it reaches no other cluster");
-    scenario
-        .until("east get pod mistaken -o 'jsonpath={.status.initContainerStatuses[0]}'", "is not a valid port")
-        .await;
-    scenario.sh("east delete pod excluded mistaken").await;
+    let rejected = scenario.try_sh(&pod("mistaken", "http")).await.expect_err("its annotation is invalid");
+    assert!(rejected.contains("is not a valid port"), "{rejected}");
+    scenario.sh("east delete pod excluded").await;
 }
 
 async fn a_pod_that_the_plugin_missed_waits_for_the_node_agent(scenario: &KindScenario) {

@@ -62,9 +62,22 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_path_to_error",
         "thiserror",
     ];
-    const OF_INJECTION: [&str; 6] = ["json-patch", "k8s-openapi", "serde", "serde-saphyr", "serde_json", "thiserror"];
-    let allowed: [(&str, &[&str]); 3] =
-        [("isthmus-mesh", &OF_MODEL), ("isthmus-hub-state", &OF_MODEL), ("isthmus-injection", &OF_INJECTION)];
+    const OF_INJECTION: [&str; 8] = [
+        "ipnet",
+        "isthmus-capture-options",
+        "json-patch",
+        "k8s-openapi",
+        "serde",
+        "serde-saphyr",
+        "serde_json",
+        "thiserror",
+    ];
+    let allowed: [(&str, &[&str]); 4] = [
+        ("isthmus-mesh", &OF_MODEL),
+        ("isthmus-hub-state", &OF_MODEL),
+        ("isthmus-capture-options", &OF_INJECTION),
+        ("isthmus-injection", &OF_INJECTION),
+    ];
     let arrows = arrows();
     for (pure, allowed) in allowed {
         let extra: Vec<_> = arrows[pure].iter().filter(|name| !allowed.contains(&name.as_str())).collect();
@@ -106,7 +119,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 19] = [
+    let below: [(&str, &[&str]); 20] = [
         ("isthmus-mesh", &[]),
         ("isthmus-telemetry", &["isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
@@ -117,7 +130,8 @@ fn libraries_point_down_only() {
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-hint", &[]),
-        ("isthmus-injection", &[]),
+        ("isthmus-capture-options", &[]),
+        ("isthmus-injection", &["isthmus-capture-options"]),
         ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),
         // ADR 5: every process next to a captured workload opens sockets through one crate.
         ("isthmus-dial", &[]),

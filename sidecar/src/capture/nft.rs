@@ -3,9 +3,9 @@
 use std::io::{self, Write as _};
 use std::process::{Command, Stdio};
 
+use capture_options::Options;
 use dial::PLACEHOLDER_V6;
 
-use super::options::Options;
 use super::ruleset::{UDP_MARK, removal, ruleset};
 
 /// Why a ruleset was not applied.

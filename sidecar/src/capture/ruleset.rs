@@ -8,9 +8,8 @@ use std::collections::BTreeSet;
 use std::fmt::{Display, Write as _};
 use std::net::{Ipv4Addr, SocketAddrV4};
 
+use capture_options::{IncludeList, Options};
 use ipnet::IpNet;
-
-use super::options::{IncludeList, Options};
 
 /// The table that contains everything; other tables are not touched.
 pub const TABLE: &str = "inet isthmus";
@@ -210,7 +209,8 @@ fn quoted(name: impl Display) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::super::options::Setting;
+    use capture_options::Setting;
+
     use super::*;
 
     fn options(settings: &[(Setting, &str)]) -> Options {

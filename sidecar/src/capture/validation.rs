@@ -4,11 +4,11 @@ use std::io;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use capture_options::Options;
 use dial::Dialer;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep};
 
-use super::options::Options;
 use super::ruleset::VALIDATION_ADDRESS;
 
 /// Delay between connection attempts.

@@ -3,3 +3,4 @@
 #![expect(clippy::unwrap_used, reason = "helpers of a test fail the test by panicking")]
 
 mod capture;
+mod pre_stop;

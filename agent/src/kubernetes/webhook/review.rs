@@ -30,7 +30,7 @@ pub(super) fn review(
 ) -> Result<AdmissionReview<DynamicObject>, ReviewError> {
     let review: AdmissionReview<Pod> = serde_json::from_slice(body).map_err(ReviewError::Malformed)?;
     let request: AdmissionRequest<Pod> = review.try_into().map_err(|_| ReviewError::NoRequest)?;
-    let allowed = AdmissionResponse::from(&request);
+    let mut allowed = AdmissionResponse::from(&request);
     let Some(pod) = request.object.as_ref().filter(|_| request.operation == Operation::Create) else {
         return Ok(allowed.into_review());
     };
@@ -45,6 +45,7 @@ pub(super) fn review(
         }
         Decision::Skip(reason) => {
             tracing::debug!(namespace, pod = name, %reason, "skipping sidecar injection for a pod");
+            allowed.warnings = reason.warning().map(|warning| vec![warning.to_owned()]);
             allowed
         }
         Decision::Refuse(refusal) => {

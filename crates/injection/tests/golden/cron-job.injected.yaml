@@ -143,7 +143,9 @@ spec:
                   command:
                   - sh
                   - -c
-                  - kill -USR1 $(pidof isthmus-sidecar)
+                  - >-
+                    for pid in $(pidof isthmus-sidecar); do if [ /proc/$pid/ns/mnt -ef
+                    /proc/self/ns/mnt ]; then kill -USR1 $pid; fi; done
             startupProbe:
               httpGet:
                 path: /readyz

@@ -71,7 +71,7 @@ pub struct Options {
     pub client_addresses: bool,
     /// The cluster's DNS shim: datagrams to its port 53 are never captured.
     pub resolver: Option<IpAddr>,
-    /// Whether an unprivileged process can detect that the ruleset is applied ([`super::wait_until_applied`]).
+    /// Whether an unprivileged process can detect that the ruleset is applied.
     pub validation: bool,
 }
 

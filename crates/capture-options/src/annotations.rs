@@ -2,13 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use proxy::inbound::InterceptionMode;
-
-use super::options::{Options, OptionsError, Setting};
+use crate::options::{Options, OptionsError, Setting};
 
 const PREFIX: &str = "traffic.sidecar.istio.io/";
 /// Istio's interception mode: `REDIRECT` or `TPROXY`.
-pub const INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
+const INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
 const REROUTE: &str = "istio.io/reroute-virtual-interfaces";
 
 /// Annotation → setting.
@@ -60,12 +58,12 @@ impl Options {
         for (name, value) in annotations {
             match KNOWN.iter().find(|(known, _)| known == name) {
                 Some((_, setting)) => self.set(*setting, name, value)?,
-                None if name == INTERCEPTION_MODE => {
-                    let mode =
-                        value.parse::<InterceptionMode>().map_err(|_| AnnotationError::Mode { mode: value.clone() })?;
+                None if name == INTERCEPTION_MODE => match value.as_str() {
                     // The sidecar does not read annotations, so rules that its configuration needs must stay.
-                    self.client_addresses |= mode == InterceptionMode::Tproxy;
-                }
+                    "REDIRECT" => {}
+                    "TPROXY" => self.client_addresses = true,
+                    _ => return Err(AnnotationError::Mode { mode: value.clone() }),
+                },
                 None if name.starts_with(PREFIX) => {
                     let names: Vec<&str> = KNOWN.iter().filter_map(|(known, _)| known.strip_prefix(PREFIX)).collect();
                     let hint = format!("the supported annotations under {PREFIX} are {}", names.join(", "));
@@ -100,7 +98,7 @@ pub fn read_annotations(text: &str) -> Result<BTreeMap<String, String>, Annotati
         let Some((name, quoted)) = line.split_once('=') else { return Some(Err(shape("missing ="))) };
         match serde_json::from_str(quoted) {
             Ok(value) => Some(Ok((name.to_owned(), value))),
-            Err(_) if is_setting(name) => Some(Err(shape("the value is not quoted"))),
+            Err(_) if is_capture_annotation(name) => Some(Err(shape("the value is not quoted"))),
             // Go has escapes that JSON has not (\x…). No setting needs them, but a pod has annotations of other systems.
             Err(_) => None,
         }
@@ -108,14 +106,15 @@ pub fn read_annotations(text: &str) -> Result<BTreeMap<String, String>, Annotati
     lines.enumerate().filter_map(line).collect()
 }
 
-fn is_setting(name: &str) -> bool {
+/// Whether [`Options::annotate`] applies or rejects an annotation with this name.
+pub fn is_capture_annotation(name: &str) -> bool {
     name.starts_with(PREFIX) || name == INTERCEPTION_MODE || KNOWN.iter().any(|(known, _)| *known == name)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::options::IncludeList;
     use super::*;
+    use crate::options::IncludeList;
 
     fn annotated(name: &str, value: &str) -> Result<Options, AnnotationError> {
         let mut options = Options::new(15001, 15006);

@@ -1,0 +1,52 @@
+//! Undoes an injection, so that a manifest can be injected again with other options.
+
+use serde::Deserialize;
+use serde_json::{Map, Value};
+
+use crate::containers::list;
+use crate::names::{INJECTED_ANNOTATION, ISTIO_INJECT, MESHED_LABEL, PROBES_VARIABLE, REVISION_LABEL};
+use crate::probes;
+
+/// The content of [`INJECTED_ANNOTATION`].
+#[derive(Deserialize)]
+struct Record {
+    containers: Vec<Value>,
+    volumes: Vec<Value>,
+    /// The container with the image `auto` that the sidecar replaced.
+    overrides: Option<Value>,
+}
+
+/// A pod template without what an injection added. `None` if it has no record of an injection.
+pub(crate) fn without_sidecar(template: &Value) -> Option<Value> {
+    let record = template["metadata"]["annotations"][INJECTED_ANNOTATION].as_str()?;
+    let record: Record = serde_json::from_str(record).ok()?;
+    let mut template = template.clone();
+    for (field, name) in [
+        ("labels", MESHED_LABEL),
+        ("labels", REVISION_LABEL),
+        ("annotations", INJECTED_ANNOTATION),
+        ("annotations", ISTIO_INJECT),
+    ] {
+        if let Some(members) = template["metadata"].get_mut(field).and_then(Value::as_object_mut) {
+            members.shift_remove(name);
+        }
+    }
+    let spec = template.get_mut("spec").filter(|spec| spec.is_object())?;
+    list(spec, "volumes").retain(|volume| !record.volumes.contains(&volume["name"]));
+    let mut original_probes = Map::new();
+    for field in ["initContainers", "containers"] {
+        let injected = list(spec, field).extract_if(.., |container| record.containers.contains(&container["name"]));
+        original_probes.extend(injected.filter_map(|container| probes_of(&container)).flatten());
+    }
+    for field in ["initContainers", "containers"] {
+        list(spec, field).iter_mut().for_each(|container| probes::restore(container, &original_probes));
+    }
+    list(spec, "containers").extend(record.overrides);
+    Some(template)
+}
+
+/// The probes that a sidecar has taken over.
+fn probes_of(container: &Value) -> Option<Map<String, Value>> {
+    let variable = container["env"].as_array()?.iter().find(|variable| variable["name"] == PROBES_VARIABLE)?;
+    serde_json::from_str(&variable["value"].as_str()?.replace("$$", "$")).ok()
+}

@@ -1,0 +1,187 @@
+//! Pods as Istio's users write them.
+
+use serde_json::{Value, json};
+
+use crate::{NamespacePolicy, ObjectOutcome, Options, SkipReason, inject_object};
+
+/// A pod with the container `app`, and more of its metadata and specification.
+fn pod(metadata: &str, spec: &str) -> Value {
+    let mut pod: Value = serde_saphyr::from_str(&format!("{{kind: Pod, metadata: {metadata}, spec: {spec}}}")).unwrap();
+    crate::containers::list(&mut pod["spec"], "containers").insert(0, json!({"name": "app", "image": "app"}));
+    pod
+}
+
+fn annotated(annotations: &[(&str, &str)]) -> Value {
+    let mut pod = pod("{}", "{volumes: [{name: data, emptyDir: {}}]}");
+    for (name, value) in annotations {
+        pod["metadata"]["annotations"][name] = json!(value);
+    }
+    pod
+}
+
+fn outcome(pod: &mut Value, image: &str) -> ObjectOutcome {
+    inject_object(pod, NamespacePolicy::Enabled, &Options::new(image)).remove(0)
+}
+
+/// Injects a pod, and checks that a second injection changes nothing. Returns the pod and the warnings.
+fn injected(mut pod: Value) -> (Value, Vec<String>) {
+    let first = outcome(&mut pod, "isthmus:1");
+    let ObjectOutcome::Injected { warnings, .. } = first else { panic!("{first:?}") };
+    let second = outcome(&mut pod.clone(), "isthmus:1");
+    assert!(matches!(second, ObjectOutcome::Skipped { reason: SkipReason::AlreadyInjected, .. }), "{second:?}");
+    (pod, warnings)
+}
+
+fn sidecar(pod: &Value) -> &Value {
+    &pod["spec"]["initContainers"][1]
+}
+
+fn names(list: &Value) -> Vec<&str> {
+    list.as_array().unwrap().iter().map(|element| element["name"].as_str().unwrap()).collect()
+}
+
+#[track_caller]
+fn assert_warns(warnings: &[String], expected: &[&str]) {
+    let all_match = warnings.iter().zip(expected).all(|(warning, part)| warning.contains(part));
+    assert!(all_match && warnings.len() == expected.len(), "{warnings:#?}");
+}
+
+#[test]
+fn only_a_clear_no_in_the_inject_label_keeps_a_pod_out_of_the_mesh() {
+    let labelled = |value: &str| pod(&format!("{{labels: {{sidecar.istio.io/inject: '{value}'}}}}"), "{}");
+    for value in ["True", "TRUE", "1", "enabled", "flase"] {
+        assert_warns(&injected(labelled(value)).1, &[&format!("ignored invalid value \"{value}\"")]);
+    }
+    for (value, warns) in [("false", false), ("False", true), ("no", true), ("disabled", true)] {
+        let ObjectOutcome::Skipped { reason, .. } = outcome(&mut labelled(value), "isthmus:1") else {
+            panic!("{value}")
+        };
+        assert_eq!(reason.warning().is_some(), warns, "{value}");
+    }
+}
+
+#[test]
+fn capture_annotations_that_would_crash_the_init_container_are_rejected() {
+    for (name, value) in [
+        ("traffic.sidecar.istio.io/includeOutbondPorts", "80"),
+        ("traffic.sidecar.istio.io/excludeOutboundPorts", "22,ssh"),
+        ("traffic.sidecar.istio.io/excludeOutboundIPRanges", "10.0.0.1"),
+        ("istio.io/reroute-virtual-interfaces", "a b"),
+    ] {
+        let ObjectOutcome::Refused { why, .. } = outcome(&mut annotated(&[(name, value)]), "isthmus:1") else {
+            panic!("{name}")
+        };
+        assert!(why.contains(name) && why.contains("\nhint: "), "{why}");
+    }
+}
+
+#[test]
+fn every_other_annotation_of_istio_is_applied_or_causes_a_warning() {
+    let (pod, warnings) = injected(annotated(&[
+        ("example.com/logLevel", "loud"),
+        ("readiness.status.sidecar.istio.io/periodSeconds", "30"),
+        ("sidecar.istio.io/logLevel", "warning"),
+        ("sidecar.istio.io/proxyCPU", "1"),
+        ("traffic.sidecar.istio.io/excludeOutboundPorts", "22"),
+    ]));
+    assert_warns(&warnings, &[]);
+    assert_eq!(sidecar(&pod)["env"][3], json!({"name": "ISTHMUS_LOG", "value": "warn"}));
+    assert_eq!(sidecar(&pod)["readinessProbe"]["periodSeconds"], 30);
+
+    let plain = injected(annotated(&[])).0;
+    for (name, value) in [
+        ("inject.istio.io/templates", "sidecar,custom"),
+        ("prometheus.istio.io/merge-metrics", "false"),
+        ("readiness.status.sidecar.istio.io/periodSeconds", "0"),
+        ("sidecar.istio.io/logLevel", "loud"),
+        ("sidecar.istio.io/loglevel", "debug"),
+        ("sidecar.istio.io/proxyImage", "proxyv2"),
+        ("sidecar.istio.io/userVolume", "{"),
+        ("sidecar.istio.io/userVolume", r#"[{"secret": {}}]"#),
+        ("sidecar.istio.io/userVolume", r#"{"a": {"secret": 1}}"#),
+        ("sidecar.istio.io/userVolume", r#"{"isthmus-token": {"emptyDir": {}}}"#),
+        ("sidecar.istio.io/userVolumeMount", "3"),
+        ("status.sidecar.istio.io/port", "0"),
+    ] {
+        let (pod, warnings) = injected(annotated(&[(name, value)]));
+        assert_warns(&warnings, &[&format!("metadata.annotations[{name}]: ")]);
+        assert_eq!(pod["spec"], plain["spec"], "{name}: {value}");
+    }
+}
+
+#[test]
+fn user_volumes_are_mounted_in_the_sidecar() {
+    for (volumes, mounts) in [
+        (r#"{"certs": {"secret": {"secretName": "db"}}}"#, r#"{"certs": {"mountPath": "/etc/db"}}"#),
+        (r#"[{"name": "certs", "secret": {"secretName": "db"}}]"#, r#"[{"name": "certs", "mountPath": "/etc/db"}]"#),
+    ] {
+        let annotations = [("sidecar.istio.io/userVolume", volumes), ("sidecar.istio.io/userVolumeMount", mounts)];
+        let (pod, warnings) = injected(annotated(&annotations));
+        assert_warns(&warnings, &[]);
+        assert_eq!(pod["spec"]["volumes"][4], json!({"name": "certs", "secret": {"secretName": "db"}}));
+        assert_eq!(sidecar(&pod)["volumeMounts"][3], json!({"name": "certs", "mountPath": "/etc/db"}));
+    }
+    let mounts = r#"[{"name": "none", "mountPath": "/a"}, {"name": "data", "mountPath": "/etc/isthmus/"},
+        {"name": "data"}, {"name": "data", "mountPath": "/data"}]"#;
+    let (pod, warnings) = injected(annotated(&[("sidecar.istio.io/userVolumeMount", mounts)]));
+    assert_warns(&warnings, &["no volume with this name", "another volume is mounted there", "mountPath must be"]);
+    assert_eq!(names(&sidecar(&pod)["volumeMounts"])[3..], ["data"]);
+}
+
+#[test]
+fn a_container_with_the_image_auto_overrides_settings_of_the_sidecar() {
+    let spec = "{
+        volumes: [{name: certs, emptyDir: {}}],
+        initContainers: [{name: istio-init, image: auto}],
+        containers: [
+          {name: istio-proxy, image: auto, resources: {requests: {cpu: 4}, limits: {memory: 32Mi}},
+           env: [{name: ISTHMUS_LOG, value: debug}, {name: ISTIO_META_X, value: x}],
+           volumeMounts: [{name: certs, mountPath: /certs}], securityContext: {runAsUser: 1337}},
+          {name: second, image: app, readinessProbe: {tcpSocket: {port: 80}}}]}";
+    let (pod, warnings) = injected(pod("{}", spec));
+    assert_warns(&warnings, &["istio-init", "env[ISTIO_META_X] of", "securityContext of"]);
+    assert_eq!(names(&pod["spec"]["initContainers"]), ["isthmus-capture", "isthmus-sidecar"]);
+    assert_eq!(names(&pod["spec"]["containers"]), ["app", "second"]);
+    assert_eq!(pod["spec"]["containers"][1]["readinessProbe"]["httpGet"]["path"], "/app-health/second/readyz");
+    let sidecar = sidecar(&pod);
+    assert_eq!(sidecar["resources"], json!({"requests": {"cpu": "4"}, "limits": {"memory": "32Mi"}}));
+    assert_eq!((names(&sidecar["env"])[4], names(&sidecar["volumeMounts"])[3]), ("ISTHMUS_LOG", "certs"));
+}
+
+#[test]
+fn a_gateway_of_istios_chart_is_left_to_istio_with_a_warning() {
+    let mut gateway =
+        pod("{annotations: {inject.istio.io/templates: gateway}}", "{containers: [{name: istio-proxy, image: auto}]}");
+    let ObjectOutcome::Skipped { reason, .. } = outcome(&mut gateway, "isthmus:1") else { panic!("{gateway}") };
+    assert!(reason.warning().unwrap().contains("istio-proxy"));
+}
+
+#[test]
+fn the_added_containers_share_the_resources_that_a_pod_sets_as_a_whole() {
+    for (of_pod, expected) in [
+        ("{requests: {memory: 128Mi}}", json!({"requests": {"cpu": "50m"}, "limits": {"cpu": "2"}})),
+        ("{limits: {cpu: 1}}", json!({"requests": {"memory": "40Mi"}, "limits": {"memory": "1Gi"}})),
+    ] {
+        let pod = injected(pod("{}", &format!("{{resources: {of_pod}}}"))).0;
+        assert_eq!([&pod["spec"]["initContainers"][0]["resources"], &sidecar(&pod)["resources"]], [&expected; 2]);
+    }
+}
+
+#[test]
+fn injecting_again_gives_the_same_result_as_injecting_the_original() {
+    let spec = "{containers: [
+        {name: istio-proxy, image: auto, resources: {limits: {memory: 256Mi}}},
+        {name: web, image: web, livenessProbe: {grpc: {port: 90}, timeoutSeconds: 2},
+         lifecycle: {preStop: {httpGet: {path: '/a$$b$(c)', port: 80}}}}]}";
+    let added = json!({"name": "new", "image": "new", "readinessProbe": {"tcpSocket": {"port": 81}}});
+    for native in ["true", "false"] {
+        let mut original = pod(&format!("{{annotations: {{sidecar.istio.io/nativeSidecar: '{native}'}}}}"), spec);
+        let mut again = injected(original.clone()).0;
+        for pod in [&mut original, &mut again] {
+            crate::containers::list(&mut pod["spec"], "containers").push(added.clone());
+            assert!(matches!(outcome(pod, "isthmus:2"), ObjectOutcome::Injected { .. }));
+        }
+        assert_eq!(again, original);
+        assert!(!again.to_string().contains("isthmus:1"), "{again}");
+    }
+}
