@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io;
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,6 +38,15 @@ const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 /// The largest request header, in bytes.
 const HEADER_MAX: usize = 16 * 1024;
 
+/// The usual port of the admin listener.
+const ADMIN_PORT: u16 = 15020;
+/// Istio's port for health checks of a proxy.
+pub const STATUS_PORT: u16 = 15021;
+/// Istio's path for them.
+const STATUS_PATH: &str = "/healthz/ready";
+/// Istio's path with which a job ends its sidecar.
+const QUIT_PATH: &str = "/quitquitquit";
+
 const JSON: &str = "application/json";
 const TEXT: &str = "text/plain; charset=utf-8";
 
@@ -56,6 +66,17 @@ pub struct Admin {
     readiness: Readiness,
     routes: BTreeMap<&'static str, Handler>,
     subtrees: BTreeMap<&'static str, SubtreeHandler>,
+    access: Access,
+}
+
+/// What clients of a listener may do.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Access {
+    /// Only ask for readiness: load balancers may expose the listener to anyone.
+    Status,
+    Read,
+    /// Read, and from the process's own network namespace also end it.
+    ReadAndQuit,
 }
 
 /// The listener broke.
@@ -82,7 +103,32 @@ impl Query {
 impl Admin {
     /// An admin interface without debug paths.
     pub fn new(registry: Registry, readiness: Readiness) -> Self {
-        Self { registry, readiness, routes: BTreeMap::new(), subtrees: BTreeMap::new() }
+        Self { registry, readiness, routes: BTreeMap::new(), subtrees: BTreeMap::new(), access: Access::Read }
+    }
+
+    /// Lets clients in the same network namespace drain the process with `POST /quitquitquit`.
+    #[must_use]
+    pub fn with_quit(self) -> Self {
+        Self { access: Access::ReadAndQuit, ..self }
+    }
+
+    /// Serves `/healthz/ready` alone. The process does not depend on it, so a port that is taken is only a warning.
+    pub async fn serve_status(self, address: SocketAddr, shutdown: Shutdown) {
+        let served = match crate::listen::listen(address).await {
+            Ok(listener) => Self { access: Access::Status, ..self }.serve(listener, shutdown).await,
+            Err(error) => Err(AdminError::Accept(error)),
+        };
+        if let Err(AdminError::Accept(error)) = served {
+            tracing::warn!(%address, %error, "{STATUS_PATH} is served only by the admin listener");
+        }
+    }
+
+    /// The same on [`STATUS_PORT`] of the admin listener's address. Processes with another admin port than the usual one
+    /// may share their address, so they serve nothing.
+    pub async fn serve_status_beside(self, admin: SocketAddr, shutdown: Shutdown) {
+        if admin.port() == ADMIN_PORT {
+            self.serve_status(SocketAddr::new(admin.ip(), STATUS_PORT), shutdown).await;
+        }
     }
 
     /// Adds a path, such as `/debug/view`, that answers with JSON.
@@ -161,10 +207,18 @@ fn is_transient(error: &io::Error) -> bool {
     !matches!(error.kind(), io::ErrorKind::InvalidInput | io::ErrorKind::NotConnected | io::ErrorKind::Unsupported)
 }
 
+/// Other loopback addresses do not count: a sidecar forwards connections of other pods from 127.0.0.6.
+fn is_own_namespace(peer: IpAddr, own: IpAddr) -> bool {
+    let peer = peer.to_canonical();
+    peer == own.to_canonical() || peer == Ipv4Addr::LOCALHOST || peer == Ipv6Addr::LOCALHOST
+}
+
 async fn serve_connection(serving: Arc<AdminService>, stream: TcpStream) {
+    let ends = stream.peer_addr().ok().zip(stream.local_addr().ok());
+    let is_local = ends.is_some_and(|(peer, own)| is_own_namespace(peer.ip(), own.ip()));
     let service = service_fn(move |request| {
         let serving = Arc::clone(&serving);
-        async move { Ok::<_, Infallible>(serving.answer(&request).await) }
+        async move { Ok::<_, Infallible>(serving.answer(&request, is_local).await) }
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
@@ -188,11 +242,14 @@ struct AdminService {
 }
 
 impl AdminService {
-    async fn answer(&self, request: &Request<Incoming>) -> Response<Full<Bytes>> {
-        if request.method() != Method::GET {
-            let mut response = json_response(StatusCode::METHOD_NOT_ALLOWED, &json!({"error": "only GET is allowed"}));
-            response.headers_mut().insert(ALLOW, HeaderValue::from_static("GET"));
-            return response;
+    async fn answer(&self, request: &Request<Incoming>, is_local: bool) -> Response<Full<Bytes>> {
+        match (request.uri().path(), request.method(), self.admin.access) {
+            (STATUS_PATH, &Method::GET | &Method::HEAD, _) => return self.ready(),
+            (_, _, Access::Status) => return response(StatusCode::NOT_FOUND, TEXT, "not found\n".to_owned()),
+            (QUIT_PATH, &Method::POST, Access::ReadAndQuit) => return self.quit(is_local),
+            (QUIT_PATH, _, Access::ReadAndQuit) => return only("POST"),
+            (_, &Method::GET, _) => {}
+            _ => return only("GET"),
         }
         match request.uri().path() {
             "/healthz" => response(StatusCode::OK, TEXT, "ok\n".to_owned()),
@@ -228,6 +285,17 @@ impl AdminService {
         response(StatusCode::OK, format.content_type(), format.render(self.admin.registry.encode()))
     }
 
+    fn quit(&self, is_local: bool) -> Response<Full<Bytes>> {
+        if !is_local {
+            return json_response(StatusCode::FORBIDDEN, &json!({"error": "only the pod itself may end its sidecar"}));
+        }
+        tracing::info!("draining because of POST {QUIT_PATH}");
+        // An idle process would end before the response is written.
+        self.shutdown.spawn(tokio::time::sleep(Duration::from_millis(200)));
+        self.shutdown.drain();
+        response(StatusCode::OK, TEXT, "OK\n".to_owned())
+    }
+
     fn ready(&self) -> Response<Full<Bytes>> {
         let mut blockers = self.admin.readiness.blockers();
         if self.shutdown.draining().is_cancelled() {
@@ -236,6 +304,13 @@ impl AdminService {
         let status = if blockers.is_empty() { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
         json_response(status, &json!({"ready": blockers.is_empty(), "blockers": blockers}))
     }
+}
+
+fn only(method: &'static str) -> Response<Full<Bytes>> {
+    let error = json!({"error": format!("only {method} is allowed")});
+    let mut response = json_response(StatusCode::METHOD_NOT_ALLOWED, &error);
+    response.headers_mut().insert(ALLOW, HeaderValue::from_static(method));
+    response
 }
 
 fn json_response(status: StatusCode, value: &Value) -> Response<Full<Bytes>> {
@@ -378,5 +453,32 @@ mod tests {
             stream.read_to_string(&mut text).await.unwrap();
             assert_eq!((text.ends_with("# EOF\n"), text.contains("version=0.0.4")), (open, !open), "{path} {accept}");
         }
+    }
+
+    #[tokio::test]
+    async fn the_status_listener_shows_nothing_but_readiness() {
+        let admin = Admin { access: Access::Status, ..Admin::new(Registry::default(), Readiness::new()) };
+        let address = start(admin, &Shutdown::manual()).await;
+        for (path, expected) in [("/healthz/ready", 200), ("/metrics", 404), ("/debug", 404)] {
+            assert_eq!(ask(address, "GET", path).await.0, expected, "{path}");
+        }
+    }
+
+    #[tokio::test]
+    async fn only_a_post_from_the_own_namespace_ends_the_process() {
+        let (shutdown, admin) = (Shutdown::manual(), Admin::new(Registry::default(), Readiness::new()));
+        assert_eq!(ask(start(admin.clone(), &shutdown).await, "POST", QUIT_PATH).await.0, 405);
+        let address = start(admin.with_quit(), &shutdown).await;
+        assert_eq!(ask(address, "GET", QUIT_PATH).await.0, 405);
+
+        let socket = tokio::net::TcpSocket::new_v4().unwrap();
+        socket.bind("127.0.0.6:0".parse().unwrap()).unwrap();
+        let (mut forwarded, mut status) = (socket.connect(address).await.unwrap(), [0; 12]);
+        forwarded.write_all(b"POST /quitquitquit HTTP/1.1\r\nhost: x\r\n\r\n").await.unwrap();
+        forwarded.read_exact(&mut status).await.unwrap();
+        assert_eq!((&status, shutdown.draining().is_cancelled()), (b"HTTP/1.1 403", false));
+
+        assert_eq!(ask(address, "POST", QUIT_PATH).await.0, 200);
+        assert!(shutdown.draining().is_cancelled());
     }
 }

@@ -30,7 +30,7 @@ mod workers;
 
 pub use accept_errors::warn_accept_failed;
 pub use access_log::AccessLog;
-pub use admin::{Admin, AdminError, Query};
+pub use admin::{Admin, AdminError, Query, STATUS_PORT};
 pub use bind_retry::{BIND_RETRY_TIMEOUT, bind_with_retry};
 pub use descriptors::raise_descriptor_limit;
 pub use exit::exit_code;
