@@ -1,7 +1,7 @@
 //! Forwards queries to upstreams: cache, coalescing of equal queries, several servers, stale answers when all of them fail.
 
 mod cache;
-mod exchange;
+pub(crate) mod exchange;
 mod health;
 mod lifetime;
 mod query_options;

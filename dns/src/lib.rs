@@ -15,6 +15,7 @@
 mod config;
 mod forward;
 mod metrics;
+mod pod_resolver;
 mod reply;
 mod run;
 mod serve;

@@ -15,6 +15,7 @@ use tokio::net::UdpSocket;
 use crate::config::{Config, Upstream};
 use crate::forward::Forwarder;
 use crate::metrics::Metrics;
+use crate::pod_resolver;
 use crate::serve::serve;
 use crate::shim::Shim;
 
@@ -108,6 +109,7 @@ fn admin_api(client: &Client, zones: Zones, forwarder: Forwarder, registry: Regi
         let view = Arc::clone(&view.borrow());
         std::future::ready(explain(&view, zones, &query))
     });
+    let admin = admin.route("/debug/pod-resolver", |_| pod_resolver::check(system_name_servers()));
     admin.route("/debug/cache", move |_| {
         let (entries, bytes) = forwarder.cache_size();
         std::future::ready(json!({"entries": entries, "bytes": bytes}))
@@ -138,14 +140,17 @@ fn upstreams(config: &Config) -> Vec<SocketAddr> {
     for upstream in &config.forward {
         match upstream {
             Upstream::Server(address) => found.push(*address),
-            Upstream::ResolvConf => match std::fs::read_to_string(RESOLV_CONF) {
-                Ok(text) => found.extend(name_servers(&text)),
-                Err(error) => tracing::warn!(%error, "{RESOLV_CONF} cannot be read"),
-            },
+            Upstream::ResolvConf => found.extend(system_name_servers()),
         }
     }
     found.retain(|address| *address != config.listen_dns);
     found
+}
+
+fn system_name_servers() -> Vec<SocketAddr> {
+    let text = std::fs::read_to_string(RESOLV_CONF);
+    text.inspect_err(|error| tracing::warn!(%error, "{RESOLV_CONF} cannot be read"))
+        .map_or(Vec::new(), |text| name_servers(&text))
 }
 
 fn name_servers(text: &str) -> Vec<SocketAddr> {

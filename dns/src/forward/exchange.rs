@@ -17,13 +17,13 @@ const MAX_MISMATCHES: usize = 16;
 
 /// A response, and whether it needed TCP.
 #[derive(Debug)]
-pub(super) struct UpstreamAnswer {
-    pub(super) answer: Message,
-    pub(super) over_tcp: bool,
+pub(crate) struct UpstreamAnswer {
+    pub(crate) answer: Message,
+    pub(crate) over_tcp: bool,
 }
 
 /// Sends a query and waits for its response. `query_timeout` applies to each transport.
-pub(super) async fn exchange(
+pub(crate) async fn exchange(
     server: SocketAddr,
     question: &Query,
     flags: Flags,
