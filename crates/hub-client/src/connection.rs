@@ -15,6 +15,7 @@ use tonic::transport::{Channel, Endpoint, Uri};
 
 use crate::HUB_ACCOUNT;
 use crate::error::HubError;
+use crate::proxy::ProxyRoute;
 
 /// The timeout of the TCP handshake: three of the longest supported round trips.
 const TCP_TIMEOUT: Duration = Duration::from_secs(6);
@@ -83,9 +84,37 @@ pub(crate) fn endpoint(address: &str) -> Result<Endpoint, HubError> {
         .tcp_nodelay(true))
 }
 
-/// Connects to `host:port`. Every attempt resolves the name again, and begins with another of its addresses: one that
-/// swallows packets would otherwise hide those after it.
+/// Connects to `host:port`, through the proxy that the environment names for it.
 pub(crate) async fn dial(address: &str) -> io::Result<TcpStream> {
+    dial_through(address, ProxyRoute::to(address)).await
+}
+
+/// If the proxy fails or is slow, the hub is dialled directly too. Many machines have a proxy for the internet that does
+/// not lead to a hub in their own network.
+pub(crate) async fn dial_through(address: &str, proxy: Option<ProxyRoute>) -> io::Result<TcpStream> {
+    let Some(proxy) = proxy else { return dial_directly(address).await };
+    let mut proxied = std::pin::pin!(async { tokio::time::timeout(TCP_TIMEOUT, proxy.connect()).await? });
+    let both =
+        |direct: io::Error, proxied: io::Error| io::Error::new(direct.kind(), format!("{proxied}; directly: {direct}"));
+    let tcp = match tokio::time::timeout(TCP_RETRY_INTERVAL, &mut proxied).await {
+        Ok(Ok(tcp)) => tcp,
+        Ok(Err(proxied)) => dial_directly(address).await.map_err(|direct| both(direct, proxied))?,
+        Err(_) => tokio::select! {
+            Ok(tcp) = proxied => tcp,
+            Ok(tcp) = dial_directly(address) => tcp,
+            else => {
+                let why = format!("{address} is not responding, neither through the proxy nor directly");
+                return Err(io::Error::new(io::ErrorKind::TimedOut, why));
+            }
+        },
+    };
+    tcp.set_nodelay(true)?;
+    Ok(tcp)
+}
+
+/// Every attempt resolves the name again, and begins with another of its addresses: one that
+/// swallows packets would otherwise hide those after it.
+async fn dial_directly(address: &str) -> io::Result<TcpStream> {
     let mut attempts = JoinSet::new();
     let first = async {
         loop {
