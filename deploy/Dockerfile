@@ -4,8 +4,8 @@
 ARG BASE=debian:trixie-slim
 FROM ${BASE}
 
-# `nft` and `ip` are what the init container of a sidecar captures with; `curl` is there for people who look for a failure.
-RUN command -v nft && command -v ip && command -v curl || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl iproute2 nftables && rm -rf /var/lib/apt/lists/*; }
+# `nft`, iptables and `ip` are what the init container of a sidecar captures with; `curl` is there for people who look for a failure.
+RUN command -v nft && command -v iptables-legacy && command -v ip && command -v curl || { apt-get update && apt-get install -y --no-install-recommends ca-certificates curl iproute2 iptables nftables && rm -rf /var/lib/apt/lists/*; }
 
 COPY programs/ /usr/local/bin/
 

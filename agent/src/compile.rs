@@ -64,8 +64,10 @@ pub enum Recompiled {
 impl Compiler {
     /// Compiles everything.
     pub fn new(sources: Sources, allocate: AllocatePorts<'_>) -> Self {
+        let whole = &sources.content.local;
+        let (services, cluster_domain) = (whole.services.clone(), whole.cluster_domain.clone());
         let mut compiler = Self {
-            local: LocalCluster { services: sources.content.local.services.clone(), ..LocalCluster::default() },
+            local: LocalCluster { services, cluster_domain, ..LocalCluster::default() },
             imported: Arc::new(imported(&sources)),
             sources,
             configured: Compiled::default(),

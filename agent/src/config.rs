@@ -23,6 +23,8 @@ pub struct Config {
     pub source: Source,
     /// File with the join token, used until the cluster has joined the mesh.
     pub join: Option<PathBuf>,
+    /// Addresses of the hub's API that are tried before the stored ones.
+    pub hub_addresses: Vec<String>,
     /// Where the agent listens.
     pub listen: ListenAddresses,
     /// The east-west gateways of the cluster.
@@ -35,6 +37,8 @@ pub struct Config {
     pub group_labels: BTreeSet<String>,
     /// Resources of the sidecars that the webhook injects.
     pub sidecar_resources: injection::Resources,
+    /// Image pull secrets that the webhook adds to pods.
+    pub sidecar_pull_secrets: Vec<String>,
     /// How traffic capture is set up for injected pods.
     pub capture: injection::Capture,
     /// The agent's revision; `None` is the default revision. Only agents of the default revision write.
@@ -81,6 +85,8 @@ pub struct GatewayConfig {
     pub hbone: SocketAddr,
     /// `host:port` at which gateways of other clusters reach the gateway's `listen.quic`, over UDP and TCP.
     pub quic: String,
+    /// `host:port` at which they reach it over TCP, if that differs from `quic`.
+    pub tcp: Option<String>,
 }
 
 /// How a new cluster is accepted.
@@ -111,6 +117,11 @@ struct RawConfig {
     /// JSON file with the values from the command that `hubctl token create` printed. The agent uses the file to join
     /// the mesh if the cluster is not a member yet.
     join: Option<PathBuf>,
+    /// `host:port` of the hub's API listeners, for a hub that has moved. At startup, the agent tries them before the
+    /// addresses that it learned from the hub.
+    #[serde(default)]
+    #[schemars(extend("default" = []))]
+    hub_addresses: Vec<String>,
     /// Addresses of the listeners.
     listen: ListenAddresses,
     /// The east-west gateways of the cluster. Without a gateway, the cluster cannot reach other clusters or be reached
@@ -132,6 +143,10 @@ struct RawConfig {
     /// Resource requests and limits of injected sidecars, unless the pod overrides them with annotations. The defaults
     /// are listed in `docs/install/injection.md`.
     sidecar_resources: Option<RawResources>,
+    /// Names of image pull secrets to add to injected pods. They must exist in the namespace of each pod.
+    #[serde(default)]
+    #[schemars(extend("default" = []))]
+    sidecar_pull_secrets: Vec<String>,
     /// Whether the CNI plugin sets up traffic capture for injected pods, instead of an init container with `NET_ADMIN`.
     #[serde(default)]
     cni: bool,
@@ -248,11 +263,10 @@ impl Config {
                 let why = format!("gateway name {:?} is empty or duplicated", gateway.name);
                 return Err(InvalidField::new("gateways.name", why, "give each gateway a unique name"));
             }
-            if !is_host_port(&gateway.quic) {
-                let why = format!("invalid address {:?}", gateway.quic);
-                return Err(InvalidField::new("gateways.quic", why, "use the form host:port"));
-            }
+            check_addresses("gateways.quic", [&gateway.quic])?;
+            check_addresses("gateways.tcp", &gateway.tcp)?;
         }
+        check_addresses("hub_addresses", &raw.hub_addresses)?;
         let ttl = raw.svid_ttl_seconds.unwrap_or(SVID_TTL);
         if !(SVID_TTL_RANGE.0..=SVID_TTL_RANGE.1).contains(&ttl) {
             let why = format!("{ttl} is out of range");
@@ -276,6 +290,8 @@ impl Config {
             data_dir: raw.data_dir,
             source,
             join: raw.join,
+            hub_addresses: raw.hub_addresses,
+            sidecar_pull_secrets: raw.sidecar_pull_secrets,
             listen: raw.listen,
             gateways: raw.gateways,
             svid_ttl: Duration::from_secs(ttl),
@@ -291,6 +307,13 @@ impl Config {
     /// The directory of the last-good state.
     pub fn state_dir(&self) -> PathBuf {
         self.data_dir.join("state")
+    }
+}
+
+fn check_addresses<'a>(field: &str, addresses: impl IntoIterator<Item = &'a String>) -> Result<(), InvalidField> {
+    match addresses.into_iter().find(|address| !is_host_port(address)) {
+        Some(bad) => Err(InvalidField::new(field, format!("invalid address {bad:?}"), "use the form host:port")),
+        None => Ok(()),
     }
 }
 

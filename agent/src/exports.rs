@@ -23,6 +23,8 @@ use config::{LocalCluster, LocalService};
 pub const MAX_GROUPS: usize = 32;
 /// Pods of one headless export; others are reachable by the service's name only.
 pub const MAX_PODS: usize = 256;
+/// Target ports of one headless export; others are reachable at their service port only.
+pub const MAX_TARGET_PORTS: usize = 256;
 /// One change towards the requested exports. Serials are assigned when it is applied.
 #[derive(Debug, Clone, PartialEq)]
 #[expect(clippy::large_enum_variant, reason = "made and applied in one step, never stored")]
@@ -71,6 +73,7 @@ pub fn plan_exports(
             node_local: service.node_local,
             traffic_distribution: service.traffic_distribution.clone().unwrap_or_default(),
             sctp_ports: sctp_ports(service),
+            target_ports: target_ports(service),
             network: network.cloned().unwrap_or_default(),
             unmeshed_pods: network.map(|_| unmeshed_pods(service)).unwrap_or_default(),
         };
@@ -151,6 +154,15 @@ fn unmeshed_pods(service: &LocalService) -> Vec<UnmeshedPod> {
     };
     let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready && endpoint.identity.is_none());
     ready.map(pod).take(MAX_PODS).collect()
+}
+
+/// Nothing translates ports for a headless Service, so its clients dial the ports of the pods. A number that is also a
+/// service port for itself needs no entry.
+fn target_ports(service: &LocalService) -> BTreeMap<u32, u32> {
+    let endpoints = service.endpoints.iter().filter(|_| service.headless);
+    let pairs: BTreeSet<(u16, u16)> = endpoints.flat_map(|it| &it.ports).map(|(port, own)| (*own, *port)).collect();
+    let translated = pairs.iter().filter(|(own, _)| !pairs.contains(&(*own, *own)));
+    translated.take(MAX_TARGET_PORTS).map(|(own, port)| ((*own).into(), (*port).into())).collect()
 }
 
 fn sctp_ports(service: &LocalService) -> Vec<Port> {

@@ -27,6 +27,8 @@ const DEFAULT_LEASE_TTL: Duration = Duration::from_secs(10);
 /// The task that maintains the connection.
 pub(crate) struct HubConnector {
     pub(crate) data_dir: PathBuf,
+    /// Tried before the stored addresses, which are of no use after the hub has moved.
+    pub(crate) configured_addresses: Vec<String>,
     pub(crate) svid: watch::Receiver<Option<Arc<Svid>>>,
     pub(crate) client: watch::Sender<Option<HubClient>>,
     pub(crate) mirror: watch::Sender<Option<Arc<HubMirror>>>,
@@ -75,9 +77,12 @@ impl HubConnector {
         let bundle = member.hub_bundle().map_err(|error| error.to_string())?;
         let bundles = watch::Sender::new(Arc::new(TrustBundles::from(bundle)));
         let credentials = Credentials::new(self.svid.clone(), bundles.subscribe());
-        let client = HubClient::new(member.hub_addresses, credentials, member.hub_trust_domain);
+        let others = member.hub_addresses.iter().filter(|address| !self.configured_addresses.contains(address));
+        let addresses = self.configured_addresses.iter().chain(others).cloned().collect();
+        let client = HubClient::new(addresses, credentials, member.hub_trust_domain);
         Ok(Membership {
             path: MemberFile::path(&self.data_dir),
+            stored_addresses: member.hub_addresses,
             client: client.map_err(|error| error.to_string())?,
             bundles,
             svid: self.svid.clone(),

@@ -1,6 +1,7 @@
 //! The agent in a Kubernetes cluster: it reads the API server, and keeps its own state there.
 
 pub(crate) mod accepted;
+mod cluster_domain;
 pub(crate) mod imports;
 pub(crate) mod join;
 pub(crate) mod lease;

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt as _;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, Result, ensure};
-use injection::VALIDATION_CONTAINER;
+use injection::{CAPTURE_DNS_VARIABLE, PROXY_USER, VALIDATION_CONTAINER};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
@@ -24,20 +24,34 @@ pub(crate) fn validation_index(pod: &Pod) -> Option<usize> {
 
 /// Does in `network` what the pod's own init container would.
 pub(crate) async fn apply(pod: &Pod, network: File) -> Result<()> {
-    let of_istio = pod.annotations().iter().filter(|(name, _)| name.contains("istio.io/"));
-    let annotations = serde_json::to_vec(&of_istio.collect::<BTreeMap<_, _>>())?;
+    let of_capture = pod.annotations().iter().filter(|(name, _)| injection::is_capture_annotation(name));
+    let annotations = serde_json::to_vec(&of_capture.collect::<BTreeMap<_, _>>())?;
+    let command = command(pod);
     let (done, outcome) = tokio::sync::oneshot::channel();
     // A thread of its own, for it stays in that namespace.
-    std::thread::Builder::new().spawn(move || done.send(apply_in(&network, &annotations)))?;
+    std::thread::Builder::new().spawn(move || done.send(apply_in(&network, command, &annotations)))?;
     outcome.await?
 }
 
-fn apply_in(network: &File, annotations: &[u8]) -> Result<()> {
+/// Of the pod's text it passes on nothing: the command runs with the privileges of the node.
+fn command(pod: &Pod) -> Command {
+    let validation = validation_index(pod).and_then(|index| pod.spec.as_ref()?.init_containers.as_ref()?.get(index));
+    // The injector gives that container the sidecar's user.
+    let user = validation.and_then(|container| container.security_context.as_ref()?.run_as_user);
+    let mut command = Command::new("isthmus-sidecar");
+    command.args(["capture", "apply", "--validation"]);
+    command.args(injection::capture_arguments(CONFIG_FILE, "/dev/stdin", user.unwrap_or(PROXY_USER)));
+    if injection::sidecar_variable(pod, CAPTURE_DNS_VARIABLE).is_some() {
+        // The rules do not depend on where the shim is.
+        command.env(CAPTURE_DNS_VARIABLE, "shim");
+    }
+    command
+}
+
+fn apply_in(network: &File, mut command: Command, annotations: &[u8]) -> Result<()> {
     let of_node = std::fs::metadata("/proc/1/ns/net").context("the node's network namespace is not known")?;
     ensure!(network.metadata()?.ino() != of_node.ino(), "the pod is in the node's network namespace");
     move_into_link_name_space(network.as_fd(), Some(LinkNameSpaceType::Network))?;
-    let mut command = Command::new("isthmus-sidecar");
-    command.args(["capture", "apply", "--validation"]).args(injection::capture_arguments(CONFIG_FILE, "/dev/stdin"));
     let mut child = command.stdin(Stdio::piped()).stderr(Stdio::piped()).spawn().context("isthmus-sidecar")?;
     let written = child.stdin.take().map_or(Ok(()), |mut stdin| stdin.write_all(annotations));
     let output = child.wait_with_output()?;

@@ -17,6 +17,9 @@ spec:
     # Configuration and certificates.
     - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
       ports: [{port: 15010}, {port: 15012}]
+    # Names of clusterset.local.
+    - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
+      ports: [{port: 15053, protocol: UDP}, {port: 15053}]
     - to:
         - {namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}
         - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}, podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}}

@@ -26,6 +26,14 @@ spec:
       jsonPath: .spec.ips
       name: IP
       type: string
+    - description: The first port
+      jsonPath: .spec.ports[0].port
+      name: Port
+      type: string
+    - description: The exporting clusters
+      jsonPath: .status.clusters
+      name: Clusters
+      type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
@@ -214,6 +222,14 @@ spec:
     - description: The VIP for this ServiceImport
       jsonPath: .spec.ips
       name: IP
+      type: string
+    - description: The first port
+      jsonPath: .spec.ports[0].port
+      name: Port
+      type: string
+    - description: The exporting clusters
+      jsonPath: .status.clusters
+      name: Clusters
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age

@@ -135,6 +135,8 @@ pub struct ServiceExportStatus {
     doc = "ServiceImport describes a service imported from clusters in a ClusterSet.",
     printcolumn = r#"{"name": "Type", "type": "string", "description": "The type of this ServiceImport", "jsonPath": ".spec.type"}"#,
     printcolumn = r#"{"name": "IP", "type": "string", "description": "The VIP for this ServiceImport", "jsonPath": ".spec.ips"}"#,
+    printcolumn = r#"{"name": "Port", "type": "string", "description": "The first port", "jsonPath": ".spec.ports[0].port"}"#,
+    printcolumn = r#"{"name": "Clusters", "type": "string", "description": "The exporting clusters", "jsonPath": ".status.clusters"}"#,
     printcolumn = r#"{"name": "Age", "type": "date", "jsonPath": ".metadata.creationTimestamp"}"#
 )]
 pub struct ServiceImportSpec {

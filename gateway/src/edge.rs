@@ -22,7 +22,7 @@ use std::time::Duration;
 use discovery::{Client, ClientConfig, Role};
 use identity::Credentials;
 use identity::bootstrap::Credential;
-use mesh::model::{Namespace, ServiceName, View};
+use mesh::model::{Namespace, View};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
@@ -161,7 +161,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let (mtls, admin_listener) = (bind(listen_config.mtls).await?, bind(config.admin).await?);
     let credential = Credential::load(&config.credential)?;
-    let workload: ServiceName = credential.workload.parse()?;
+    let (workload, namespace) = (credential.workload.clone(), credential.namespace()?);
     let client_config =
         ClientConfig { role: Role::Edge, credential, cache_dir: config.cache_dir, dialer: dial::Dialer::unmarked() };
     let client = Client::start(client_config, shutdown.ended(), &registry)?;
@@ -177,13 +177,14 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         resolver: resolver(listen_config.dns)?,
         recorder: Recorder::new(metrics, proxy::records::access::log_sink(log, client.view())),
         life: life.clone(),
-        namespace: workload.namespace().clone(),
+        namespace,
         bind: listen_config.bind,
         drain: config.drain,
         readiness: readiness.clone(),
         registry: registry.clone(),
     });
     let admin = edge.admin(Admin::new(registry, readiness));
+    tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
     tokio::spawn(edge.serve_mesh(mtls));
     tracing::info!(%workload, mtls = %listen_config.mtls, bind = %listen_config.bind, "serving");

@@ -291,6 +291,7 @@ async fn run_east_west(
         identities: Arc::new(client.unmeshed_identities()),
     })?;
     let admin = running.admin(Admin::new(registry, readiness));
+    tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
     tokio::spawn(async move {
         client.ready().await;

@@ -63,11 +63,13 @@ pub(crate) enum Command {
         /// Name of the sample; omit it to list all samples
         name: Option<String>,
     },
+    /// Detect the platform of a Kubernetes cluster, and list what would keep Isthmus from working there
+    Preflight(Preflight),
     /// Install or update Isthmus on a Kubernetes cluster after showing a diff, or install the hub
     Install(Install),
     /// Uninstall Isthmus from a Kubernetes cluster
     Uninstall(Uninstall),
-    /// Verify that all components on a Kubernetes cluster are installed and ready
+    /// Verify that all components on a Kubernetes cluster are ready, and that pods get sidecars and resolve names
     VerifyInstall(VerifyInstall),
     /// Collect logs and diagnostics from a Kubernetes cluster into an archive, without secrets
     BugReport(BugReport),
@@ -278,7 +280,7 @@ pub(crate) struct JoinCluster {
     pub(crate) trust_domain: Option<String>,
     /// Join without Kubernetes, using this directory as the agent's data directory
     #[arg(long, required_unless_present = "context", value_name = "DIR")]
-    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "image", "dry_run", "helm_values", "timeout"])]
+    #[arg(conflicts_with_all = ["context", "GatewayOptions", "secrets_in", "no_dns", "keep_on_failure", "PlatformOptions", "skip_preflight", "image", "dry_run", "helm_values", "timeout"])]
     pub(crate) data: Option<PathBuf>,
     /// Kubeconfig context of the cluster on which to install the agent, gateways and DNS shim
     #[arg(long, value_name = "NAME")]
@@ -291,6 +293,9 @@ pub(crate) struct JoinCluster {
     /// Do not change the cluster's DNS configuration
     #[arg(long)]
     pub(crate) no_dns: bool,
+    /// If a first join fails, keep what was installed, for example to read the logs
+    #[arg(long)]
+    pub(crate) keep_on_failure: bool,
     #[command(flatten)]
     pub(crate) install: InstallOptions,
 }

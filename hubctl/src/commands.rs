@@ -17,6 +17,7 @@ mod join;
 mod mesh;
 mod peer_trust;
 mod plain_text;
+mod preflight;
 mod proxy;
 mod proxy_status;
 mod quota;
@@ -53,11 +54,12 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Demo(options) => demo::run(options).await,
         Command::Fleet(command) => fleet::run(context, command).await,
         Command::Install(Install { command: Some(InstallCommand::Hub(options)), .. }) => {
-            install::hub(context, options).await
+            Box::pin(install::hub(context, options, None)).await
         }
         Command::Install(Install { command: Some(InstallCommand::Dns(options)), .. }) => join::dns(options).await,
         Command::Install(Install { command: None, profile }) => Box::pin(install_profile::run(context, profile)).await,
         Command::Uninstall(options) => uninstall::run(options).await,
+        Command::Preflight(options) => Box::pin(preflight::run(context, options)).await,
         Command::VerifyInstall(options) => verify_install::run(context, options).await,
         Command::BugReport(options) => bug_report::run(options).await,
         Command::Hub(command) => hub::run(context, command).await,

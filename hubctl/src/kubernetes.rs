@@ -3,22 +3,29 @@
 //! What to apply is a pure function of a few choices ([`manifests`]), so that `--dry-run` prints exactly what would be sent.
 //! The rest are thin shells around the API server.
 
+pub(crate) mod admission_probe;
 pub(crate) mod apply;
 pub(crate) mod changes;
 pub(crate) mod charts;
 pub(crate) mod client;
 pub(crate) mod cluster_dns;
-pub(crate) mod corefile;
 pub(crate) mod crds;
 pub(crate) mod gateway_address;
 pub(crate) mod health;
 pub(crate) mod home;
 pub(crate) mod hub_address;
+pub(crate) mod hub_move;
 pub(crate) mod hub_plan;
 pub(crate) mod hub_pods;
 pub(crate) mod hub_restore;
 pub(crate) mod manifests;
 pub(crate) mod neighbours;
 pub(crate) mod object;
+pub(crate) mod platform;
+pub(crate) mod pod_admin;
+pub(crate) mod preflight;
 pub(crate) mod profile;
+pub(crate) mod removal;
+pub(crate) mod rollback;
+pub(crate) mod settings;
 pub(crate) mod wait;

@@ -1,7 +1,7 @@
 //! Restarts commands where the fleet can be reached: with `ground: netns` most commands start themselves again inside
 //! the fleet's management namespace, and with `ground: kind` with the fleet's kubeconfig.
 
-use std::net::{SocketAddr, TcpListener};
+use std::net::{IpAddr, SocketAddr, TcpListener};
 use std::os::fd::{AsFd, OwnedFd};
 use std::os::unix::process::CommandExt;
 use std::process::Command as Process;
@@ -14,6 +14,7 @@ use crate::cli::{Cli, Command, FleetCommand, TrustCommand};
 /// Replaces this process by the same command inside the management namespace, if the command talks to a fleet that cannot be
 /// reached from here; otherwise returns.
 pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
+    clean_no_proxy()?;
     use_fleet_kubeconfig(cli)?;
     // A missing fleet is reported by the command itself.
     let fleet = match &cli.command {
@@ -35,6 +36,26 @@ pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
         }
         _ => Ok(()),
     }
+}
+
+/// Replaces this process by the same command without the entries of `NO_PROXY` that the Kubernetes client would fail on.
+/// Other tools skip them, and empty ones are common: `NO_PROXY=$NO_PROXY,example.com`.
+fn clean_no_proxy() -> Result<()> {
+    let is_usable = |entry: &&str| {
+        let address = entry.split('/').next().unwrap_or_default();
+        address.parse::<IpAddr>().is_ok() || entry.parse::<http::Uri>().is_ok_and(|uri| uri.host().is_some())
+    };
+    for name in ["NO_PROXY", "no_proxy"] {
+        let list = std::env::var(name).unwrap_or_default();
+        let usable: Vec<&str> = list.split(',').map(str::trim).filter(is_usable).collect();
+        if !list.is_empty() && list.trim() != "*" && usable.len() < list.split(',').count() {
+            let executable = std::env::current_exe().context("the path of the running executable is unknown")?;
+            let cleaned =
+                if list.split(',').any(|entry| entry.trim() == "*") { "*".to_owned() } else { usable.join(",") };
+            return Err(Process::new(executable).args(std::env::args_os().skip(1)).env(name, cleaned).exec().into());
+        }
+    }
+    Ok(())
 }
 
 /// Replaces this process by the same command with the kubeconfig of the fleet that it is about, if that has one.
@@ -91,6 +112,7 @@ fn needs_fleet_network(command: &Command) -> bool {
         | Command::Inject(_)
         | Command::Trust(_)
         | Command::Uninstall(_)
+        | Command::Preflight(_)
         | Command::VerifyInstall(_)
         | Command::BugReport(_) => false,
         Command::Fleet(command) => !matches!(

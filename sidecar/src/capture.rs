@@ -1,17 +1,21 @@
-//! Transparent capture: which connections of a network namespace go through the sidecar, as one nftables ruleset.
+//! Transparent capture: which connections of a network namespace go through the sidecar.
 //!
-//! [`Options`] are the settings of Istio's annotations; [`ruleset`] turns them into text for `nft -f -`, and does
-//! nothing else; [`apply`] and [`remove`] pass text to `nft` in the current network namespace. Where datagrams are
-//! captured, they also route those that the ruleset marks to the loopback interface, through `ip`.
+//! [`Options`] are the settings of Istio's annotations. `chains` turns them into rules, which `nft` and `iptables` write
+//! in their syntax; all three are pure. [`apply`] and [`remove`] change the current network namespace.
 //!
-//! **Invariant:** the whole ruleset is one table that is replaced in one transaction: no connection is ever subject to
-//! half of it, applying it twice changes nothing, and removing the table leaves nothing.
+//! **Invariant:** a failure leaves the earlier rules in place, applying rules twice changes nothing, and removing them
+//! leaves nothing. With nftables no connection is ever subject to half of the rules.
 
+mod backends;
+mod chains;
+mod iptables;
 mod nft;
-mod ruleset;
+mod program;
+mod routes;
+mod rule;
 mod validation;
 
-pub use capture_options::{Options, Setting, read_annotations};
-pub use nft::{NftError, apply, remove};
-pub use ruleset::{TABLE, UDP_MARK, removal, ruleset};
+pub use backends::{CaptureError, apply, print, remove};
+pub use capture_options::{Backend, Options, Setting, name_server_addresses, name_servers, read_annotations};
+pub use rule::UDP_MARK;
 pub use validation::wait_until_applied;

@@ -1,21 +1,20 @@
 //! `isthmus-sidecar capture apply|print|wait|remove`.
 
 use std::io::Write as _;
-use std::net::IpAddr;
 use std::path::PathBuf;
 
 use anyhow::{Context as _, bail};
 use clap::{Args, Subcommand};
 use proxy::inbound::InterceptionMode;
-use sidecar::Config;
-use sidecar::capture::{self, Options, Setting};
+use sidecar::capture::{self, Backend, Options, Setting};
+use sidecar::{Config, DnsCapture};
 
 /// What to do with the ruleset.
 #[derive(Debug, Subcommand)]
 pub(crate) enum Verb {
     /// Apply the ruleset to the current network namespace, replacing any previous ruleset.
     Apply(CaptureArguments),
-    /// Print the ruleset in the format that `nft -f -` reads.
+    /// Print the ruleset in the format that `nft -f -` reads, or `iptables-restore` with such a --backend.
     Print(CaptureArguments),
     /// Wait until another process has applied the ruleset with --validation. Needs no privileges.
     Wait(CaptureArguments),
@@ -70,6 +69,12 @@ pub(crate) struct CaptureArguments {
     /// captured.
     #[arg(long)]
     capture_udp: bool,
+    /// Redirect queries to the name servers of /etc/resolv.conf to a sidecar that runs with the same flag.
+    #[arg(long, value_name = "SHIM", env = "ISTHMUS_CAPTURE_DNS")]
+    capture_dns: Option<String>,
+    /// How to load the rules: nftables, iptables-nft, iptables-legacy, or auto for the first that works (the default).
+    #[arg(long)]
+    backend: Option<String>,
     /// Override `capture.interception_mode`: REDIRECT or TPROXY.
     #[arg(long, value_name = "MODE")]
     interception_mode: Option<InterceptionMode>,
@@ -79,7 +84,7 @@ pub(crate) struct CaptureArguments {
 }
 
 impl CaptureArguments {
-    fn flags(&self) -> [(&'static str, Setting, &Option<String>); 10] {
+    fn flags(&self) -> [(&'static str, Setting, &Option<String>); 11] {
         [
             ("--include-outbound-ip-ranges", Setting::IncludeOutboundIpRanges, &self.include_outbound_ip_ranges),
             ("--exclude-outbound-ip-ranges", Setting::ExcludeOutboundIpRanges, &self.exclude_outbound_ip_ranges),
@@ -89,6 +94,7 @@ impl CaptureArguments {
             ("--exclude-outbound-ports", Setting::ExcludeOutboundPorts, &self.exclude_outbound_ports),
             ("--exclude-interfaces", Setting::ExcludeInterfaces, &self.exclude_interfaces),
             ("--kubevirt-interfaces", Setting::VirtualInterfaces, &self.kubevirt_interfaces),
+            ("--backend", Setting::Backend, &self.backend),
             ("--proxy-uid", Setting::ProxyUid, &self.proxy_uid),
             ("--proxy-gid", Setting::ProxyGid, &self.proxy_gid),
         ]
@@ -108,7 +114,10 @@ impl CaptureArguments {
         };
         options.validation = self.validation;
         if self.capture_udp && options.resolver.is_none() {
-            options.resolver = first_name_server(&std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default());
+            options.resolver = capture::name_server_addresses(&resolv_conf()).next();
+        }
+        if self.capture_dns.as_ref().is_some_and(|shim| !shim.is_empty()) {
+            options.name_servers = capture::name_servers(&resolv_conf());
         }
         if let Some(path) = &self.annotations {
             let text = std::fs::read_to_string(path).with_context(|| format!("cannot read {}", path.display()))?;
@@ -155,15 +164,26 @@ pub(crate) fn set_interception_mode(config: &mut Config, mode: Option<Intercepti
     Ok(())
 }
 
-fn first_name_server(resolv_conf: &str) -> Option<IpAddr> {
-    resolv_conf.lines().find_map(|line| line.strip_prefix("nameserver")?.split_whitespace().next()?.parse().ok())
+/// Applies the flag `--capture-dns` to the configuration. An empty value turns it off.
+pub(crate) fn capture_dns(config: &mut Config, shim: Option<String>) {
+    let shim = shim.filter(|shim| !shim.is_empty());
+    config.dns_capture = shim.map(|shim| DnsCapture { shim, name_servers: capture::name_servers(&resolv_conf()) });
+}
+
+fn resolv_conf() -> String {
+    std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default()
 }
 
 /// Runs one of the verbs.
 pub(crate) fn capture(verb: &Verb) -> anyhow::Result<()> {
     match verb {
-        Verb::Apply(arguments) => capture::apply(&arguments.options()?)?,
-        Verb::Print(arguments) => std::io::stdout().write_all(capture::ruleset(&arguments.options()?).as_bytes())?,
+        Verb::Apply(arguments) => {
+            let backend = capture::apply(&arguments.options()?)?;
+            if backend != Backend::Nftables {
+                writeln!(std::io::stderr(), "the capture rules were applied with {}", backend.as_str())?;
+            }
+        }
+        Verb::Print(arguments) => std::io::stdout().write_all(capture::print(&arguments.options()?).as_bytes())?,
         Verb::Wait(arguments) => {
             // A mistake in the annotations is said here, in the pod: the node cannot apply them either.
             let options = arguments.options()?;

@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use capture_options::SidecarNameServer;
 use mesh::model::Protocol;
 use proxy::inbound::{AppPort, InterceptionMode};
 use schemars::JsonSchema;
@@ -38,6 +39,17 @@ pub struct Config {
     pub drain: Duration,
     /// The cluster's DNS shim, which resolves hosts outside the mesh; `None`: the machine's resolver does.
     pub dns: Option<SocketAddr>,
+    /// Answers to the application's DNS queries. Only a flag sets it.
+    pub dns_capture: Option<DnsCapture>,
+}
+
+/// Where captured DNS queries go.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct DnsCapture {
+    /// `host:port` of the DNS shim, for names of the mesh.
+    pub shim: String,
+    /// The name servers of the application, for other names.
+    pub name_servers: Vec<SidecarNameServer>,
 }
 
 /// The listeners of captured connections.
@@ -200,6 +212,7 @@ impl Config {
         let config = Self {
             credential: raw.credential,
             agent_host: None,
+            dns_capture: None,
             cache_dir: raw.cache_dir,
             listen_outbound: raw.listen.outbound.map(|text| address("listen.outbound", &text)).transpose()?,
             listen_mtls: address("listen.mtls", &raw.listen.mtls)?,
@@ -217,7 +230,7 @@ impl Config {
     /// The sidecar's own ports: never the application's.
     pub fn own_ports(&self) -> BTreeSet<u16> {
         let captured = self.capture.iter().flat_map(|capture| [capture.outbound_port, capture.inbound_port]);
-        captured.chain([self.listen_mtls.port(), self.listen_admin.port(), READINESS_PORT]).collect()
+        captured.chain([self.listen_mtls.port(), self.listen_admin.port(), telemetry::STATUS_PORT]).collect()
     }
 
     /// The default options of capture; `None` without a section `capture`.
@@ -260,9 +273,6 @@ impl Config {
         Ok(())
     }
 }
-
-/// Istio's port for readiness probes, kept free for them.
-const READINESS_PORT: u16 = 15021;
 
 fn check_capture(raw: &RawCapture) -> Result<CaptureConfig, InvalidField> {
     for (field, port) in [("capture.outbound_port", raw.outbound_port), ("capture.inbound_port", raw.inbound_port)] {

@@ -18,6 +18,7 @@ mod config;
 mod datagrams;
 mod debug;
 mod directory;
+mod dns;
 mod explicit;
 mod flow_table;
 mod probes;
@@ -27,8 +28,9 @@ mod socks;
 mod transparent;
 mod wait;
 
-pub use config::{CaptureConfig, Config};
+pub use config::{CaptureConfig, Config, DnsCapture};
 pub use datagrams::{TransparentUdpProxy, listen_udp_on_all_addresses};
+pub use dns::DnsRelay;
 pub use explicit::ExplicitProxy;
 pub use probes::ProbesError;
 pub use resolver::ShimResolver;

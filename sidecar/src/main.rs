@@ -28,6 +28,13 @@ struct Arguments {
     /// Capture UDP for this pod, like `capture.udp: true` in the configuration file.
     #[arg(long)]
     capture_udp: bool,
+    /// Answer captured DNS queries: ask the DNS shim at this host:port for `clusterset.local`, and the name servers of
+    /// /etc/resolv.conf for other names.
+    #[arg(long, value_name = "SHIM", env = "ISTHMUS_CAPTURE_DNS")]
+    capture_dns: Option<String>,
+    /// Override the port of `listen.outbound`, the explicit proxy.
+    #[arg(long, value_name = "PORT", env = "ISTHMUS_EXPLICIT_PROXY_PORT")]
+    explicit_proxy_port: Option<u16>,
     /// Override `capture.interception_mode` for this pod: REDIRECT or TPROXY.
     #[arg(long, value_name = "MODE")]
     interception_mode: Option<proxy::inbound::InterceptionMode>,
@@ -40,7 +47,7 @@ struct Arguments {
 
 #[derive(Debug, clap::Subcommand)]
 enum Command {
-    /// Manage the nftables rules that redirect this network namespace's traffic to the sidecar.
+    /// Manage the nftables or iptables rules that redirect this network namespace's traffic to the sidecar.
     Capture {
         #[command(subcommand)]
         verb: Box<command::Verb>,
@@ -72,6 +79,10 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     let mut config = sidecar::Config::load(&config)?;
     config.bind = arguments.bind.unwrap_or(config.bind);
     config.agent_host = arguments.agent;
+    if let Some((address, port)) = config.listen_outbound.as_mut().zip(arguments.explicit_proxy_port) {
+        address.set_port(port);
+    }
+    command::capture_dns(&mut config, arguments.capture_dns);
     if arguments.capture_udp {
         command::capture_udp(&mut config)?;
     }

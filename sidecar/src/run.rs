@@ -8,7 +8,7 @@ use std::time::Duration;
 use dial::Dialer;
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
-use mesh::model::{NameError, ServiceName};
+use mesh::model::NameError;
 use mesh::request::PortScope;
 use proxy::inbound::{Application, Inbound, InboundConfig, InterceptionMode};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
@@ -26,6 +26,7 @@ use crate::config::Config;
 use crate::datagrams::{TransparentUdpProxy, listen_udp_on_all_addresses};
 use crate::debug::admin_api;
 use crate::directory::DiscoveryDirectory;
+use crate::dns::DnsRelay;
 use crate::explicit::ExplicitProxy;
 use crate::probes::{Probes, ProbesError};
 use crate::resolver::ShimResolver;
@@ -114,7 +115,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
             *address = format!("{host}:{}", address.rsplit(':').next().unwrap_or_default());
         }
     }
-    let workload: ServiceName = credential.workload.parse().map_err(RunError::Workload)?;
+    let (workload, namespace) = (credential.workload.clone(), credential.namespace().map_err(RunError::Workload)?);
     let client_config = ClientConfig { role: Role::Sidecar, credential, cache_dir: config.cache_dir.clone(), dialer };
     let client = Client::start(client_config, shutdown.ended(), &registry).map_err(RunError::Discovery)?;
     let access_log = AccessLog::stdout(&registry).map_err(RunError::AccessLog)?;
@@ -133,7 +134,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         resolver: resolver(config.dns, dialer)?,
         recorder: recorder.clone(),
         life: life.clone(),
-        namespace: workload.namespace().clone(),
+        namespace,
         dialer,
     });
     let inbound = Inbound::start(InboundConfig {
@@ -150,7 +151,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     });
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
     let admin = admin_api(&client, (&inbound, &outbound), scope, registry, readiness);
-    let admin = probes.serve_on(admin, config.bind, dialer);
+    let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer), dialer, &shutdown).await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);
@@ -169,6 +170,24 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     workers.stop(Duration::from_secs(1)).await;
     access_log.flush(Duration::from_secs(1)).await;
     Ok(())
+}
+
+/// Starts what only an application in the same network namespace uses: DNS, and Istio's routes to wait for the sidecar and
+/// to end it.
+async fn serve_pod(config: &Config, admin: Admin, dialer: Dialer, shutdown: &Shutdown) -> Result<Admin, RunError> {
+    if config.capture.is_none() {
+        return Ok(admin);
+    }
+    let status = SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), telemetry::STATUS_PORT);
+    tokio::spawn(admin.clone().serve_status(status, shutdown.clone()));
+    let admin = admin.with_quit();
+    let Some(dns) = &config.dns_capture else { return Ok(admin) };
+    let relay = DnsRelay::start(dns, dialer).await;
+    let relay = relay.map_err(|(address, source)| RunError::Bind { what: "DNS capture", address, source })?;
+    Ok(admin.route("/debug/dns", move |_| {
+        let relay = relay.clone();
+        async move { serde_json::json!({"reaches_shim": relay.reaches_shim().await}) }
+    }))
 }
 
 /// Marks the sidecar's own sockets if the kernel identifies them by a mark.

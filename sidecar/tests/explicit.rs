@@ -56,6 +56,7 @@ fn view(app: SocketAddr, protocol: Protocol) -> View {
         labels: Labels::new(),
         locality: String::new(),
         ready: true,
+        hostname: None,
     };
     let service = Service {
         config: Default::default(),

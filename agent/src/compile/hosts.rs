@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use config::local::names::PodNames;
 use mesh::model::{
-    ClusterLocalHost, ClusterName, Group, HostEntry, HostPod, HostPort, ImportPod, PortTransport, Service, ServiceName,
-    ServicePort,
+    ClusterLocalHost, ClusterName, Group, HostEntry, HostPod, HostPort, Import, ImportPod, PortTransport, Service,
+    ServiceName, ServicePort,
 };
 
 use super::sources::Inputs;
@@ -23,11 +23,12 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
             known.filter(|_| service.export.is_some()).map(|known| own_pods(known, cluster)).unwrap_or_default(),
         );
         found.extend(service.imports.iter().flat_map(|(cluster, import)| {
-            import.pods.iter().map(|pod| HostPod {
+            let ports = pod_ports(import);
+            import.pods.iter().map(move |pod| HostPod {
                 cluster: cluster.clone(),
                 hostname: pod.hostname.clone(),
                 addresses: pod.addresses.clone(),
-                ports: Vec::new(),
+                ports: ports.clone(),
             })
         }));
         found.extend(service.imports.keys().flat_map(|cluster| unmeshed_pods(inputs, cluster, &service.name)));
@@ -47,6 +48,17 @@ pub(super) fn entry(inputs: &Inputs<'_>, service: &Service) -> Option<HostEntry>
         local: known.map(|known| local(known, cluster)),
         global: service.global,
     })
+}
+
+/// The ports of another cluster's pods that differ from those of the service, so that SRV records agree in all clusters.
+/// A port whose number varies between the pods keeps the service's number, which leads to each of them.
+fn pod_ports(import: &Import) -> Vec<HostPort> {
+    let of_pods = |offered: &ServicePort| {
+        let mut numbers = import.target_ports.iter().filter(|(_, number)| **number == offered.number);
+        let (own, _) = numbers.next().filter(|_| numbers.next().is_none())?;
+        Some(HostPort { number: *own, ..port(offered) })
+    };
+    import.ports.iter().filter_map(of_pods).collect()
 }
 
 /// The pods that another cluster exports, with their local addresses.

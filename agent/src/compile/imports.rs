@@ -74,6 +74,7 @@ pub(super) fn imports_of<'a>(
                 serial: export.serial,
                 ports: constituent.ports.clone(),
                 pods: hosts::remote_pods(inputs, cluster, name, export),
+                target_ports: export.valid_target_ports(),
                 groups: export.groups.iter().filter_map(|group| Group::try_from(group).ok()).collect(),
             };
             own.insert(cluster.clone(), ClusterImport { import, constituent });

@@ -62,6 +62,7 @@ fn service(inputs: &Inputs<'_>, name: &ServiceName, imports: &BTreeMap<ClusterNa
         None => merged.as_ref().and_then(|merged| merged.session_affinity),
     }
     .filter(|_| !headless);
+    config.node_local = local.is_some_and(|local| local.node_local) && !headless;
     let listeners = if imports.is_empty() { BTreeMap::new() } else { listeners(inputs, name) };
     Service {
         name: name.clone(),

@@ -67,6 +67,7 @@ impl ClusterFixture {
             name: "gateway-1".into(),
             hbone: "127.1.0.2:15008".parse().unwrap(),
             quic: "127.1.0.2:15443".into(),
+            tcp: None,
         };
         Self {
             local: local::build(&Inventory::from_manifests(manifests.clone()), &trust_domain),
@@ -100,7 +101,8 @@ impl ClusterFixture {
             roots: vec![root.as_ref().to_vec()],
             handovers: Vec::new(),
         };
-        let gateway = Gateway { name: "gateway-1".into(), quic_address: "127.2.0.2:15443".into() };
+        let gateway =
+            Gateway { name: "gateway-1".into(), quic_address: "127.2.0.2:15443".into(), tcp_address: String::new() };
         let set = GatewaySet { cluster: cluster.into(), serial: 4, gateways: vec![gateway], revoked_ids: Vec::new() };
         let exports = exports.into_iter().map(|export| {
             let name = format!("{}/{}", export.namespace, export.name).parse().unwrap();
@@ -277,6 +279,16 @@ fn a_workload_knows_which_of_its_ports_are_exported() {
     assert_eq!(ports(&fixture), [(8080, BTreeMap::from([(80, ExportPolicy::Everyone)]))]);
     fixture.local.services.get_mut(&"default/web".parse::<ServiceName>().unwrap()).unwrap().export = None;
     assert_eq!(ports(&fixture), [(8080, BTreeMap::new())]);
+}
+
+#[test]
+fn a_workload_knows_the_domain_of_its_cluster() {
+    let mut fixture = ClusterFixture::new();
+    fixture.local.cluster_domain = Some("corp.example".to_owned());
+    let snapshot = fixture.compile();
+    let entry = snapshot.get(Kind::Workload, "default/web-1").unwrap();
+    let workload = Workload::try_from(&api::discovery::Workload::decode(entry.bytes.as_slice()).unwrap()).unwrap();
+    assert_eq!(workload.config.cluster_domain.as_deref(), Some("corp.example"));
 }
 
 #[test]

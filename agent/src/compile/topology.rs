@@ -35,9 +35,7 @@ fn add_clusters(snapshot: &mut Snapshot, inputs: &Inputs<'_>) {
             trust_domain: member.trust.trust_domain().clone(),
             roots: member.bundle.value.roots.clone(),
             bundle_serial: member.bundle.value.serial,
-            gateways: gateways
-                .map(|gateway| RemoteGateway { name: gateway.name.clone(), quic_address: gateway.quic_address.clone() })
-                .collect(),
+            gateways: gateways.map(RemoteGateway::from).collect(),
             imported: member
                 .offered_to(&inputs.sources.mesh.cluster)
                 .any(|(service, _)| is_imported(inputs, service, name)),

@@ -140,7 +140,11 @@ impl SignedExports {
         revoked_ids: Vec<String>,
         now_ms: u64,
     ) -> Result<(), IssueError> {
-        let gateway = |it: &GatewayConfig| Gateway { name: it.name.clone(), quic_address: it.quic.clone() };
+        let gateway = |it: &GatewayConfig| Gateway {
+            name: it.name.clone(),
+            quic_address: it.quic.clone(),
+            tcp_address: it.tcp.clone().unwrap_or_default(),
+        };
         let gateways: Vec<Gateway> = gateways.iter().map(gateway).collect();
         let announced = self.gateways.iter().flat_map(|entry| &entry.value.revoked_ids);
         for id in announced.filter(|id| !revoked_ids.contains(id)) {

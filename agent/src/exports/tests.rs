@@ -25,6 +25,7 @@ fn endpoint(pod: usize, account: &str, version: &str, ready: bool) -> Endpoint {
         ]),
         locality: String::new(),
         ready,
+        hostname: None,
     }
 }
 

@@ -37,6 +37,8 @@ enum UpdateError {
 /// The cluster's membership, once it has joined.
 pub(super) struct Membership {
     pub(super) path: PathBuf,
+    /// The addresses that the file had at startup.
+    pub(super) stored_addresses: Vec<String>,
     pub(super) client: HubClient,
     /// The trust bundles that the hub client uses.
     pub(super) bundles: watch::Sender<Arc<TrustBundles>>,
@@ -71,7 +73,7 @@ impl Membership {
     }
 
     async fn follow_file(&self, mut announced: watch::Receiver<Option<HubRoots>>) {
-        let mut addresses = self.client.addresses();
+        let mut addresses = self.stored_addresses.clone();
         loop {
             // Each answer counts once, or an old one would bring back a root that a new join has replaced.
             let answered = timeout(SHORT_INTERVAL, announced.changed()).await.is_ok();

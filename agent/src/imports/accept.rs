@@ -14,7 +14,7 @@ use prost::Message;
 use super::succession::{Lineage, fingerprints};
 use super::{AcceptancePolicy, AcceptedFact, AcceptedFacts, AcceptedMember, FactKind, FactRefusal, Reason};
 use crate::config::is_host_port;
-use crate::exports::{MAX_GROUPS, MAX_PODS};
+use crate::exports::{MAX_GROUPS, MAX_PODS, MAX_TARGET_PORTS};
 
 /// Ports of one export.
 const MAX_PORTS: usize = 64;
@@ -182,8 +182,10 @@ fn accept_gateways(member: &mut Arc<AcceptedMember>, cluster: &ClusterName, sign
     if value.gateways.len() > MAX_GATEWAYS {
         return Err(Reason::Malformed(format!("it lists more than {MAX_GATEWAYS} gateways")));
     }
-    if let Some(bad) = value.gateways.iter().find(|gateway| !is_host_port(&gateway.quic_address)) {
-        return Err(Reason::Malformed(format!("the address {:?} is not host:port", bad.quic_address)));
+    let over_tcp = value.gateways.iter().map(|gateway| &gateway.tcp_address).filter(|address| !address.is_empty());
+    let mut addresses = value.gateways.iter().map(|gateway| &gateway.quic_address).chain(over_tcp);
+    if let Some(bad) = addresses.find(|address| !is_host_port(address)) {
+        return Err(Reason::Malformed(format!("the address {bad:?} is not host:port")));
     }
     if let Some(current) = &member.gateways {
         check_serial(value.serial, current.value.serial)?;
@@ -222,6 +224,9 @@ fn accept_export(
 pub(crate) fn check_export(export: &Export) -> Result<(), Reason> {
     if export.groups.len() > MAX_GROUPS || export.ports.len().max(export.sctp_ports.len()) > MAX_PORTS {
         return Err(Reason::Malformed(format!("it has more than {MAX_GROUPS} groups or {MAX_PORTS} ports")));
+    }
+    if export.target_ports.len() > MAX_TARGET_PORTS {
+        return Err(Reason::Malformed(format!("it lists more than {MAX_TARGET_PORTS} target ports")));
     }
     if export.pods.len().max(export.unmeshed_pods.len()) > MAX_PODS {
         return Err(Reason::Malformed(format!("it lists more than {MAX_PODS} pods")));

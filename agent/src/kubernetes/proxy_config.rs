@@ -49,10 +49,13 @@ pub(crate) fn proxy_files(cluster: &ClusterName, authority: &Authority) -> BTree
     };
     // It is texts and lists of texts, which always serialise.
     let credential = serde_json::to_string_pretty(&credential).unwrap_or_default();
-    BTreeMap::from([
+    let mut files = BTreeMap::from([
         ("credential.json".to_owned(), credential + "\n"),
         ("sidecar.yaml".to_owned(), injection::SIDECAR_CONFIG.to_owned()),
-    ])
+        (injection::GATEWAY_CONFIG_KEY.to_owned(), injection::GATEWAY_CONFIG.to_owned()),
+    ]);
+    files.extend(super::cluster_domain::detected().map(|domain| (injection::CLUSTER_DOMAIN_KEY.to_owned(), domain)));
+    files
 }
 
 /// Writes the files wherever they are needed and differ, until shutdown.

@@ -209,7 +209,14 @@ impl Cluster {
     ) {
         let (client, authority, stop) = (self.client.clone(), authority.clone(), stop.clone());
         let (resources, revision) = (config.sidecar_resources.clone(), config.revision.clone());
-        let chosen = injection::Options { resources, capture: config.capture, revision, ..injection::Options::new("") };
+        let image_pull_secrets = config.sidecar_pull_secrets.clone();
+        let chosen = injection::Options {
+            image_pull_secrets,
+            resources,
+            capture: config.capture,
+            revision,
+            ..injection::Options::new("")
+        };
         let leads = self.replica.leads.clone();
         tokio::spawn(async move {
             if let Err(error) = webhook::run(client, (listener, chosen), authority, (leads, in_force), stop).await {

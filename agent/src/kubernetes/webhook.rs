@@ -67,7 +67,8 @@ pub(crate) async fn run(
         let serving = async {
             let Options { image, image_pull_policy, native_sidecar, .. } = options(&client).await;
             let injection = Options { image, image_pull_policy, native_sidecar, ..chosen };
-            let webhooks = serve::Webhooks { injection, validator: validator::Validator::new(in_force) };
+            let namespaces = Some(Api::all(client.clone()));
+            let webhooks = serve::Webhooks { injection, namespaces, validator: validator::Validator::new(in_force) };
             serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()).await;
         };
         let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());

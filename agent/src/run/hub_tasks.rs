@@ -43,6 +43,7 @@ pub(super) fn start(wiring: &Wiring<'_>, senders: HubSenders) -> watch::Receiver
     tokio::spawn(exporter.run(stop.clone()));
     let connector = HubConnector {
         data_dir: config.data_dir.clone(),
+        configured_addresses: config.hub_addresses.clone(),
         svid: wiring.svid.clone(),
         client: senders.client,
         mirror: senders.mirror,

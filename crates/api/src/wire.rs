@@ -125,7 +125,7 @@ mod tests {
             group: key.clone(),
         };
         let groups = vec![Group { key, meshed: true, healthy: 2 }];
-        let import = Import { serial: 3, ports: Vec::new(), groups, pods: vec![pod] };
+        let import = Import { serial: 3, ports: Vec::new(), groups, pods: vec![pod], target_ports: Default::default() };
         let clusters: Vec<ClusterName> = clusters.into_iter().map(|name| ClusterName::new(name).unwrap()).collect();
         let endpoint = Endpoint {
             name: "pod".into(),
@@ -139,6 +139,7 @@ mod tests {
             plain_ports: BTreeSet::from([9090]),
             unmeshed_identity: None,
             weight: 1,
+            hostname: None,
         };
         Service {
             name: ServiceName::new(namespace, name).unwrap(),

@@ -10,7 +10,7 @@ const INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
 const REROUTE: &str = "istio.io/reroute-virtual-interfaces";
 
 /// Annotation → setting.
-const KNOWN: [(&str, Setting); 9] = [
+const KNOWN: [(&str, Setting); 10] = [
     ("traffic.sidecar.istio.io/includeOutboundIPRanges", Setting::IncludeOutboundIpRanges),
     ("traffic.sidecar.istio.io/excludeOutboundIPRanges", Setting::ExcludeOutboundIpRanges),
     ("traffic.sidecar.istio.io/includeInboundPorts", Setting::IncludeInboundPorts),
@@ -20,6 +20,7 @@ const KNOWN: [(&str, Setting); 9] = [
     ("traffic.sidecar.istio.io/excludeInterfaces", Setting::ExcludeInterfaces),
     ("traffic.sidecar.istio.io/kubevirtInterfaces", Setting::VirtualInterfaces),
     (REROUTE, Setting::VirtualInterfaces),
+    ("isthmus.dev/capture-backend", Setting::Backend),
 ];
 
 /// Why annotations are rejected.

@@ -4,7 +4,9 @@
 //! the same annotations. It does no I/O.
 
 mod annotations;
+mod name_servers;
 mod options;
 
 pub use annotations::{AnnotationError, is_capture_annotation, read_annotations};
-pub use options::{IncludeList, Interface, Options, OptionsError, Setting};
+pub use name_servers::{DNS_PORT, SidecarNameServer, name_server_addresses, name_servers};
+pub use options::{Backend, IncludeList, Interface, Options, OptionsError, Setting};

@@ -6,6 +6,8 @@ use std::net::IpAddr;
 
 use ipnet::IpNet;
 
+use crate::name_servers::{DNS_PORT, SidecarNameServer};
+
 /// Everything, or only what is listed; an empty list is nothing.
 #[derive(Debug, Clone, PartialEq, Eq, Default)]
 pub enum IncludeList<T> {
@@ -31,6 +33,31 @@ impl Interface {
 impl fmt::Display for Interface {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
+    }
+}
+
+/// A way to load the rules into the kernel.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Backend {
+    /// One table, through `nft`.
+    Nftables,
+    /// iptables on nf_tables, for kernels without NAT in the family `inet`.
+    IptablesNft,
+    /// iptables on x_tables, for kernels without nf_tables.
+    IptablesLegacy,
+}
+
+impl Backend {
+    /// In the order in which they are tried.
+    pub const ALL: [Self; 3] = [Self::Nftables, Self::IptablesNft, Self::IptablesLegacy];
+
+    /// The name in flags and annotations.
+    pub fn as_str(self) -> &'static str {
+        match self {
+            Self::Nftables => "nftables",
+            Self::IptablesNft => "iptables-nft",
+            Self::IptablesLegacy => "iptables-legacy",
+        }
     }
 }
 
@@ -71,6 +98,10 @@ pub struct Options {
     pub client_addresses: bool,
     /// The cluster's DNS shim: datagrams to its port 53 are never captured.
     pub resolver: Option<IpAddr>,
+    /// The name servers whose queries go to the sidecar, as [`name_servers`](crate::name_servers) returns them.
+    pub name_servers: Vec<SidecarNameServer>,
+    /// What applies the rules; `None`: the first backend that works.
+    pub backend: Option<Backend>,
     /// Whether an unprivileged process can detect that the ruleset is applied.
     pub validation: bool,
 }
@@ -96,8 +127,26 @@ impl Options {
             udp: false,
             client_addresses: false,
             resolver: None,
+            name_servers: Vec::new(),
+            backend: None,
             validation: false,
         }
+    }
+
+    /// Whether connections to a port of the application are captured.
+    pub fn captures_inbound(&self, port: u16) -> bool {
+        match &self.include_inbound_ports {
+            IncludeList::All => !self.exclude_inbound_ports.contains(&port),
+            IncludeList::Only(ports) => ports.contains(&port),
+        }
+    }
+
+    /// The name servers that no other setting excludes from capture.
+    pub fn captured_name_servers(&self) -> impl Iterator<Item = &SidecarNameServer> {
+        let captures_nothing = self.include_outbound_ranges == IncludeList::Only(Vec::new());
+        let is_off = captures_nothing || self.exclude_outbound_ports.contains(&DNS_PORT);
+        let is_excluded = |address: IpAddr| self.exclude_outbound_ranges.iter().any(|range| range.contains(&address));
+        self.name_servers.iter().filter(move |server| !is_off && !is_excluded(server.address))
     }
 
     /// Applies one setting. `source` is the name that the user wrote: an annotation or a flag.
@@ -119,6 +168,11 @@ impl Options {
             Setting::ExcludeOutboundPorts => self.exclude_outbound_ports = parser.ports()?,
             Setting::ExcludeInterfaces => self.exclude_interfaces = parser.interfaces()?,
             Setting::VirtualInterfaces => self.virtual_interfaces = parser.interfaces()?,
+            Setting::Backend => {
+                let invalid = || parser.invalid(value, "backend", HINT_BACKEND);
+                let named = Backend::ALL.into_iter().find(|backend| backend.as_str() == value);
+                self.backend = if value == "auto" { None } else { Some(named.ok_or_else(invalid)?) };
+            }
             Setting::ProxyUid => self.proxy_uids = parser.list("user id", HINT_ID, |text| text.parse().ok())?,
             Setting::ProxyGid => self.proxy_gids = parser.list("group id", HINT_ID, |text| text.parse().ok())?,
         }
@@ -145,6 +199,8 @@ pub enum Setting {
     ExcludeInterfaces,
     /// `kubevirtInterfaces`, later `istio.io/reroute-virtual-interfaces`.
     VirtualInterfaces,
+    /// `isthmus.dev/capture-backend`.
+    Backend,
     /// `--proxy-uid` of istio-iptables.
     ProxyUid,
     /// `--proxy-gid` of istio-iptables.
@@ -164,6 +220,7 @@ pub struct OptionsError {
 const HINT_NETWORK: &str = "use comma-separated networks in CIDR notation, such as 10.0.0.0/8,fd00::/8";
 const HINT_PORT: &str = "use comma-separated port numbers from 1 to 65535, such as 22,3306";
 const HINT_INTERFACE: &str = "use comma-separated interface names, such as net1,net2";
+const HINT_BACKEND: &str = "use auto, nftables, iptables-nft or iptables-legacy";
 const HINT_ID: &str = "use comma-separated numbers, such as 1337";
 
 struct SettingParser<'a> {
@@ -185,11 +242,11 @@ impl SettingParser<'_> {
         if self.value.trim().is_empty() {
             return Ok(std::iter::empty().collect());
         }
-        let part = |text: &str| {
-            let refused = || OptionsError { source_name: self.source.to_owned(), part: text.to_owned(), what, hint };
-            read(text.trim()).ok_or_else(refused)
-        };
-        self.value.split(',').map(part).collect()
+        self.value.split(',').map(|text| read(text.trim()).ok_or_else(|| self.invalid(text, what, hint))).collect()
+    }
+
+    fn invalid(&self, part: &str, what: &'static str, hint: &'static str) -> OptionsError {
+        OptionsError { source_name: self.source.to_owned(), part: part.to_owned(), what, hint }
     }
 
     fn ports(&self) -> Result<BTreeSet<u16>, OptionsError> {

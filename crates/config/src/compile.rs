@@ -16,11 +16,12 @@ pub(crate) fn compile_resolved(resolved: &Resolved<'_>) -> Compiled {
     security::compile(resolved, &mut compiled);
     gateways::compile(resolved, &routes, &mut compiled);
     let mesh_config = &resolved.mesh_config;
-    if !mesh_config.paths.is_default() || mesh_config.istio_access_log {
+    if !mesh_config.paths.is_default() || mesh_config.istio_access_log || resolved.local.cluster_domain.is_some() {
         for key in resolved.local.workloads.keys() {
             let config = compiled.workloads.entry(key.clone()).or_default();
             config.paths = mesh_config.paths;
             config.istio_access_log = mesh_config.istio_access_log;
+            config.cluster_domain.clone_from(&resolved.local.cluster_domain);
         }
     }
     compiled.findings.sort();

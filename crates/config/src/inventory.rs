@@ -26,6 +26,8 @@ pub struct Inventory {
     pub problems: Vec<String>,
     /// What was in effect and cannot be read any more.
     pub lost: Vec<LostObject>,
+    /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
+    pub cluster_domain: Option<String>,
 }
 
 /// What the mesh needs to know of a pod.
@@ -49,6 +51,8 @@ pub struct Pod {
     pub mtls: MtlsMode,
     /// `region/zone/subzone` of its node; empty if unknown.
     pub locality: String,
+    /// The name of its node. Only Kubernetes tells.
+    pub node: Option<String>,
     /// The annotation `proxy.istio.io/config` of an ingress or egress gateway. Only Kubernetes tells.
     pub proxy_config: Option<String>,
 }
@@ -83,6 +87,7 @@ impl Default for Pod {
             has_sidecar: false,
             mtls: MtlsMode::Permissive,
             locality: String::new(),
+            node: None,
             proxy_config: None,
         }
     }

@@ -21,7 +21,7 @@ use federation_crds::{GLOBAL_LABEL, Manifest, Service, ServiceExport};
 use imbl::OrdMap;
 use k8s_openapi::api::core::v1::ServiceSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use mesh::model::{ClusterName, ServiceName, ServicePort, TrustDomain};
+use mesh::model::{CLUSTER_ZONE, ClusterName, ServiceName, ServicePort, TrustDomain};
 
 use crate::auto_addresses::{AddressRange, allocate};
 use crate::inventory::Inventory;
@@ -52,6 +52,8 @@ fn build_part(inventory: &Inventory, pods: &Pods<'_>) -> LocalCluster {
     let manifests = || inventory.manifests.iter().filter(|manifest| !is_derived(manifest.metadata()));
     let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
     let scoping = Scoping::new(&inventory.manifests, &config);
+    let domain = config.cluster_domain.as_ref().or(inventory.cluster_domain.as_ref());
+    local.cluster_domain = domain.filter(|domain| *domain != CLUSTER_ZONE).cloned();
     let mut services = Vec::new();
     for manifest in manifests() {
         if let Manifest::Service(object) = manifest {

@@ -66,7 +66,8 @@ impl<'a> Resolved<'a> {
     pub(crate) fn new(input: &Input<'a>) -> Self {
         let Input { manifests, local, mesh, imported } = *input;
         let mut findings = Vec::new();
-        let mesh_config = MeshConfig::read(manifests, &mut findings);
+        let mut mesh_config = MeshConfig::read(manifests, &mut findings);
+        hosts::resolve_providers(&mut mesh_config, local);
         let root = mesh_config.root_namespace.as_str();
         let scoping = Scoping::new(manifests, &mesh_config);
         let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));

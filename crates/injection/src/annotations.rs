@@ -37,10 +37,12 @@ const APPLIED: [&str; 6] = [
 /// Annotations that Istio's injector writes. They request nothing.
 const RECORDS: [&str; 2] = [ISTIO_REVISION_LABEL, "sidecar.istio.io/status"];
 
-/// Rejects capture annotations with which the pod's init container would fail on every start.
-pub(crate) fn check_capture(annotations: &BTreeMap<String, String>) -> Result<(), Refusal> {
+/// Reads the capture annotations. Rejects those with which the pod's init container would fail on every start.
+pub(crate) fn read_capture(annotations: &BTreeMap<String, String>) -> Result<capture_options::Options, Refusal> {
     // The ports do not affect whether annotations are valid.
-    capture_options::Options::new(0, 0).annotate(annotations).map_err(Refusal::Capture)
+    let mut options = capture_options::Options::new(0, 0);
+    options.annotate(annotations).map_err(Refusal::Capture)?;
+    Ok(options)
 }
 
 /// Applies the annotations for the log level and the readiness probe. Returns a warning for each other annotation of Istio,

@@ -1,11 +1,14 @@
 //! What is added to a pod, as Kubernetes reads it.
 
+use k8s_openapi::api::core::v1::PodSpec;
 use serde_json::{Map, Value, json};
 
 use crate::names::{
-    ADMIN_PORT, CAPTURE_CONTAINER, PROBES_VARIABLE, PROXY_CONFIG_MAP, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
+    ADMIN_PORT, CAPTURE_CONTAINER, CAPTURE_DNS_VARIABLE, EXPLICIT_PORT, EXPLICIT_PORT_VARIABLE, PROBES_VARIABLE,
+    PROXY_CONFIG_MAP, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
 };
-use crate::options::{Capture, Options, PROXY_USER};
+use crate::options::{Capture, Options};
+use crate::patch::PatchBuilder;
 use crate::revision::agent_host;
 
 /// Configuration, roots and addresses from the agent; the pod's annotations.
@@ -19,7 +22,7 @@ pub(crate) const VOLUMES: [&str; 3] = [CONFIG_VOLUME, TOKEN_VOLUME, STATE_VOLUME
 
 const CONFIG_FILE: &str = "/etc/isthmus/sidecar.yaml";
 /// The configuration of every sidecar. `capture.mark` is 0 because a sidecar has no capability; the kernel exempts it by its
-/// user.
+/// user. Pods that earlier versions injected read it too, so new pods get their other settings from the environment.
 pub const SIDECAR_CONFIG: &str = "\
 credential: /etc/isthmus/credential.json
 cache_dir: /var/lib/isthmus
@@ -28,6 +31,8 @@ listen: {outbound: '127.0.0.1:15002', mtls: '[::]:15008', admin: '[::]:15020'}
 bind: 0.0.0.0
 capture: {mark: 0}
 ";
+/// The Service of the DNS shim.
+const DNS_SHIM: &str = "dns.isthmus-system.svc:53";
 
 /// Sends SIGUSR1 to the sidecar in the same container, which it recognizes by the mount namespace. With `hostPID` the
 /// sidecars of all pods on the node are visible, and with `shareProcessNamespace` the sidecar is not process 1.
@@ -43,8 +48,8 @@ pub(crate) enum SidecarKind {
 }
 
 /// The options of `isthmus-sidecar capture` for a pod, with the files of [`SIDECAR_CONFIG`] and of its annotations.
-pub fn capture_arguments(config: &str, annotations: &str) -> [String; 6] {
-    ["--config", config, "--annotations", annotations, "--proxy-uid", &PROXY_USER.to_string()].map(str::to_owned)
+pub fn capture_arguments(config: &str, annotations: &str, proxy_user: i64) -> [String; 6] {
+    ["--config", config, "--annotations", annotations, "--proxy-uid", &proxy_user.to_string()].map(str::to_owned)
 }
 
 /// The init container that configures the kernel, or that waits until the CNI plugin has.
@@ -53,11 +58,12 @@ pub(crate) fn capture(by: Capture, options: &Options, resources: &Value) -> Valu
         "name": CAPTURE_CONTAINER,
         "image": options.image,
         "command": ["isthmus-sidecar", "capture", "apply"],
-        "args": capture_arguments(CONFIG_FILE, "/etc/isthmus/annotations"),
+        "args": capture_arguments(CONFIG_FILE, "/etc/isthmus/annotations", options.proxy_user),
         "resources": resources,
         "securityContext": {
             "allowPrivilegeEscalation": false,
-            "capabilities": {"add": ["NET_ADMIN"], "drop": ["ALL"]},
+            // Legacy iptables reaches the kernel through a raw socket.
+            "capabilities": {"add": ["NET_ADMIN", "NET_RAW"], "drop": ["ALL"]},
             "privileged": false,
             "readOnlyRootFilesystem": true,
             "runAsGroup": 0,
@@ -72,22 +78,22 @@ pub(crate) fn capture(by: Capture, options: &Options, resources: &Value) -> Valu
     if by == Capture::Cni {
         container["name"] = json!(VALIDATION_CONTAINER);
         container["command"][2] = json!("wait");
-        container["securityContext"] = unprivileged();
+        container["securityContext"] = unprivileged(options.proxy_user);
     }
     set_pull_policy(&mut container, options);
     container
 }
 
 /// As the Pod Security Standard `restricted` asks.
-fn unprivileged() -> Value {
+fn unprivileged(user: i64) -> Value {
     json!({
         "allowPrivilegeEscalation": false,
         "capabilities": {"drop": ["ALL"]},
         "privileged": false,
         "readOnlyRootFilesystem": true,
-        "runAsGroup": PROXY_USER,
+        "runAsGroup": user,
         "runAsNonRoot": true,
-        "runAsUser": PROXY_USER,
+        "runAsUser": user,
         "seccompProfile": {"type": "RuntimeDefault"},
     })
 }
@@ -99,6 +105,7 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
         from_pod("POD_NAME", "metadata.name"),
         from_pod("POD_NAMESPACE", "metadata.namespace"),
         from_pod("POD_IP", "status.podIP"),
+        json!({"name": EXPLICIT_PORT_VARIABLE, "value": EXPLICIT_PORT.to_string()}),
     ];
     if !probes.is_empty() {
         // Kubernetes expands `$(…)` in values, and `$$` to one `$`.
@@ -115,7 +122,7 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
         "ports": [{"name": "isthmus-admin", "containerPort": ADMIN_PORT, "protocol": "TCP"}],
         "readinessProbe": {"httpGet": ready, "periodSeconds": 5, "timeoutSeconds": 3, "failureThreshold": 4},
         "resources": resources,
-        "securityContext": unprivileged(),
+        "securityContext": unprivileged(options.proxy_user),
         "terminationMessagePolicy": "FallbackToLogsOnError",
         "volumeMounts": [
             {"name": CONFIG_VOLUME, "mountPath": "/etc/isthmus", "readOnly": true},
@@ -158,6 +165,23 @@ pub(crate) fn capture_udp(capture: &mut Value, sidecar: &mut Value) {
     add_arguments(sidecar, &["--capture-udp"]);
 }
 
+/// Enables DNS capture.
+pub(crate) fn capture_dns(capture: &mut Value, sidecar: &mut Value) {
+    for container in [capture, sidecar] {
+        list(container, "env").push(json!({"name": CAPTURE_DNS_VARIABLE, "value": DNS_SHIM}));
+    }
+}
+
+/// Adds the pull secrets that the pod does not have yet.
+pub(crate) fn add_pull_secrets(spec: &PodSpec, options: &Options, patch: &mut PatchBuilder) {
+    let present = spec.image_pull_secrets.as_deref().unwrap_or_default();
+    let missing = options.image_pull_secrets.iter().filter(|name| present.iter().all(|secret| secret.name != **name));
+    let missing: Vec<Value> = missing.map(|name| json!({"name": name})).collect();
+    if !missing.is_empty() {
+        patch.append(&["spec", "imagePullSecrets"], present.is_empty(), missing);
+    }
+}
+
 /// Has the sidecar connect to the application from the addresses of clients. The init container reads the annotation itself.
 pub(crate) fn use_client_addresses(sidecar: &mut Value) {
     add_arguments(sidecar, &["--interception-mode", "TPROXY"]);
@@ -165,8 +189,8 @@ pub(crate) fn use_client_addresses(sidecar: &mut Value) {
 
 /// Lets the sidecar send from the addresses of others, and with `udp` also from their ports below 1024. Kubernetes gives
 /// capabilities to root alone, so the kernel then knows the sidecar by its group, as in Istio's mode TPROXY.
-pub(crate) fn allow_foreign_addresses(capture: &mut Value, sidecar: &mut Value, udp: bool) {
-    add_arguments(capture, &["--proxy-gid", &PROXY_USER.to_string()]);
+pub(crate) fn allow_foreign_addresses(capture: &mut Value, sidecar: &mut Value, udp: bool, group: i64) {
+    add_arguments(capture, &["--proxy-gid", &group.to_string()]);
     let security = &mut sidecar["securityContext"];
     security["capabilities"]["add"] = if udp { json!(["NET_BIND_SERVICE", "NET_RAW"]) } else { json!(["NET_RAW"]) };
     security["runAsUser"] = json!(0);

@@ -2,22 +2,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use json_patch::Patch;
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec};
 use serde_json::{Map, Value, json};
 
 use crate::containers::{self, SidecarKind};
 use crate::names::{
-    CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_INTERCEPTION_MODE, ISTIO_NATIVE_SIDECAR,
+    CAPTURE_DNS, CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_INTERCEPTION_MODE, ISTIO_NATIVE_SIDECAR,
     ISTIO_REWRITE_PROBES, MESHED_LABEL, REVISION_LABEL, SIDECAR_CONTAINER,
 };
-use crate::options::{Capture, Options, PROXY_USER};
-use crate::patch::PatchBuilder;
+use crate::options::{Capture, Options};
+use crate::patch::{Injection, PatchBuilder};
 use crate::policy::{Namespace, SkipReason, invalid_request, skip_reason};
 use crate::proxy_config::ProxyConfig;
 use crate::refusal::Refusal;
 use crate::resources::resources;
-use crate::{annotations, overrides, probes, user_volumes};
+use crate::{annotations, gateway, overrides, probes, user_volumes};
 
 /// What happens to a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -30,19 +29,13 @@ pub enum Decision {
     Refuse(Refusal),
 }
 
-/// What is added to a pod.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Injection {
-    /// For the pod as JSON. It must have `metadata`.
-    pub patch: Patch,
-    /// Warnings for the pod's owner.
-    pub warnings: Vec<String>,
-}
-
 /// Decides whether a pod gets a sidecar, and what has to be changed for it.
 pub fn inject(pod: &Pod, namespace: Namespace<'_>, options: &Options) -> Decision {
     match skip_reason(pod, namespace) {
         Some(reason) => Decision::Skip(reason),
+        None if gateway::is_of_istios_chart(pod) => {
+            gateway::plan(pod, options).map_or_else(Decision::Refuse, Decision::Inject)
+        }
         None => plan(pod, options).map_or_else(Decision::Refuse, Decision::Inject),
     }
 }
@@ -51,10 +44,11 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let (no_spec, no_annotations) = (PodSpec::default(), BTreeMap::new());
     let written = pod.spec.as_ref().unwrap_or(&no_spec);
     let annotations = pod.metadata.annotations.as_ref().unwrap_or(&no_annotations);
-    if let Some(field) = field_with_proxy_id(written, "runAsUser") {
-        return Err(Refusal::ProxyUser { field });
+    let id = options.proxy_user;
+    if let Some(field) = field_with_proxy_id(written, "runAsUser", id) {
+        return Err(Refusal::ProxyUser { field, id });
     }
-    let ProxyConfig { hold_application, mut warnings } = ProxyConfig::read(annotations)?;
+    let ProxyConfig { hold_application, capture_dns, mut warnings } = ProxyConfig::read(annotations)?;
     warnings.extend(invalid_request(pod));
     let (mut patch, mut spec) = (PatchBuilder::default(), written.clone());
     let placeholder = overrides::take(&mut spec, &mut patch, &mut warnings);
@@ -65,24 +59,22 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let kind = if native { SidecarKind::Native } else { SidecarKind::Ordinary };
 
     let udp = boolean(annotations, CAPTURE_UDP)? == Some(true);
-    let tproxy = is_tproxy(annotations)?;
-    annotations::check_capture(annotations)?;
+    let captured = annotations::read_capture(annotations)?;
+    let tproxy = captured.client_addresses;
     let root_for = udp.then_some(CAPTURE_UDP).or(tproxy.then_some(ISTIO_INTERCEPTION_MODE));
     // A pod whose sidecar runs as root has privileges anyway.
-    let mut capture =
-        containers::capture(root_for.map_or(options.capture, |_| Capture::InitContainer), options, &resources);
+    let by = root_for.map_or(options.capture, |_| Capture::InitContainer);
+    let mut capture = containers::capture(by, options, &resources);
 
-    let no_labels = pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty);
-    let mut labels = Map::from_iter([(MESHED_LABEL.to_owned(), json!("true"))]);
-    labels.extend(options.revision.as_ref().map(|revision| (REVISION_LABEL.to_owned(), json!(revision))));
-    patch.extend_map(&["metadata", "labels"], no_labels, labels);
+    add_labels(pod, options, &mut patch);
+    containers::add_pull_secrets(spec, options, &mut patch);
     let volumes = [containers::volumes(), user_volumes::volumes(spec, annotations, &mut warnings)].concat();
     let added = new_annotations(spec, annotations, kind, &record(options, &capture, &volumes, placeholder));
     patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), added);
     // Before the lists of containers change, because probes are found by their container's index.
     let probes = match boolean(annotations, ISTIO_REWRITE_PROBES)? {
         Some(false) => Map::new(),
-        _ => probes::take_over(spec, &mut patch),
+        _ => probes::take_over(spec, &captured, &mut patch),
     };
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
     warnings.extend(customize(&mut sidecar, (spec, &volumes), annotations, placeholder));
@@ -90,10 +82,13 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     if hold_application {
         containers::hold_application(kind, &mut sidecar);
     }
+    if boolean(annotations, CAPTURE_DNS)?.or(capture_dns).unwrap_or(true) && knows_name_servers(by, spec) {
+        containers::capture_dns(&mut capture, &mut sidecar);
+    }
     if udp {
         containers::capture_udp(&mut capture, &mut sidecar);
         warnings.push(format!(
-            "{CAPTURE_UDP}: the sidecar runs as root with NET_RAW and NET_BIND_SERVICE, and the node needs nft_tproxy"
+            "{CAPTURE_UDP}: the sidecar runs as root with NET_RAW and NET_BIND_SERVICE, and the node needs TPROXY"
         ));
     }
     if tproxy {
@@ -101,10 +96,10 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         warnings.push(format!("{ISTIO_INTERCEPTION_MODE}: with TPROXY the sidecar runs as root with NET_RAW"));
     }
     if let Some(annotation) = root_for {
-        if let Some(field) = field_with_proxy_id(written, "runAsGroup") {
-            return Err(Refusal::ProxyGroup { field, annotation });
+        if let Some(field) = field_with_proxy_id(written, "runAsGroup", id) {
+            return Err(Refusal::ProxyGroup { field, id, annotation });
         }
-        containers::allow_foreign_addresses(&mut capture, &mut sidecar, udp);
+        containers::allow_foreign_addresses(&mut capture, &mut sidecar, udp, id);
     }
     let no_init = spec.init_containers.as_ref().is_none_or(Vec::is_empty);
     match kind {
@@ -118,6 +113,17 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     }
     warnings.extend(endless_job(spec, kind));
     Ok(Injection { patch: patch.finish(), warnings })
+}
+
+fn add_labels(pod: &Pod, options: &Options, patch: &mut PatchBuilder) {
+    let mut labels = Map::from_iter([(MESHED_LABEL.to_owned(), json!("true"))]);
+    labels.extend(options.revision.as_ref().map(|revision| (REVISION_LABEL.to_owned(), json!(revision))));
+    patch.extend_map(&["metadata", "labels"], pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty), labels);
+}
+
+/// Whether what applies the capture has the pod's name servers. The CNI plugin sees only those of the cluster.
+fn knows_name_servers(by: Capture, spec: &PodSpec) -> bool {
+    by == Capture::InitContainer || spec.dns_policy.as_deref().is_none_or(|policy| policy.starts_with("ClusterFirst"))
 }
 
 /// Applies the pod's own settings to the sidecar, and returns warnings. `volumes` are the volumes that the injection adds.
@@ -141,22 +147,14 @@ fn customize(
 
 /// The field that gives the application the sidecar's user or group. Init containers may have them: with Istio that is how
 /// they bypass the mesh on purpose.
-fn field_with_proxy_id(spec: &PodSpec, member: &str) -> Option<String> {
+fn field_with_proxy_id(spec: &PodSpec, member: &str, id: i64) -> Option<String> {
     let of_pod = json!(spec.security_context)[member].as_i64();
     let mut applications = spec.containers.iter().enumerate().filter(|(_, it)| !overrides::is_placeholder(it));
     applications.find_map(|(index, container)| match (json!(container.security_context)[member].as_i64(), of_pod) {
-        (Some(PROXY_USER), _) => Some(format!("spec.containers[{index}].securityContext.{member}")),
-        (None, Some(PROXY_USER)) => Some(format!("spec.securityContext.{member}")),
+        (Some(own), _) if own == id => Some(format!("spec.containers[{index}].securityContext.{member}")),
+        (None, Some(shared)) if shared == id => Some(format!("spec.securityContext.{member}")),
         _ => None,
     })
-}
-
-fn is_tproxy(annotations: &BTreeMap<String, String>) -> Result<bool, Refusal> {
-    match annotations.get(ISTIO_INTERCEPTION_MODE).map(String::as_str) {
-        None | Some("REDIRECT") => Ok(false),
-        Some("TPROXY") => Ok(true),
-        Some(mode) => Err(Refusal::InterceptionMode(mode.to_owned())),
-    }
 }
 
 /// Parses a boolean annotation the way Go, and therefore Istio, does.
@@ -208,6 +206,7 @@ fn endless_job(spec: &PodSpec, kind: SidecarKind) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::PROXY_USER;
 
     /// The specification of a pod after the injection, and the warnings.
     fn injected(annotations: &Value, group: i64, native_sidecar: bool) -> Result<(Value, Vec<String>), String> {
@@ -271,7 +270,7 @@ mod tests {
         assert!(warnings[0].contains("NET_RAW"), "{warnings:?}");
         assert!(mode("TPROXY", PROXY_USER).unwrap_err().contains("with sidecar.istio.io/interceptionMode"));
         assert_eq!(mode("REDIRECT", 1).unwrap(), injected(&json!({}), 1, true).unwrap());
-        assert!(mode("NONE", 1).unwrap_err().contains("invalid value \"NONE\": expected REDIRECT or TPROXY\nhint: "));
+        assert!(mode("NONE", 1).unwrap_err().contains("\"NONE\" is not supported\nhint: "));
         let both = injected(&json!({ISTIO_INTERCEPTION_MODE: "TPROXY", CAPTURE_UDP: "true"}), 1, true).unwrap().0;
         assert_eq!(both["initContainers"][0]["args"].to_string().matches("--proxy-gid").count(), 1);
     }

@@ -7,7 +7,7 @@
 //! What it is not: it has no client and no server. The agent's webhook and `hubctl inject` call it.
 //!
 //! **Invariant:** a patch only adds to a pod, except for probes that the sidecar takes over and containers with the image
-//! `auto`. Fields that this crate does not know stay in the pod.
+//! `auto`, which it removes or replaces. Fields that this crate does not know stay in the pod.
 //!
 //! **Invariant:** a second injection with the same options changes nothing.
 //!
@@ -15,6 +15,7 @@
 
 mod annotations;
 mod containers;
+mod gateway;
 #[cfg(test)]
 mod golden;
 mod inject;
@@ -36,16 +37,20 @@ mod user_volumes;
 mod validator;
 mod webhook;
 
+pub use capture_options::is_capture_annotation;
 pub use containers::{SIDECAR_CONFIG, SIGNAL_OWN_SIDECAR, capture_arguments};
-pub use inject::{Decision, Injection, inject};
+pub use gateway::{GATEWAY_CONFIG, GATEWAY_CONFIG_KEY};
+pub use inject::{Decision, inject};
 pub use json_patch::Patch;
 pub use names::{
-    CAPTURE_CONTAINER, INJECTED_ANNOTATION, INJECTION_LABEL, ISTIO_REVISION_LABEL, MESHED_LABEL, PROBES_VARIABLE,
-    PROXY_CONFIG_MAP, REVISION_LABEL, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
+    CAPTURE_CONTAINER, CAPTURE_DNS_VARIABLE, CLUSTER_DOMAIN_KEY, EXPLICIT_PORT_VARIABLE, INJECTED_ANNOTATION,
+    INJECTION_LABEL, ISTIO_REVISION_LABEL, MESHED_LABEL, PROBES_VARIABLE, PROXY_CONFIG_MAP, REVISION_LABEL,
+    SIDECAR_CONTAINER, VALIDATION_CONTAINER,
 };
 pub use object::{ObjectOutcome, inject_object};
-pub use options::{Capture, Options, PROXY_USER};
-pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason, has_sidecar};
+pub use options::{Capture, Options, PROXY_USER, assigned_proxy_user};
+pub use patch::Injection;
+pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason, has_sidecar, sidecar_variable};
 pub use refusal::Refusal;
 pub use resources::{Resources, ResourcesError};
 pub use revision::{Revision, RevisionError, agent_host, agent_name, is_agent_label};

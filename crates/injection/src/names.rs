@@ -6,6 +6,8 @@ pub const SIDECAR_CONTAINER: &str = "isthmus-sidecar";
 pub const CAPTURE_CONTAINER: &str = "isthmus-capture";
 /// The init container that takes its place where the CNI plugin does that, and waits for it.
 pub const VALIDATION_CONTAINER: &str = "isthmus-validation";
+/// The container that replaces the placeholder in a pod of Istio's gateway chart.
+pub(crate) const GATEWAY_CONTAINER: &str = "isthmus-gateway";
 /// On a pod whose sidecar is of another revision than the default one: its name.
 pub const REVISION_LABEL: &str = "isthmus.dev/revision";
 /// `"true"` on a pod with a sidecar.
@@ -19,6 +21,16 @@ pub const PROXY_CONFIG_MAP: &str = "isthmus-proxy";
 /// Environment variable of the sidecar with the probes that it takes over, as JSON: from the path that the kubelet asks
 /// for to the original probe, with its port as a number.
 pub const PROBES_VARIABLE: &str = "ISTHMUS_APP_PROBES";
+
+/// The key of that ConfigMap with the cluster's DNS domain, unless it is `cluster.local`.
+pub const CLUSTER_DOMAIN_KEY: &str = "cluster-domain";
+/// Environment variable of both containers that enables DNS capture. Images that lack the feature ignore a variable,
+/// whereas they would reject a flag.
+pub const CAPTURE_DNS_VARIABLE: &str = "ISTHMUS_CAPTURE_DNS";
+/// Environment variable of the sidecar with the port of its explicit proxy.
+pub const EXPLICIT_PORT_VARIABLE: &str = "ISTHMUS_EXPLICIT_PROXY_PORT";
+/// That port in new pods. Istio reserves it, so applications leave it free.
+pub(crate) const EXPLICIT_PORT: u16 = 15004;
 
 /// Istio's label of namespaces.
 pub(crate) const ISTIO_INJECTION_LABEL: &str = "istio-injection";
@@ -42,5 +54,7 @@ pub(crate) const ISTIO_USER_VOLUME_MOUNT: &str = "sidecar.istio.io/userVolumeMou
 pub(crate) const ISTIO_SIDECAR_CONTAINER: &str = "istio-proxy";
 /// The annotation that enables UDP capture.
 pub(crate) const CAPTURE_UDP: &str = "isthmus.dev/capture-udp";
+/// The annotation that disables DNS capture.
+pub(crate) const CAPTURE_DNS: &str = "isthmus.dev/capture-dns";
 /// Port of the sidecar's admin listener, also in Istio.
 pub(crate) const ADMIN_PORT: u16 = 15020;

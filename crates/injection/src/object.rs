@@ -4,6 +4,7 @@ use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Map, Value, json};
 
 use crate::inject::{Decision, inject};
+use crate::names::REVISION_LABEL;
 use crate::options::Options;
 use crate::policy::{Namespace, NamespacePolicy, SkipReason};
 use crate::removal::without_sidecar;
@@ -93,11 +94,18 @@ fn inject_template(
     match json_patch::patch(&mut injected, &injection.patch) {
         Ok(()) if injected == *template => ObjectOutcome::Skipped { object, reason: SkipReason::AlreadyInjected },
         Ok(()) => {
+            let warnings = injection.warnings.into_iter().chain(left_revision(template, options)).collect();
             *template = injected;
-            ObjectOutcome::Injected { object, warnings: injection.warnings }
+            ObjectOutcome::Injected { object, warnings }
         }
         Err(error) => ObjectOutcome::Refused { object, why: error.to_string() },
     }
+}
+
+/// A warning if a template that is injected again moves from its revision to the default one.
+fn left_revision(template: &Value, options: &Options) -> Option<String> {
+    let before = template["metadata"]["labels"][REVISION_LABEL].as_str().filter(|_| options.revision.is_none())?;
+    Some(format!("the sidecar no longer belongs to the revision {before}; to keep it there, pass --revision {before}"))
 }
 
 /// The part of a pod that [`inject`] reads. People write quantities as numbers, which only the API server accepts.

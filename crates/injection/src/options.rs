@@ -1,10 +1,24 @@
 //! The injector's options.
 
+use std::collections::BTreeMap;
+
 use crate::resources::Resources;
 use crate::revision::Revision;
 
-/// User and group of the sidecar. The kernel does not capture connections of this user.
+/// The default user and group of the sidecar.
 pub const PROXY_USER: i64 = 1337;
+/// OpenShift's annotation of a namespace with the users that its pods may have: `<first>/<count>` or `<first>-<last>`.
+const USER_RANGE: &str = "openshift.io/sa.scc.uid-range";
+
+/// The sidecar's user in a namespace with these annotations, if OpenShift assigns its users. Applications get the first
+/// user of the range, so the sidecar takes the last, as in Istio.
+pub fn assigned_proxy_user(annotations: &BTreeMap<String, String>) -> Option<i64> {
+    let range = annotations.get(USER_RANGE)?;
+    let (first, second) = range.split_once(['/', '-'])?;
+    let (first, second) = (i64::from(first.parse::<i32>().ok()?), i64::from(second.parse::<i32>().ok()?));
+    let last = if range.contains('/') { first + second - 1 } else { second };
+    (first < last && last <= i64::from(i32::MAX)).then_some(last)
+}
 
 /// What the added containers are made of.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -13,6 +27,10 @@ pub struct Options {
     pub image: String,
     /// `Always`, `IfNotPresent` or `Never`; `None`: as Kubernetes chooses by the image's tag.
     pub image_pull_policy: Option<String>,
+    /// Names of Secrets with which to pull the image.
+    pub image_pull_secrets: Vec<String>,
+    /// User and group of the sidecar. The kernel does not capture connections of this user.
+    pub proxy_user: i64,
     /// Whether the cluster has native sidecars: Kubernetes 1.29 and later. A pod's annotation can choose otherwise.
     pub native_sidecar: bool,
     /// Default resources, for pods without resource annotations.
@@ -38,6 +56,8 @@ impl Options {
         Self {
             image: image.into(),
             image_pull_policy: None,
+            image_pull_secrets: Vec::new(),
+            proxy_user: PROXY_USER,
             native_sidecar: true,
             resources: Resources::default(),
             capture: Capture::InitContainer,

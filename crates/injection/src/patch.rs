@@ -4,6 +4,15 @@ use json_patch::jsonptr::PointerBuf;
 use json_patch::{AddOperation, Patch, PatchOperation, RemoveOperation};
 use serde_json::{Map, Value};
 
+/// What is added to a pod.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Injection {
+    /// For the pod as JSON. It must have `metadata`.
+    pub patch: Patch,
+    /// Warnings for the pod's owner.
+    pub warnings: Vec<String>,
+}
+
 /// The operations so far.
 #[derive(Debug, Default)]
 pub(crate) struct PatchBuilder(Vec<PatchOperation>);

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use k8s_openapi::api::core::v1::{Pod, PodSpec};
+use k8s_openapi::api::core::v1::{Container, Pod, PodSpec};
 
 use crate::names::{
-    CAPTURE_CONTAINER, INJECTION_LABEL, ISTIO_INJECT, ISTIO_INJECTION_LABEL, ISTIO_REVISION_LABEL,
+    CAPTURE_CONTAINER, GATEWAY_CONTAINER, INJECTION_LABEL, ISTIO_INJECT, ISTIO_INJECTION_LABEL, ISTIO_REVISION_LABEL,
     ISTIO_SIDECAR_CONTAINER, SIDECAR_CONTAINER,
 };
 use crate::overrides::is_placeholder;
@@ -58,8 +58,6 @@ pub enum SkipReason {
     AlreadyInjected,
     /// It has one of Istio, and only one can capture its connections.
     IstioSidecar,
-    /// It is a gateway that Istio's injector is meant to complete.
-    IstioGateway,
     /// It shares the node's network.
     HostNetwork,
     /// It is for Windows.
@@ -83,7 +81,6 @@ impl fmt::Display for SkipReason {
         f.write_str(match self {
             Self::AlreadyInjected => "it already has a sidecar",
             Self::IstioSidecar => "it has an Istio sidecar",
-            Self::IstioGateway => "it is an Istio gateway",
             Self::HostNetwork => "it uses the host's network",
             Self::Windows => "it runs on Windows",
             Self::MirrorPod => "it is the mirror of a static pod",
@@ -99,10 +96,6 @@ impl SkipReason {
     /// A warning for the pod's owner, who may expect a sidecar.
     pub fn warning(self) -> Option<&'static str> {
         match self {
-            Self::IstioGateway => Some(
-                "the container istio-proxy keeps the image auto, which only Istio's injector replaces; to run this \
-                 gateway with Isthmus, create it with `hubctl install`",
-            ),
             Self::DeclinedByOtherValue => Some(
                 "the pod gets no sidecar because of sidecar.istio.io/inject; use \"false\" for this, because Istio \
                  ignores other values",
@@ -127,8 +120,17 @@ pub(crate) fn skip_reason(pod: &Pod, namespace: Namespace<'_>) -> Option<SkipRea
 
 /// Whether a pod has our sidecar. A label cannot tell: `kubectl debug --copy-to` copies the containers without the labels.
 pub fn has_sidecar(pod: &Pod) -> bool {
+    sidecar_of(pod).is_some()
+}
+
+/// The value of an environment variable of the pod's sidecar.
+pub fn sidecar_variable<'a>(pod: &'a Pod, name: &str) -> Option<&'a str> {
+    sidecar_of(pod)?.env.as_ref()?.iter().rfind(|variable| variable.name == name)?.value.as_deref()
+}
+
+fn sidecar_of(pod: &Pod) -> Option<&Container> {
     let mut containers = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
-    containers.any(|container| container.name == SIDECAR_CONTAINER)
+    containers.find(|container| container.name == SIDECAR_CONTAINER)
 }
 
 /// Pods in which a sidecar cannot work, even if one is requested.
@@ -137,14 +139,11 @@ fn unsuitable(pod: &Pod) -> Option<SkipReason> {
     let containers = spec.init_containers.iter().flatten().chain(&spec.containers);
     let names: Vec<&str> =
         containers.filter(|container| !is_placeholder(container)).map(|container| container.name.as_str()).collect();
-    if names.contains(&SIDECAR_CONTAINER) || names.contains(&CAPTURE_CONTAINER) {
+    if [SIDECAR_CONTAINER, CAPTURE_CONTAINER, GATEWAY_CONTAINER].iter().any(|own| names.contains(own)) {
         return Some(SkipReason::AlreadyInjected);
     }
     if names.contains(&ISTIO_SIDECAR_CONTAINER) {
         return Some(SkipReason::IstioSidecar);
-    }
-    if is_istio_gateway(pod, spec) {
-        return Some(SkipReason::IstioGateway);
     }
     if spec.host_network == Some(true) {
         return Some(SkipReason::HostNetwork);
@@ -154,13 +153,6 @@ fn unsuitable(pod: &Pod) -> Option<SkipReason> {
     }
     let annotations = pod.metadata.annotations.as_ref();
     annotations.is_some_and(|all| all.contains_key("kubernetes.io/config.mirror")).then_some(SkipReason::MirrorPod)
-}
-
-/// A pod of Istio's gateway chart: it names the template `gateway`, or has no container but the placeholder.
-fn is_istio_gateway(pod: &Pod, spec: &PodSpec) -> bool {
-    let templates = pod.metadata.annotations.as_ref().and_then(|all| all.get("inject.istio.io/templates"));
-    let names_template = templates.is_some_and(|names| names.split(',').any(|name| name.trim() == "gateway"));
-    spec.containers.iter().any(is_placeholder) && (names_template || spec.containers.iter().all(is_placeholder))
 }
 
 /// Most Windows pods select their nodes and do not set `spec.os`.
@@ -251,7 +243,6 @@ mod tests {
             ("{spec: {hostNetwork: true, containers: []}}", SkipReason::HostNetwork),
             ("{spec: {os: {name: windows}, containers: []}}", SkipReason::Windows),
             ("{spec: {nodeSelector: {kubernetes.io/os: windows}, containers: []}}", SkipReason::Windows),
-            ("{spec: {containers: [{name: istio-proxy, image: auto}]}}", SkipReason::IstioGateway),
             ("{spec: {containers: [{name: istio-proxy}]}}", SkipReason::IstioSidecar),
             ("{spec: {containers: [{name: isthmus-sidecar}]}}", SkipReason::AlreadyInjected),
             ("{spec: {initContainers: [{name: isthmus-capture}], containers: []}}", SkipReason::AlreadyInjected),

@@ -11,13 +11,20 @@ use crate::names::ADMIN_PORT;
 use crate::patch::PatchBuilder;
 
 /// Points all probes of the pod's containers to the sidecar. Returns the original ones by the path that stands for them.
-pub(crate) fn take_over(spec: &PodSpec, patch: &mut PatchBuilder) -> Map<String, Value> {
+/// The kubelet reaches ports that are not captured by itself, so their probes stay as they are.
+pub(crate) fn take_over(
+    spec: &PodSpec,
+    capture: &capture_options::Options,
+    patch: &mut PatchBuilder,
+) -> Map<String, Value> {
     let mut taken = Map::new();
     let init = spec.init_containers.iter().flatten().enumerate().map(|found| ("initContainers", found));
     for (list, (index, container)) in spec.containers.iter().enumerate().map(|found| ("containers", found)).chain(init)
     {
         let index = index.to_string();
-        for request in requests(container) {
+        for request in
+            requests(container).into_iter().filter(|it| it.port().is_none_or(|port| capture.captures_inbound(port)))
+        {
             let path = format!("/{}/{}/{}", request.prefix, container.name, request.name);
             let member = [["spec", list, &index].as_slice(), request.member].concat();
             if request.handler != "httpGet" {
@@ -54,6 +61,12 @@ struct KubeletRequest {
     name: &'static str,
     /// The handler and its timeout, with the port's number.
     original: Value,
+}
+
+impl KubeletRequest {
+    fn port(&self) -> Option<u16> {
+        self.original[self.handler]["port"].as_u64()?.try_into().ok()
+    }
 }
 
 fn requests(container: &Container) -> Vec<KubeletRequest> {

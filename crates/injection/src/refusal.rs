@@ -2,36 +2,33 @@
 
 use capture_options::AnnotationError;
 
-use crate::names::{ISTIO_INTERCEPTION_MODE, ISTIO_PROXY_CONFIG};
-use crate::options::PROXY_USER;
+use crate::names::ISTIO_PROXY_CONFIG;
 
 /// A field of the pod that prevents the injection.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
     /// The application has the sidecar's user, so the kernel could not tell their connections apart.
     #[error(
-        "{field}: {PROXY_USER} is the sidecar's user, and connections of that user bypass the mesh\nhint: run the application as another user, or label the pod sidecar.istio.io/inject: \"false\""
+        "{field}: {id} is the sidecar's user, and connections of that user bypass the mesh\nhint: run the application as another user, or label the pod sidecar.istio.io/inject: \"false\""
     )]
     ProxyUser {
         /// The field that sets the user.
         field: String,
+        /// The sidecar's user.
+        id: i64,
     },
     /// The application has the sidecar's group, by which the kernel knows a sidecar that runs as root.
     #[error(
-        "{field}: {PROXY_USER} is the sidecar's group, and with {annotation} connections of that group bypass the mesh\nhint: run the application with another group"
+        "{field}: {id} is the sidecar's group, and with {annotation} connections of that group bypass the mesh\nhint: run the application with another group"
     )]
     ProxyGroup {
         /// The field that sets the group.
         field: String,
+        /// The sidecar's group.
+        id: i64,
         /// The annotation for which the sidecar runs as root.
         annotation: &'static str,
     },
-    /// The interception mode is not supported.
-    #[error(
-        "metadata.annotations[{ISTIO_INTERCEPTION_MODE}]: invalid value {0:?}: expected REDIRECT or TPROXY\nhint: \
-         remove the annotation, or use TPROXY if the application needs the addresses of its clients"
-    )]
-    InterceptionMode(String),
     /// An annotation for traffic capture is unknown or has an invalid value.
     #[error("metadata.annotations: {0}")]
     Capture(AnnotationError),

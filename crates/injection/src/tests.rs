@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{NamespacePolicy, ObjectOutcome, Options, SkipReason, inject_object};
+use crate::{Capture, NamespacePolicy, ObjectOutcome, Options, SkipReason, inject_object};
 
 /// A pod with the container `app`, and more of its metadata and specification.
 fn pod(metadata: &str, spec: &str) -> Value {
@@ -85,7 +85,7 @@ fn every_other_annotation_of_istio_is_applied_or_causes_a_warning() {
         ("traffic.sidecar.istio.io/excludeOutboundPorts", "22"),
     ]));
     assert_warns(&warnings, &[]);
-    assert_eq!(sidecar(&pod)["env"][3], json!({"name": "ISTHMUS_LOG", "value": "warn"}));
+    assert!(sidecar(&pod)["env"].as_array().unwrap().contains(&json!({"name": "ISTHMUS_LOG", "value": "warn"})));
     assert_eq!(sidecar(&pod)["readinessProbe"]["periodSeconds"], 30);
 
     let plain = injected(annotated(&[])).0;
@@ -145,15 +145,78 @@ fn a_container_with_the_image_auto_overrides_settings_of_the_sidecar() {
     assert_eq!(pod["spec"]["containers"][1]["readinessProbe"]["httpGet"]["path"], "/app-health/second/readyz");
     let sidecar = sidecar(&pod);
     assert_eq!(sidecar["resources"], json!({"requests": {"cpu": "4"}, "limits": {"memory": "32Mi"}}));
-    assert_eq!((names(&sidecar["env"])[4], names(&sidecar["volumeMounts"])[3]), ("ISTHMUS_LOG", "certs"));
+    assert!(names(&sidecar["env"]).contains(&"ISTHMUS_LOG") && names(&sidecar["volumeMounts"]).contains(&"certs"));
 }
 
 #[test]
-fn a_gateway_of_istios_chart_is_left_to_istio_with_a_warning() {
-    let mut gateway =
-        pod("{annotations: {inject.istio.io/templates: gateway}}", "{containers: [{name: istio-proxy, image: auto}]}");
-    let ObjectOutcome::Skipped { reason, .. } = outcome(&mut gateway, "isthmus:1") else { panic!("{gateway}") };
-    assert!(reason.warning().unwrap().contains("istio-proxy"));
+fn a_pod_of_istios_gateway_chart_becomes_a_gateway() {
+    let placeholder =
+        "{name: istio-proxy, image: auto, ports: [{containerPort: 15090}], resources: {limits: {cpu: 3}}}";
+    let metadata = "{annotations: {inject.istio.io/templates: gateway}}";
+    let (pod, warnings) = injected(pod(metadata, &format!("{{containers: [{placeholder}]}}")));
+    assert_warns(&warnings, &[]);
+    assert_eq!(names(&pod["spec"]["containers"]), ["app", "isthmus-gateway"]);
+    let gateway = &pod["spec"]["containers"][1];
+    assert_eq!((&gateway["image"], &gateway["command"]), (&json!("isthmus:1"), &json!(["isthmus-gateway"])));
+    assert_eq!(
+        (&gateway["ports"][0]["containerPort"], &gateway["resources"]["limits"]["cpu"]),
+        (&json!(15090), &json!("3"))
+    );
+    assert!(pod["spec"]["initContainers"].is_null(), "nothing is captured");
+    assert_eq!(pod["metadata"]["labels"]["isthmus.dev/meshed"], "true");
+}
+
+#[test]
+fn dns_is_captured_unless_the_pod_declines_or_its_name_servers_are_unknown() {
+    let captures = |mut pod: Value, capture| {
+        inject_object(&mut pod, NamespacePolicy::Enabled, &Options { capture, ..Options::new("isthmus:1") });
+        pod.to_string().matches(crate::CAPTURE_DNS_VARIABLE).count()
+    };
+    let as_in_istio = "proxyMetadata: {ISTIO_META_DNS_CAPTURE: 'false'}";
+    assert_eq!(captures(annotated(&[]), Capture::Cni), 2);
+    assert_eq!(captures(annotated(&[("isthmus.dev/capture-dns", "false")]), Capture::InitContainer), 0);
+    assert_eq!(captures(annotated(&[("proxy.istio.io/config", as_in_istio)]), Capture::InitContainer), 0);
+    assert_eq!(captures(pod("{}", "{dnsPolicy: Default}"), Capture::InitContainer), 2);
+    assert_eq!(captures(pod("{}", "{dnsPolicy: Default}"), Capture::Cni), 0);
+}
+
+#[test]
+fn the_probe_of_a_port_that_is_not_captured_is_left_alone() {
+    let mut pod = annotated(&[("traffic.sidecar.istio.io/excludeInboundPorts", "8443")]);
+    pod["spec"]["containers"][0]["livenessProbe"] = json!({"httpGet": {"port": 8443, "scheme": "HTTPS"}});
+    pod["spec"]["containers"][0]["readinessProbe"] = json!({"httpGet": {"port": 8080}});
+    let app = &injected(pod).0["spec"]["containers"][0];
+    assert_eq!([&app["livenessProbe"]["httpGet"]["port"], &app["readinessProbe"]["httpGet"]["port"]], [8443, 15020]);
+}
+
+#[test]
+fn on_openshift_the_sidecar_has_the_last_user_of_the_namespace() {
+    let user =
+        |range: &str| crate::assigned_proxy_user(&[("openshift.io/sa.scc.uid-range".into(), range.into())].into());
+    assert_eq!([user("1000650000/10000"), user("5000-5009")], [Some(1_000_659_999), Some(5009)]);
+    assert_eq!([user("7/1"), user("0/0"), user("many"), user("2147483647/2")], [None; 4]);
+
+    let mut pod = pod("{}", "{imagePullSecrets: [{name: own}]}");
+    let image_pull_secrets = vec!["own".to_owned(), "mesh".to_owned()];
+    inject_object(
+        &mut pod,
+        NamespacePolicy::Enabled,
+        &Options { proxy_user: 5009, image_pull_secrets, ..Options::new("a") },
+    );
+    assert_eq!(sidecar(&pod)["securityContext"]["runAsUser"], 5009);
+    assert!(!pod.to_string().contains("1337"), "{pod}");
+    assert_eq!(names(&pod["spec"]["imagePullSecrets"]), ["own", "mesh"]);
+}
+
+#[test]
+fn injecting_again_warns_if_it_changes_the_revision() {
+    let mut pod = annotated(&[]);
+    inject_object(
+        &mut pod,
+        NamespacePolicy::Enabled,
+        &Options { revision: "canary".parse().ok(), ..Options::new("a") },
+    );
+    assert_warns(&injected(pod).1, &["revision canary"]);
 }
 
 #[test]

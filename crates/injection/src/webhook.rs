@@ -62,6 +62,8 @@ pub(crate) fn metadata(name: &str) -> ObjectMeta {
     let labels = labels.into_iter().chain([("app.kubernetes.io/managed-by", "hubctl")]);
     ObjectMeta {
         name: Some(name.to_owned()),
+        // AKS would add to the namespace selectors, and a later `helm upgrade` would conflict with that.
+        annotations: Some([("admissions.enforcer/disabled".to_owned(), "true".to_owned())].into()),
         labels: Some(labels.map(|(name, value)| (name.to_owned(), value.to_owned())).collect::<BTreeMap<_, _>>()),
         ..ObjectMeta::default()
     }

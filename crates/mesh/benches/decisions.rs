@@ -33,6 +33,7 @@ fn view(endpoints: u16, rules: usize, condition: impl Fn(usize) -> serde_json::V
         plain_ports: BTreeSet::new(),
         unmeshed_identity: None,
         weight: 1,
+        hostname: None,
     };
     let object = json!({ "kind": "VirtualService", "namespace": "default", "name": "reviews" });
     let to = json!([{ "destination": { "host": { "cluster": service_name() } }, "weight": 1 }]);

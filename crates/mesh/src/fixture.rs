@@ -77,7 +77,11 @@ impl Mesh {
             trust_domain,
             roots: Vec::new(),
             bundle_serial: 1,
-            gateways: vec![RemoteGateway { name: "gateway-1".into(), quic_address: "127.0.1.2:15443".into() }],
+            gateways: vec![RemoteGateway {
+                name: "gateway-1".into(),
+                quic_address: "127.0.1.2:15443".into(),
+                tcp_address: None,
+            }],
             imported: true,
             stale_since_ms: None,
             share_percent: 100,
@@ -90,6 +94,7 @@ impl Mesh {
                 ports: service.ports.clone(),
                 groups: vec![Group { key, meshed: true, healthy }],
                 pods: Vec::new(),
+                target_ports: BTreeMap::new(),
             };
             service.imports.insert(cluster(from), import);
         })
@@ -192,6 +197,7 @@ fn endpoint(name: &str, number: u8) -> Endpoint {
         plain_ports: Default::default(),
         unmeshed_identity: None,
         weight: 1,
+        hostname: None,
     }
 }
 

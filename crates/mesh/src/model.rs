@@ -26,7 +26,7 @@ pub use derived::Derived;
 pub use difference::{changed_keys, changed_shared_keys};
 pub use document::{DocumentError, read_document};
 pub use export::{ClusterExport, Conflict, MergedExport, merge_exports};
-pub use host::{CLUSTER_ZONE, CLUSTERSET_ZONE, Host};
+pub use host::{CLUSTER_ZONE, CLUSTERSET_ZONE, Host, canonical_host};
 pub use hosts::{AddressEntry, ClusterLocalHost, HostEntry, HostPod, HostPort, PlainPorts, Pod, PortTransport};
 pub use level_1::{Document, document_for_level_1};
 pub use names::*;

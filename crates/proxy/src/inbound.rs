@@ -19,7 +19,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use ::http::HeaderValue;
 use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
-use mesh::model::{AppEndpoint, Denial, Host, Protocol, Reason, SpiffeId, View, WorkloadPort};
+use mesh::model::{AppEndpoint, Denial, Protocol, Reason, SpiffeId, View, WorkloadPort};
 use mesh::request::{InboundDecision, InboundPeer, PortScope};
 use tokio::net::TcpListener;
 
@@ -355,7 +355,7 @@ impl Engine {
         (record.source, record.destination) = (ends.source.clone(), ends.destination.clone());
         if let Some(workload) = &view.workload {
             let host = record.authority.rsplit_once(':').map_or(record.authority.as_str(), |(host, _)| host);
-            record.service = Host::parse(host, &workload.namespace).service().cloned();
+            record.service = workload.parse_host(host).service().cloned();
         }
         record.set_downstream_address(Some(caller.source), None);
         record.mutual_tls = caller.peer.authenticated().is_some();

@@ -2,3 +2,13 @@
 # Generated file. To regenerate it, run `ISTHMUS_WRITE_DOCS=1 cargo test --workspace --lib charts`.
 image: isthmus:0.2.0
 serviceType: node-port
+imagePullSecrets: []
+pods:
+  annotations: {}
+  labels: {}
+openshift: false
+service:
+  annotations: {}
+  labels: {}
+  loadBalancerSourceRanges: []
+  perPod: []

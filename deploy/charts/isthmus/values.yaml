@@ -13,6 +13,7 @@ crds: true
 meshConfig: {}
 agent:
   annotations: {}
+  labels: {}
 edgeGateways: []
 cni:
   enabled: false
@@ -20,3 +21,21 @@ cni:
   confDir: /etc/cni/net.d
   pods:
     annotations: {}
+    labels: {}
+imagePullSecrets: []
+pods:
+  annotations: {}
+  labels: {}
+openshift: false
+dnsPods:
+  annotations: {}
+  labels: {}
+gatewayPods:
+  annotations: {}
+  labels: {}
+gatewayService:
+  annotations: {}
+  labels: {}
+  loadBalancerSourceRanges: []
+  perPod: []
+hubAddresses: []

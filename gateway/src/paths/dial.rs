@@ -13,15 +13,15 @@ use super::{PathsContext, Target};
 use crate::renewal::QuicRenewals;
 use crate::transport::{client_config, set_flow_control_windows};
 
-/// Connects a slot to its gateway, whose TCP port is the same as its UDP port. A name is resolved each time, because
-/// the addresses of a load balancer change.
+/// Connects a slot to its gateway. A name is resolved each time, because the addresses of a load balancer change.
 pub(super) async fn dial(
     context: &PathsContext,
     target: &Target,
     slot: &ConnectionSlot,
 ) -> Result<EstablishedConnection, String> {
     context.credentials.ready().await;
-    let name = &target.gateway.quic_address;
+    let tcp_address = target.gateway.tcp_address.as_ref().filter(|_| slot.transport == Transport::Tcp);
+    let name = tcp_address.unwrap_or(&target.gateway.quic_address);
     let addresses = tokio::net::lookup_host(name).await.map_err(|error| error.to_string())?;
     first_to_connect(addresses.collect(), |address| dial_address(context, target, slot, address)).await
 }

@@ -108,6 +108,7 @@ fn remote(name: &str, gateways: &[SocketAddr]) -> BTreeMap<ClusterName, Arc<Remo
     let gateway = |(n, address): (usize, &SocketAddr)| RemoteGateway {
         name: format!("gateway-{}", n + 1),
         quic_address: address.to_string(),
+        tcp_address: None,
     };
     let remote = RemoteCluster {
         name: cluster(name),
@@ -146,9 +147,16 @@ pub(crate) fn east_view(gateways: &[SocketAddr]) -> View {
         let mut service = reviews(name);
         let key = GroupKey { service_account: name.into(), labels: Labels::new(), locality: String::new() };
         let groups = vec![Group { key, meshed: true, healthy: 1 }];
-        service
-            .imports
-            .insert(cluster("west"), Import { serial: 1, ports: service.ports.clone(), groups, pods: Vec::new() });
+        service.imports.insert(
+            cluster("west"),
+            Import {
+                serial: 1,
+                ports: service.ports.clone(),
+                groups,
+                pods: Vec::new(),
+                target_ports: Default::default(),
+            },
+        );
         (service.name.clone(), Arc::new(service))
     };
     let services = vec![import("reviews"), import("secret")].into();
@@ -172,6 +180,7 @@ pub(crate) fn west_view() -> View {
             labels: Labels::new(),
             locality: String::new(),
             ready: true,
+            hostname: None,
         });
         (service.name.clone(), Arc::new(service))
     };

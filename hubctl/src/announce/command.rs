@@ -59,6 +59,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         Command::Demo(_)
         | Command::Token(TokenCommand::List)
         | Command::Quota(QuotaCommand::List)
+        | Command::Preflight(_)
         | Command::VerifyInstall(_)
         | Command::BugReport(_)
         | Command::Audit(_)

@@ -7,7 +7,10 @@ use super::examples::EXAMPLES;
 /// Commands by what they are for. The others come last.
 const GROUPS: [(&str, &[&str]); 5] = [
     ("Try it on this machine", &["demo", "fleet", "sample"]),
-    ("Install", &["install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"]),
+    (
+        "Install",
+        &["preflight", "install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"],
+    ),
     ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
     ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "audit"]),
     ("Troubleshoot", &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "bug-report"]),

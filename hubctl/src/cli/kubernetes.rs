@@ -2,9 +2,14 @@
 
 use clap::{Args, Subcommand};
 use injection::Revision;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 
 use super::duration::parse_duration;
 use crate::kubernetes::manifests::{Gateways, ServiceType};
+use crate::kubernetes::profile::read_values;
+use crate::kubernetes::settings::Workloads;
+use crate::manifests;
 
 /// The default container image, which has all binaries of this version.
 pub(crate) const IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
@@ -34,8 +39,17 @@ pub(crate) struct InstallProfile {
     /// Only install or update the agents of this revision, using --image. They run alongside the other agents and serve
     /// namespaces with this istio.io/rev label
     #[arg(short, long, value_name = "NAME", value_parser = parse_revision)]
-    #[arg(requires = "image", conflicts_with_all = ["files", "settings"])]
+    #[arg(requires = "image", conflicts_with_all = ["files", "settings", "PlatformOptions"])]
     pub(crate) revision: Option<Revision>,
+    /// Addresses of the hub's API, for a cluster that cannot reach the hub since it moved. Without -f and --set, the
+    /// cluster keeps its profile
+    #[arg(long = "hub-address", value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "revision")]
+    pub(crate) hub_addresses: Vec<String>,
+    #[command(flatten)]
+    pub(crate) platform: PlatformOptions,
+    /// Continue even if the preflight check finds an error
+    #[arg(long)]
+    pub(crate) skip_preflight: bool,
     /// Show the diff without changing anything
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -76,8 +90,8 @@ pub(crate) struct InstallHub {
     /// Number of voting hub nodes: 3 tolerate one failure, 5 tolerate two [default: 1, or the number already installed]
     #[arg(long, value_parser = ["1", "3", "5"])]
     pub(crate) voters: Option<String>,
-    /// Address at which other clusters and operators reach the hub; give it once, or once per voter [default: a cloud
-    /// load balancer, or node ports from 30443]
+    /// Address at which other clusters and operators reach the hub; give it once, or once per voter. On an installed hub, it
+    /// changes the address; `auto` finds the default again [default: a cloud load balancer, or node ports from 30443]
     #[arg(long = "address", value_name = "HOST[:PORT]", value_delimiter = ',')]
     pub(crate) addresses: Vec<String>,
     /// Type of each voter's Service [default: load-balancer on known clouds, otherwise node-port]
@@ -144,6 +158,11 @@ pub(crate) struct InstallOptions {
     /// Isthmus container image
     #[arg(long, default_value = IMAGE)]
     pub(crate) image: String,
+    #[command(flatten)]
+    pub(crate) platform: PlatformOptions,
+    /// Continue even if the preflight check finds an error
+    #[arg(long)]
+    pub(crate) skip_preflight: bool,
     /// Print the manifests for `kubectl apply -f -` instead of applying them
     #[arg(long)]
     pub(crate) dry_run: bool,
@@ -155,7 +174,51 @@ pub(crate) struct InstallOptions {
     pub(crate) timeout: u64,
 }
 
+#[derive(Debug, Default, Args)]
+pub(crate) struct PlatformOptions {
+    /// File with settings for pods and Services, such as tolerations and load balancer annotations; see
+    /// docs/install/settings.md. It replaces the settings of an earlier installation [default: those settings]
+    #[arg(long, value_name = "FILE")]
+    pub(crate) values: Option<std::path::PathBuf>,
+    /// Secret with which to pull the image, also for sidecars. It must exist in each namespace that runs the image
+    #[arg(long = "image-pull-secret", value_name = "NAME", value_delimiter = ',')]
+    pub(crate) image_pull_secrets: Vec<String>,
+}
+
+impl PlatformOptions {
+    /// The settings in the file of `--values`.
+    pub(crate) fn read<T: DeserializeOwned + Serialize + Default>(&self) -> anyhow::Result<Option<T>> {
+        self.values.as_deref().map(|path| read_values(&manifests::read_one(path)?)).transpose()
+    }
+
+    /// Applies `--image-pull-secret`.
+    pub(crate) fn set_pull_secrets(&self, workloads: &mut Workloads) {
+        if !self.image_pull_secrets.is_empty() {
+            workloads.image_pull_secrets.clone_from(&self.image_pull_secrets);
+        }
+    }
+
+    /// Whether any of the flags is present.
+    pub(crate) fn is_given(&self) -> bool {
+        self.values.is_some() || !self.image_pull_secrets.is_empty()
+    }
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct Preflight {
+    /// Kubeconfig context of the cluster
+    #[arg(long, value_name = "NAME")]
+    pub(crate) context: String,
+    #[command(flatten)]
+    pub(crate) platform: PlatformOptions,
+}
+
 impl InstallOptions {
+    /// Whether obstacles are only warnings. Manifests that are printed may be applied later, or by somebody else.
+    pub(crate) fn skips_preflight(&self) -> bool {
+        self.skip_preflight || self.dry_run || self.helm_values
+    }
+
     /// Whether `image` is the default image of this version.
     pub(crate) fn is_default_image(image: &str) -> bool {
         image == IMAGE

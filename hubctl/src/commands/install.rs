@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
-use hub_client::{InitRequest, Member, OperatorCredential};
+use hub_client::{InitRequest, Member};
 use identity::files;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
@@ -23,13 +23,17 @@ use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::{Address, Home, HubInstallation};
 use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType, hub_secret_name};
 use crate::kubernetes::object::to_yaml;
-use crate::kubernetes::{apply, hub_address, hub_plan, neighbours, wait};
+use crate::kubernetes::preflight::{self, Facts};
+use crate::kubernetes::settings::HubSettings;
+use crate::kubernetes::{apply, hub_address, hub_move, hub_plan, neighbours, wait};
 use crate::output::{self, note};
 
-/// Between two looks at something that takes its time.
-const INTERVAL: Duration = Duration::from_secs(1);
+/// The value of `--address` that stands for the addresses of the hub's Services or nodes.
+const AUTO: &str = "auto";
 
-pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
+/// `given` replaces the settings of `--values`.
+pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<HubSettings>) -> Result<u8> {
+    let given = given.map_or_else(|| options.install.platform.read(), |settings| Ok(Some(settings)))?;
     let client = connect(&options.context).await?;
     if !options.install.helm_values {
         neighbours::refuse_helm(&client, "hub", "change it with `helm upgrade`; --helm-values prints its values")
@@ -38,10 +42,34 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     let home = Home::of_context(&options.context)?;
     let cluster_uid = hub_plan::cluster_uid(&client).await?;
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
-    let installation = match earlier(&client, &home, &cluster_uid, &options).await? {
+    let earlier = earlier(&client, &home, &cluster_uid, &options).await?;
+    let facts = Facts::gather(&client).await?;
+    let is_new = earlier.is_none();
+    let mut installation = match earlier {
         Some(installation) => installation,
-        None => create(&client, &home, cluster_uid, &options, deadline).await?,
+        None => new_installation(&client, &home, (cluster_uid, &facts), &options).await?,
     };
+    installation.settings = given.unwrap_or(installation.settings);
+    options.install.platform.set_pull_secrets(&mut installation.settings.workloads);
+    installation.settings.check()?;
+    let voters = if is_new { voter_count(&options)?.unwrap_or(1) } else { installation.voters.len() as u64 };
+    let has_new_type = options.service_type.is_some_and(|wanted| wanted != installation.service_type);
+    installation.service_type = options.service_type.unwrap_or(installation.service_type);
+    let obstacles = preflight::of_hub(&facts, &installation, voters, is_new);
+    preflight::report(&facts, obstacles, options.install.skips_preflight())?;
+
+    let before = installation.voters.clone();
+    if is_new || has_new_type || !options.addresses.is_empty() {
+        installation.voters = addresses(&client, (&installation, &facts), &options, voters, deadline).await?;
+    }
+    if is_new {
+        make_files(&home, &installation)?;
+    } else if !options.install.dry_run {
+        if installation.voters != before {
+            adopt_addresses(&client, &home, &installation, &options, deadline).await?;
+        }
+        home.save(&installation)?;
+    }
     let hub = hub_plan::plan(&home, &installation)?;
     if options.install.helm_values {
         apply::apply(&client, &hub.namespace_and_keys()?).await?;
@@ -57,7 +85,15 @@ pub(super) async fn hub(context: &Context, options: InstallHub) -> Result<u8> {
     }
     apply::apply(&client, &objects).await?;
     wait::until_ready(&client, &["hub"], deadline).await?;
-    until_it_answers(&home, deadline).await?;
+    let operator = hub_move::operator_at(&home, &installation)?;
+    hub_move::until_it_answers(&operator, deadline).await?;
+    if hub_move::advertise(&operator, &installation).await? {
+        note(&format!(
+            "the hub has moved, and connected agents have its new addresses. For a cluster that can no longer reach the \
+             old ones, run `hubctl install --context <context> --hub-address {}`",
+            operator.api_addresses.join(",")
+        ));
+    }
     super::certificates::enable_renewal(home.path()).await;
     if context.output.is_document() {
         output::document(context.output, &installation)?;
@@ -99,7 +135,6 @@ async fn earlier(
     if !(options.install.helm_values && InstallOptions::is_default_image(&options.install.image)) {
         earlier.image.clone_from(&options.install.image);
     }
-    home.save(&earlier)?;
     Ok(Some(earlier))
 }
 
@@ -117,12 +152,6 @@ fn contradiction(earlier: &HubInstallation, options: &InstallHub) -> Result<()> 
         let hint = "omit --voters; use `hubctl hub add` and `hubctl hub remove` to change the number of voters";
         return Err(Hint::error(format!("the hub has {voters} voters, not {wanted}"), hint));
     }
-    if !options.addresses.is_empty() && hub_address::given(&options.addresses, voters)? != earlier.voters {
-        return differs("the hub was installed with different addresses".to_owned());
-    }
-    if options.service_type.is_some_and(|wanted| wanted != earlier.service_type) {
-        return differs("the hub was installed with a different --service-type".to_owned());
-    }
     if options.storage_class.is_some() && options.storage_class != earlier.storage_class {
         return differs("the hub was installed with a different --storage-class".to_owned());
     }
@@ -133,13 +162,12 @@ fn voter_count(options: &InstallHub) -> Result<Option<u64>> {
     options.voters.as_deref().map(str::parse).transpose().context("--voters")
 }
 
-/// Finds out where the hub will be reached, and makes its files.
-async fn create(
+/// An installation that has no addresses yet.
+async fn new_installation(
     client: &Client,
     home: &Home,
-    cluster_uid: String,
+    (cluster_uid, facts): (String, &Facts),
     options: &InstallHub,
-    deadline: Instant,
 ) -> Result<HubInstallation> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), HUB_NAMESPACE);
     // Before `helm install` and after `helm uninstall` there are keys without pods.
@@ -153,39 +181,57 @@ async fn create(
         return Err(Hint::error("the cluster already has a hub, which was not installed from this machine", hint));
     }
     let mesh_id = MeshId::new(options.mesh_id.clone()).context("--mesh-id")?;
-    let nodes = hub_plan::machines(client).await?;
-    let count = voter_count(options)?.unwrap_or(1);
-    let (service_type, voters) = match (options.addresses.as_slice(), options.service_type) {
-        ([], wanted) => match wanted.unwrap_or_else(|| hub_address::service_type(&nodes)) {
-            ServiceType::NodePort => (ServiceType::NodePort, hub_address::at_nodes(&nodes, count)?),
-            ServiceType::LoadBalancer => {
-                (ServiceType::LoadBalancer, load_balancers(client, options, count, deadline).await?)
-            }
-        },
-        (addresses, wanted) => (wanted.unwrap_or(ServiceType::NodePort), hub_address::given(addresses, count)?),
-    };
-    let installation = HubInstallation {
+    let has_addresses = !options.addresses.is_empty() && options.addresses != [AUTO];
+    let service_type = if has_addresses { ServiceType::NodePort } else { hub_address::service_type(&facts.nodes) };
+    Ok(HubInstallation {
         context: options.context.clone(),
         cluster_uid,
         mesh_id,
         image: options.install.image.clone(),
         service_type,
         storage_class: options.storage_class.clone(),
-        voters,
+        voters: Vec::new(),
         node_ids: [].into(),
-    };
-    make_files(home, &installation)?;
-    Ok(installation)
+        settings: HubSettings::default(),
+        defaults: facts.platform.defaults(),
+    })
 }
 
-async fn load_balancers(client: &Client, options: &InstallHub, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
-    if options.install.dry_run || options.install.helm_values {
-        return Err(Hint::error(
+/// Finds out where the hub will be reached.
+async fn addresses(
+    client: &Client,
+    (installation, facts): (&HubInstallation, &Facts),
+    options: &InstallHub,
+    voters: u64,
+    deadline: Instant,
+) -> Result<Vec<Address>> {
+    if !options.addresses.is_empty() && options.addresses != [AUTO] {
+        return hub_address::given(&options.addresses, voters);
+    }
+    match installation.service_type {
+        ServiceType::NodePort => hub_address::at_nodes(&facts.nodes, voters),
+        ServiceType::LoadBalancer if options.install.dry_run || options.install.helm_values => Err(Hint::error(
             "load balancer addresses are not known until the load balancers exist",
             "pass the addresses with --address, or use --service-type node-port",
-        ));
+        )),
+        ServiceType::LoadBalancer => hub_plan::load_balancers(client, installation, voters, deadline).await,
     }
-    hub_plan::load_balancers(client, voters, deadline).await
+}
+
+/// Gives the operator's credential the new addresses. A hub that runs must answer there first, so that a typo reaches no agent.
+async fn adopt_addresses(
+    client: &Client,
+    home: &Home,
+    installation: &HubInstallation,
+    options: &InstallHub,
+    deadline: Instant,
+) -> Result<()> {
+    let operator = hub_move::operator_at(home, installation)?;
+    if !options.install.helm_values && wait::states(client, &["hub"]).await?.iter().all(|state| state.ready) {
+        hub_plan::apply_services(client, installation, installation.voters.len() as u64).await?;
+        hub_move::until_it_answers(&operator, deadline).await.context("the hub keeps its addresses")?;
+    }
+    Ok(operator.save(&home.operator())?)
 }
 
 /// All files or none: a root without its record would be taken for no installation.
@@ -214,23 +260,4 @@ fn fill(directory: &std::path::Path, installation: &HubInstallation) -> Result<(
     files::create_private_dir(directory)?;
     hub_client::init(&InitRequest { mesh_id: installation.mesh_id.clone(), dir: directory.to_owned(), members })?;
     Home::at(directory.to_owned()).save(installation)
-}
-
-/// Pods that are ready are not enough: operators and other clusters must reach them.
-async fn until_it_answers(home: &Home, deadline: Instant) -> Result<()> {
-    let operator = OperatorCredential::load(&home.operator())?;
-    let hub = operator.client()?;
-    let mut interval = tokio::time::interval(INTERVAL);
-    loop {
-        interval.tick().await;
-        match hub.status().await {
-            Ok(_) => return Ok(()),
-            Err(error) if Instant::now() >= deadline => {
-                let what = format!("the hub is running, but does not respond at {}", operator.api_addresses.join(", "));
-                let hint = "check that firewalls allow these ports, or pass different addresses with --address";
-                return Err(anyhow::Error::new(error).context(Hint { message: what, hint: hint.to_owned() }));
-            }
-            Err(_) => {}
-        }
-    }
 }

@@ -18,14 +18,16 @@ use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio::time::Instant;
 
 use super::join::{self, recorded_member};
-use crate::cli::{GatewayOptions, IMAGE, InstallHub, InstallOptions, InstallProfile, JoinCluster};
+use crate::cli::{GatewayOptions, IMAGE, InstallHub, InstallOptions, InstallProfile, JoinCluster, PlatformOptions};
 use crate::context::Context;
 use crate::kubernetes::changes::{self, Action, Change};
 use crate::kubernetes::client::{connect, current_context, explain};
 use crate::kubernetes::home::{self, Home};
 use crate::kubernetes::manifests::{CNI_NAMESPACE, Member};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::preflight::Facts;
 use crate::kubernetes::profile::{self, Request};
+use crate::kubernetes::settings::{HubSettings, ServiceOptions};
 use crate::kubernetes::{apply, crds, neighbours, wait};
 use crate::manifests;
 use crate::output::{self, Format, note};
@@ -39,6 +41,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     for (path, hint) in &request.without_effect {
         note(&format!("warning: {path} has no effect in Isthmus\n  hint: {hint}"));
     }
+    let given = options.platform.read()?;
     let name = match context.contexts.as_slice() {
         [] => current_context()?,
         [one] => one.clone(),
@@ -46,6 +49,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     };
     let client = connect(&name).await?;
     neighbours::refuse_helm(&client, "agent", "change it with `helm upgrade`").await?;
+    let facts = Facts::gather(&client).await?;
     let recorded = recorded_member(&client).await?;
     let is_new = recorded.is_none();
     let mut member = match recorded {
@@ -56,19 +60,17 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
                 "install it without a revision first",
             ));
         }
-        None => new_member(&client, &name, &request).await?,
+        None => new_member(&client, &facts, &name, &request).await?,
     };
     refuse_other_names(&member, &request, is_new)?;
     let mut plan = if let Some((revision, image)) = options.revision.clone().zip(options.image.clone()) {
         member.revisions.insert(revision.clone(), image);
         Plan::of_revision(&client, &member, &revision).await?
     } else {
-        let is_upgrade = !is_new && options.image.is_some() && options.files.is_empty() && options.settings.is_empty();
-        if !is_upgrade {
-            member.profile = request.profile.clone();
-        }
-        member.image = options.image.clone().unwrap_or(member.image);
+        member.settings = given.unwrap_or(member.settings);
+        update(&mut member, &options, &request, is_new);
         member.beside_istio = neighbours::has_istio(&client).await?;
+        join::check(&facts, &mut member, options.skip_preflight || options.dry_run)?;
         Plan::of(&client, &member, is_new).await?
     };
     plan.show(context.output, &member, is_new.then_some(&name))?;
@@ -80,12 +82,31 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         return Err(Hint::error("nothing was applied", "answer y, or pass --skip-confirmation"));
     }
     if is_new {
-        Box::pin(start_mesh(context, (&client, &name), &member, &request, options.timeout)).await?;
+        Box::pin(start_mesh(context, (&client, &name), &member, &request, &options)).await?;
         plan = Plan::of(&client, &member, false).await?;
     }
     plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
     note(&format!("{} is up to date", member.cluster));
     Ok(0)
+}
+
+/// Applies the command line to what is installed. Flags that are about something else leave the profile alone.
+fn update(member: &mut Member, options: &InstallProfile, request: &Request, is_new: bool) {
+    let is_about_else = options.image.is_some() || options.platform.is_given() || !options.hub_addresses.is_empty();
+    if is_new || !is_about_else || !options.files.is_empty() || !options.settings.is_empty() {
+        member.profile = request.profile.clone();
+    }
+    if let Some(image) = &options.image {
+        member.image.clone_from(image);
+    }
+    let settings = &mut member.settings;
+    if let Some(names) = &request.image_pull_secrets {
+        settings.workloads.image_pull_secrets.clone_from(names);
+    }
+    options.platform.set_pull_secrets(&mut settings.workloads);
+    if !options.hub_addresses.is_empty() {
+        settings.hub_addresses.clone_from(&options.hub_addresses);
+    }
 }
 
 /// What differs, in the order in which it is changed.
@@ -209,7 +230,7 @@ fn refuse_other_names(member: &Member, request: &Request, is_new: bool) -> Resul
 }
 
 /// What `join-cluster` would install without options.
-async fn new_member(client: &Client, context: &str, request: &Request) -> Result<Member> {
+async fn new_member(client: &Client, facts: &Facts, context: &str, request: &Request) -> Result<Member> {
     if Api::<Deployment>::namespaced(client.clone(), SYSTEM_NAMESPACE)
         .get_opt("agent")
         .await
@@ -232,15 +253,8 @@ async fn new_member(client: &Client, context: &str, request: &Request) -> Result
         );
         return Err(Hint::error("the cluster is not in a mesh, and a hub is running on another cluster", hint));
     }
-    let gateways = join::gateways(client, GatewayOptions::default()).await?;
-    Ok(Member {
-        cluster,
-        image: IMAGE.to_owned(),
-        gateways,
-        profile: Default::default(),
-        revisions: [].into(),
-        beside_istio: false,
-    })
+    let gateways = join::gateways(facts, GatewayOptions::default())?;
+    Ok(Member { gateways, defaults: facts.platform.defaults(), ..Member::new(cluster, IMAGE.to_owned()) })
 }
 
 /// `install hub`, `token create` and `join-cluster`, all for one cluster.
@@ -249,11 +263,25 @@ async fn start_mesh(
     (client, name): (&Client, &str),
     member: &Member,
     request: &Request,
-    timeout: u64,
+    options: &InstallProfile,
 ) -> Result<()> {
-    let install = || InstallOptions { image: member.image.clone(), dry_run: false, helm_values: false, timeout };
+    let install = || InstallOptions {
+        image: member.image.clone(),
+        platform: PlatformOptions::default(),
+        skip_preflight: options.skip_preflight,
+        dry_run: false,
+        helm_values: false,
+        timeout: options.timeout,
+    };
     let home = Home::of_context(name)?;
-    let mesh_id = request.mesh_id.clone().or(home.installation()?.map(|hub| hub.mesh_id));
+    let earlier = home.installation()?;
+    let of_hub =
+        HubSettings { workloads: member.settings.workloads.clone(), service: member.settings.gateway_service.clone() };
+    // Reserved addresses are those of the gateways.
+    let of_hub = earlier
+        .is_none()
+        .then(|| HubSettings { service: ServiceOptions { per_pod: Vec::new(), ..of_hub.service }, ..of_hub });
+    let mesh_id = request.mesh_id.clone().or(earlier.map(|hub| hub.mesh_id));
     let hub = InstallHub {
         context: name.to_owned(),
         mesh_id: mesh_id.map_or_else(|| InstallHub::MESH_ID.to_owned(), |id| id.to_string()),
@@ -263,7 +291,7 @@ async fn start_mesh(
         storage_class: None,
         install: install(),
     };
-    Box::pin(super::install::hub(&Context { output: Format::Table, ..context.clone() }, hub)).await?;
+    Box::pin(super::install::hub(&Context { output: Format::Table, ..context.clone() }, hub, of_hub)).await?;
     let cluster = member.cluster.to_string();
     let token = CreateTokenRequest { cluster: cluster.clone(), ttl_seconds: TOKEN_TTL_SECONDS, ..Default::default() };
     let token = OperatorCredential::load(&home.operator())?.client()?.create_token(token).await?;
@@ -278,7 +306,8 @@ async fn start_mesh(
         gateways: GatewayOptions::default(),
         secrets_in: Vec::new(),
         no_dns: false,
+        keep_on_failure: false,
         install: install(),
     };
-    Box::pin(join::on_kubernetes(client, name.to_owned(), join)).await.map(drop)
+    Box::pin(join::on_kubernetes(client, name.to_owned(), join, Some(member.settings.clone()))).await.map(drop)
 }

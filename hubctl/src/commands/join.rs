@@ -1,14 +1,16 @@
 //! `hubctl join-cluster`: the only command that a new member needs.
 
+mod steps;
+
 use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
 use hint::Hint;
 use hub_client::JoinConfig;
-use k8s_openapi::api::core::v1::{ConfigMap, Node};
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::Client;
-use kube::api::{Api, ListParams};
+use kube::api::Api;
 use mesh::model::{CLUSTERSET_ZONE, ClusterName, SYSTEM_NAMESPACE, TrustDomain};
 use tokio::time::Instant;
 
@@ -17,10 +19,17 @@ use crate::context::Context;
 use crate::installation::recorded;
 use crate::kubernetes::charts::{self, ClusterValues};
 use crate::kubernetes::client::{connect, explain};
+use crate::kubernetes::cluster_dns::Forwarders;
 use crate::kubernetes::manifests::{Gateways, Grants, JoinSecret, Member, ServiceType};
 use crate::kubernetes::object::to_yaml;
-use crate::kubernetes::{apply, changes, cluster_dns, crds, gateway_address, hub_address, neighbours, wait};
+use crate::kubernetes::preflight::{self, Facts};
+use crate::kubernetes::rollback::Rollback;
+use crate::kubernetes::settings::{MemberSettings, PlatformDefaults, WEBHOOK_PORT};
+use crate::kubernetes::{apply, changes, crds, gateway_address, hub_address, neighbours};
 use crate::output::{self, note};
+use steps::Steps;
+
+pub(super) use steps::until_proxies_are_ready;
 
 pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
     match (&options.data, &options.context) {
@@ -29,8 +38,9 @@ pub(super) async fn run(context: &Context, options: JoinCluster) -> Result<u8> {
             with_directory(context, options, directory).await
         }
         (None, Some(cluster)) => {
+            let given = options.install.platform.read()?;
             let client = connect(cluster).await?;
-            on_kubernetes(&client, cluster.clone(), options).await
+            Box::pin(on_kubernetes(&client, cluster.clone(), options, given)).await
         }
         (None, None) => Err(Hint::error("no cluster to join was specified", "pass --context or --data")),
     }
@@ -59,21 +69,35 @@ async fn with_directory(context: &Context, options: JoinCluster, directory: Path
     Ok(0)
 }
 
-/// Installs everything that a member needs. The agent joins, from inside the cluster.
-pub(super) async fn on_kubernetes(client: &Client, context: String, options: JoinCluster) -> Result<u8> {
+/// Installs everything that a member needs. The agent joins, from inside the cluster. `given` replaces the recorded settings.
+pub(super) async fn on_kubernetes(
+    client: &Client,
+    context: String,
+    options: JoinCluster,
+    given: Option<MemberSettings>,
+) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
-    refuse_other_name(client, &cluster).await?;
+    let is_new = refuse_other_name(client, &cluster).await?.is_none();
     let join = JoinSecret {
         hub: options.hub,
         token: options.token,
         ca_hash: options.ca_hash,
         trust_domain: options.trust_domain.map(TrustDomain::new).transpose()?,
     };
-    let gateways = gateways(client, options.gateways).await?;
-    let (profile, revisions) = recorded_member(client).await?.map(|it| (it.profile, it.revisions)).unwrap_or_default();
-    let beside_istio = neighbours::has_istio(client).await?;
-    let member =
-        Member { cluster: cluster.clone(), image: options.install.image, gateways, profile, revisions, beside_istio };
+    let facts = Facts::gather(client).await?;
+    let defaults = if is_new { facts.platform.defaults() } else { PlatformDefaults::default() };
+    let new = Member { defaults, ..Member::new(cluster.clone(), String::new()) };
+    let mut member = Member {
+        cluster: cluster.clone(),
+        image: options.install.image.clone(),
+        gateways: gateways(&facts, options.gateways)?,
+        beside_istio: neighbours::has_istio(client).await?,
+        no_dns: options.no_dns,
+        ..recorded_member(client).await?.unwrap_or(new)
+    };
+    member.settings = given.unwrap_or(member.settings);
+    options.install.platform.set_pull_secrets(&mut member.settings.workloads);
+    check(&facts, &mut member, options.install.skips_preflight())?;
     let grants = Grants { secrets_in: options.secrets_in, join };
     if options.install.helm_values {
         output::text(&charts::to_yaml(&ClusterValues::new(member, Some(grants)))?)?;
@@ -94,30 +118,30 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
         note("nothing was applied");
         if !options.no_dns {
             note(&format!(
-                "not included: you must configure the cluster's DNS to forward {CLUSTERSET_ZONE} to the Service dns"
+                "not included: for pods without a sidecar, run `hubctl install dns` to forward {CLUSTERSET_ZONE}"
             ));
         }
         return Ok(0);
     }
     let deadline = Instant::now() + Duration::from_secs(options.install.timeout);
-    apply::apply(client, &crds).await?;
-    crds::until_served(client, &crds).await?;
-    apply::apply(client, &control_plane).await?;
-    if !options.no_dns {
-        // CoreDNS takes its time to load it, so the other steps run meanwhile.
-        cluster_dns::point_at_shim(client).await?;
-    }
-    wait::until_ready(client, &["agent"], deadline).await?;
-    apply::apply(client, &proxies).await?;
-    until_proxies_are_ready(client, &member, deadline).await?;
-    gateway_address::until_assigned(client, member.gateways.replicas, deadline).await?;
-    gateway_address::remove_surplus(client, member.gateways.replicas).await?;
-    if !options.no_dns {
-        cluster_dns::until_loaded(client, deadline).await?;
+    let steps = Steps { member: &member, dns: &facts.dns, crds, control_plane, proxies, is_new };
+    let rollback = match is_new && !options.keep_on_failure {
+        true => Some(Rollback::prepare(client, steps.objects()).await?),
+        false => None,
+    };
+    if let Err(error) = Box::pin(steps.run(client, deadline)).await {
+        if let Some(rollback) = rollback {
+            note("the join failed; removing what it installed (--keep-on-failure keeps it)");
+            let outcome = Box::pin(rollback.run(client)).await;
+            note(
+                &outcome.unwrap_or_else(|why| format!("warning: {why:#}\n  hint: `hubctl uninstall` removes the rest")),
+            );
+        }
+        return Err(error);
     }
     recorded::add(cluster.as_str(), &context)?;
     note(&format!("{cluster} is a member of the mesh"));
-    note(match beside_istio {
+    note(match member.beside_istio {
         true => {
             "Istio keeps its namespaces; to move one, label it isthmus.dev/injection=enabled istio-injection=disabled"
         }
@@ -126,13 +150,29 @@ pub(super) async fn on_kubernetes(client: &Client, context: String, options: Joi
     Ok(0)
 }
 
+/// Checks the settings and the cluster before anything is changed.
+pub(super) fn check(facts: &Facts, member: &mut Member, is_skipped: bool) -> Result<()> {
+    /// The webhook's port in 0.1.0, and so in the NetworkPolicies that were written for it.
+    const EARLIER_PORT: u16 = 15017;
+    member.settings.check()?;
+    let is_confined = facts.policies_name_port(EARLIER_PORT) && !facts.policies_name_port(WEBHOOK_PORT);
+    if is_confined && member.settings.webhook_port.is_none() {
+        member.settings.webhook_port = Some(EARLIER_PORT);
+        note(&format!(
+            "the webhooks stay on port {EARLIER_PORT}, because a NetworkPolicy does not allow {WEBHOOK_PORT}"
+        ));
+    }
+    preflight::report(facts, preflight::of_member(facts, member), is_skipped)
+}
+
 /// `hubctl install dns`: what `join-cluster` does beyond the objects of the Helm chart.
 pub(super) async fn dns(options: InstallDns) -> Result<u8> {
     let client = connect(&options.context).await?;
     let cluster = member_name(&client).await?;
     let cluster = cluster.ok_or_else(|| Hint::error("the cluster has no agent", "install the isthmus chart first"))?;
-    cluster_dns::point_at_shim(&client).await?;
-    cluster_dns::until_loaded(&client, Instant::now() + Duration::from_secs(options.timeout)).await?;
+    let forwarders = Forwarders::detect(&client).await?;
+    forwarders.point_at_shim(&client).await?;
+    forwarders.until_loaded(&client, Instant::now() + Duration::from_secs(options.timeout)).await?;
     recorded::add(&cluster, &options.context)?;
     note(&format!("the DNS of {cluster} answers {CLUSTERSET_ZONE}"));
     Ok(0)
@@ -144,12 +184,6 @@ pub(super) async fn member_name(client: &Client) -> Result<Option<String>> {
     let agent = config_maps.get_opt("agent").await.map_err(explain)?;
     let config = agent.and_then(|agent| agent.data?.remove("agent.yaml")).unwrap_or_default();
     Ok(config.lines().find_map(|line| line.strip_prefix("cluster: ")).map(str::to_owned))
-}
-
-pub(super) async fn until_proxies_are_ready(client: &Client, member: &Member, deadline: Instant) -> Result<()> {
-    let optional = member.optional_components();
-    let components: Vec<&str> = ["gateway", "dns"].into_iter().chain(optional.iter().map(String::as_str)).collect();
-    wait::until_ready(client, &components, deadline).await
 }
 
 /// What was installed last; `None` on a cluster that is no member.
@@ -166,15 +200,12 @@ pub(super) async fn recorded_member(client: &Client) -> Result<Option<Member>> {
 }
 
 /// The kind of Service is chosen as for the hub.
-pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result<Gateways> {
+pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateways> {
     let GatewayOptions { replicas, service_type, addresses, annotations, idle_timeout_seconds } = options;
     let service_type = match service_type {
         Some(wanted) => wanted,
         None if !addresses.is_empty() => ServiceType::NodePort,
-        None => {
-            let nodes: Api<Node> = Api::all(client.clone());
-            hub_address::service_type(&nodes.list(&ListParams::default()).await.map_err(explain)?.items)
-        }
+        None => hub_address::service_type(&facts.nodes),
     };
     let addresses = gateway_address::given(&addresses, replicas, service_type)?;
     Ok(Gateways {
@@ -186,11 +217,10 @@ pub(super) async fn gateways(client: &Client, options: GatewayOptions) -> Result
     })
 }
 
-/// A member keeps its name: its certificates and exports have it.
-async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()> {
-    match member_name(client).await?.filter(|present| present != cluster.as_str()) {
-        None => Ok(()),
-        Some(present) => {
+/// A member keeps its name: its certificates and exports have it. Returns the name, if the cluster is a member.
+async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<Option<String>> {
+    match member_name(client).await? {
+        Some(present) if present != cluster.as_str() => {
             let hint = format!(
                 "create a token for {present}, or remove the cluster first with `hubctl cluster leave {present}` \
                  and `hubctl uninstall`"
@@ -200,5 +230,6 @@ async fn refuse_other_name(client: &Client, cluster: &ClusterName) -> Result<()>
                 hint,
             ))
         }
+        name => Ok(name),
     }
 }

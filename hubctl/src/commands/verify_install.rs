@@ -1,21 +1,24 @@
-//! `hubctl verify-install`: whether what was installed is there and ready. `hubctl check` sends probes over it.
+//! `hubctl verify-install`: whether what was installed is ready, and whether pods get sidecars and resolve names.
+//! `hubctl check` sends probes over it.
 
 use anyhow::Result;
 use k8s_openapi::api::admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration};
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Pod;
 use k8s_openapi::api::rbac::v1::ClusterRole;
-use kube::Client;
 use kube::api::Api;
+use kube::{Client, ResourceExt as _};
 use mesh::model::{CLUSTERSET_ZONE, SYSTEM_NAMESPACE};
 use serde::Serialize;
 
 use super::join::recorded_member;
-use crate::cli::VerifyInstall;
+use crate::cli::{IMAGE, VerifyInstall};
 use crate::context::Context;
+use crate::kubernetes::admission_probe::{self, Admission};
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::cluster_dns::{self, ZoneState};
+use crate::kubernetes::cluster_dns::{self, Forwarders, Resolution};
 use crate::kubernetes::manifests::HUB_NAMESPACE;
-use crate::kubernetes::{crds, gateway_address, wait};
+use crate::kubernetes::{crds, gateway_address, pod_admin, wait};
 use crate::output::{self, Table};
 
 /// The result of one check.
@@ -40,7 +43,8 @@ pub(super) async fn run(context: &Context, options: VerifyInstall) -> Result<u8>
 
 async fn findings(client: &Client) -> Result<Vec<Finding>> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
-    let optional = recorded_member(client).await?.map(|member| member.optional_components()).unwrap_or_default();
+    let member = recorded_member(client).await?;
+    let optional = member.as_ref().map(|member| member.optional_components()).unwrap_or_default();
     let mut components = vec!["agent", "gateway", "dns"];
     components.extend(optional.iter().map(String::as_str));
     if Api::<StatefulSet>::namespaced(client.clone(), HUB_NAMESPACE).get_opt("hub").await.map_err(explain)?.is_some() {
@@ -56,9 +60,9 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
         findings.push(gateway_addresses(client, &gateways).await?);
     }
     findings.push(crds(client).await?);
-    findings.push(webhook(client).await?);
+    findings.push(webhook(client, member.as_ref().map_or(IMAGE, |member| &member.image)).await?);
     findings.extend(validator(client).await?);
-    findings.push(zone(client).await?);
+    findings.push(zone(client, member.is_some_and(|member| member.no_dns)).await?);
     Ok(findings)
 }
 
@@ -76,18 +80,28 @@ async fn crds(client: &Client) -> Result<Finding> {
     Ok(Finding { what: "CRDs".to_owned(), ok: names.is_empty(), detail })
 }
 
-/// Without the certificate of the agent in it, the API server cannot call the webhook.
-async fn webhook(client: &Client) -> Result<Finding> {
+/// Only a pod that passes through the API server shows that the API server reaches the webhook.
+async fn webhook(client: &Client, image: &str) -> Result<Finding> {
     let configurations: Api<MutatingWebhookConfiguration> = Api::all(client.clone());
     let configuration = configurations.get_opt(injection::WEBHOOK_CONFIGURATION).await.map_err(explain)?;
-    let (ok, detail) = match configuration {
-        None => (false, "is not installed: no pod gets a sidecar"),
-        Some(found) => match found.webhooks.iter().flatten().all(|webhook| webhook.client_config.ca_bundle.is_some()) {
-            true => (true, "adds sidecars to pods"),
-            false => (false, "has no caBundle yet: the agent writes it"),
-        },
+    let (ok, detail) = match configuration.map(|found| found.webhooks.unwrap_or_default()) {
+        None => (false, "is not installed: no pod gets a sidecar".to_owned()),
+        Some(webhooks) if webhooks.iter().any(|webhook| webhook.client_config.ca_bundle.is_none()) => {
+            (false, "has no caBundle yet: the agent writes it".to_owned())
+        }
+        Some(webhooks) => {
+            // There, Isthmus leaves Istio's labels to Istio.
+            let beside_istio = !webhooks.iter().any(|webhook| webhook.name.starts_with("istio-namespace."));
+            match admission_probe::sidecar_injection(client, image, beside_istio).await? {
+                Admission::Injected(namespace) => {
+                    (true, format!("adds sidecars to pods: tried in {namespace} as a dry run"))
+                }
+                Admission::Blocked(why) => (false, why),
+                Admission::Unknown(why) => (true, format!("cannot be checked with a pod: {why}")),
+            }
+        }
     };
-    Ok(Finding { what: "webhook".to_owned(), ok, detail: detail.to_owned() })
+    Ok(Finding { what: "webhook".to_owned(), ok, detail })
 }
 
 /// `None` if an earlier release is installed, which has neither this webhook nor the roles for users.
@@ -106,13 +120,37 @@ async fn validator(client: &Client) -> Result<Option<Finding>> {
     Ok(Some(Finding { what: "validation".to_owned(), ok, detail: detail.to_owned() }))
 }
 
-async fn zone(client: &Client) -> Result<Finding> {
-    let (ok, detail) = match cluster_dns::state(client).await {
-        Ok(ZoneState::Shim) => (true, "is forwarded to the Service dns".to_owned()),
-        Ok(ZoneState::Elsewhere) => (false, "is not forwarded to the Service dns".to_owned()),
-        // Another DNS server may well forward it.
-        Ok(ZoneState::Unknown) => (true, "cannot be checked: the cluster's DNS is not CoreDNS".to_owned()),
-        Err(error) => (false, format!("{error:#}")),
+/// `no_dns`: the operator chose not to forward the zone.
+async fn zone(client: &Client, no_dns: bool) -> Result<Finding> {
+    let (ok, detail) = match cluster_dns::resolution(client).await? {
+        Resolution::Works => (true, "resolves through a pod's own name server".to_owned()),
+        Resolution::Unknown(why) => (true, format!("cannot be checked: {why}")),
+        Resolution::Fails(why) if no_dns || Forwarders::detect(client).await?.is_empty() => {
+            match sidecar_problem(client).await? {
+                None => (true, format!("resolves only in pods with a sidecar: {why}")),
+                Some(problem) => (false, format!("does not resolve: {why}, and {problem}")),
+            }
+        }
+        Resolution::Fails(why) => {
+            let hint = "run `hubctl install dns`; if only pods with a sidecar need the names, join with --no-dns";
+            (false, format!("does not resolve in pods without a sidecar: {why}; hint: {hint}"))
+        }
     };
     Ok(Finding { what: CLUSTERSET_ZONE.to_owned(), ok, detail })
+}
+
+/// Why some pod with a sidecar depends on the cluster's DNS after all. Only one pod is asked.
+async fn sidecar_problem(client: &Client) -> Result<Option<String>> {
+    let mut pods = pod_admin::ready_pods(client, None, injection::MESHED_LABEL).await?;
+    pods.retain(injection::has_sidecar);
+    let name = |pod: &Pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
+    if let Some(pod) =
+        pods.iter().find(|pod| injection::sidecar_variable(pod, injection::CAPTURE_DNS_VARIABLE).is_none())
+    {
+        return Ok(Some(format!("the sidecar of {} does not capture DNS; hint: recreate the pod", name(pod))));
+    }
+    let Some(pod) = pods.first() else { return Ok(None) };
+    let page = pod_admin::get(client, pod, "/debug/dns").await?.unwrap_or_default();
+    let hint = "NetworkPolicies must allow port 15053 of the DNS shim";
+    Ok((page["reaches_shim"] != true).then(|| format!("{} does not reach the DNS shim; hint: {hint}", name(pod))))
 }

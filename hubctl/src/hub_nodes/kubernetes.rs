@@ -126,7 +126,9 @@ impl Kubernetes {
 
     async fn new_address(&self, pod: u64) -> Result<Address> {
         let found = match self.installation.service_type {
-            ServiceType::LoadBalancer => hub_plan::load_balancers(&self.client, pod, self.deadline()).await?.pop(),
+            ServiceType::LoadBalancer => {
+                hub_plan::load_balancers(&self.client, &self.installation, pod, self.deadline()).await?.pop()
+            }
             ServiceType::NodePort => {
                 hub_address::continued(&self.installation.voters, &hub_plan::machines(&self.client).await?, pod)
             }

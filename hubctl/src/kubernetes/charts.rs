@@ -18,6 +18,7 @@ use serde_json::Value;
 
 use super::manifests::{Gateways, Grants, HUB_PODS_MAX, Hub, Member, ServiceType, Voter};
 use super::profile::{DNS_LABEL, Profile};
+use super::settings::{HubSettings, MemberSettings};
 
 /// A member cluster.
 #[derive(Debug, Serialize, JsonSchema)]
@@ -49,6 +50,8 @@ pub(crate) struct ClusterValues {
     strict_crds: Option<bool>,
     #[serde(flatten)]
     profile: Profile,
+    #[serde(flatten)]
+    settings: MemberSettings,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -74,7 +77,8 @@ impl std::fmt::Debug for JoinValues {
 
 impl ClusterValues {
     pub(crate) fn new(member: Member, grants: Option<Grants>) -> Self {
-        let Member { cluster, image, gateways, profile, revisions, beside_istio } = member;
+        let settings = member.effective_settings();
+        let Member { cluster, image, gateways, profile, revisions, beside_istio, .. } = member;
         let secrets_in = grants.iter().flat_map(|grants| &grants.secrets_in).map(ToString::to_string).collect();
         let join = grants.map(|Grants { join, .. }| JoinValues {
             hub: join.hub,
@@ -93,6 +97,7 @@ impl ClusterValues {
             crds: true,
             strict_crds: None,
             profile,
+            settings,
         }
     }
 }
@@ -113,6 +118,8 @@ pub(crate) struct HubValues {
     /// The hub's pods, `hub-1`, `hub-2`, … Change this list only through `hubctl hub add`, `remove` and `replace`.
     #[schemars(length(min = 1, max = HUB_PODS_MAX))]
     nodes: Vec<NodeValues>,
+    #[serde(flatten)]
+    settings: HubSettings,
 }
 
 #[derive(Debug, Serialize, JsonSchema)]
@@ -143,6 +150,7 @@ impl HubValues {
             service_type: hub.service_type,
             storage_class: hub.storage_class.clone(),
             nodes: hub.voters.iter().map(node).collect(),
+            settings: hub.settings.clone(),
         }
     }
 }

@@ -17,12 +17,32 @@ pub(crate) async fn connect(context: &str) -> Result<Client> {
     if !contexts.iter().any(|name| name == context) {
         return Err(no_context(context, &contexts));
     }
+    let configured_proxy = configured_proxy(&kubeconfig, context);
     let options = KubeConfigOptions { context: Some(context.to_owned()), ..KubeConfigOptions::default() };
     let mut config = Config::from_custom_kubeconfig(kubeconfig, &options)
         .await
         .with_context(|| format!("context {context} of the kubeconfig is not usable"))?;
+    config.proxy_url = match configured_proxy {
+        Some(url) => Some(url.parse().with_context(|| format!("proxy-url of context {context} is not a URL"))?),
+        None => proxy_from_environment(&config.cluster_url),
+    };
     config.connect_timeout = Some(CONNECT_TIMEOUT);
     apiserver::connect(config).with_context(|| format!("context {context} of the kubeconfig is not usable"))
+}
+
+/// As in `kubectl`, `NO_PROXY` does not apply to it.
+fn configured_proxy(kubeconfig: &Kubeconfig, context: &str) -> Option<String> {
+    let cluster = &kubeconfig.contexts.iter().find(|it| it.name == context)?.context.as_ref()?.cluster;
+    let cluster = kubeconfig.clusters.iter().find(|it| it.name == *cluster)?.cluster.as_ref()?;
+    cluster.proxy_url.clone().filter(|url| !url.is_empty())
+}
+
+/// The client library would also send loopback through the proxy, and rejects a proxy without a scheme.
+fn proxy_from_environment(server: &http::Uri) -> Option<http::Uri> {
+    hub_client::proxy_for(&format!("https://{}", server.authority()?).parse().ok()?)?;
+    let url =
+        ["HTTPS_PROXY", "https_proxy"].iter().find_map(|name| std::env::var(name).ok().filter(|it| !it.is_empty()))?;
+    if url.contains("://") { url } else { format!("http://{url}") }.parse().ok()
 }
 
 /// The names of all contexts; none if there is no kubeconfig.

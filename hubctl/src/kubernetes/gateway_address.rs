@@ -14,6 +14,7 @@ use tokio::time::Instant;
 use super::client::explain;
 use super::hub_address::split;
 use super::manifests::{Gateways, MANAGED_BY, NAME_LABEL, ServiceType};
+use super::object::Object;
 use crate::output::note;
 
 /// The gateways where the operator says: one address for each, or one for all, at which each has the next port.
@@ -56,11 +57,20 @@ pub(crate) fn missing(services: &[Service], replicas: u16) -> Vec<String> {
             && ingress().is_none()
             && !service.annotations().contains_key(Gateways::ADDRESS_ANNOTATION)
     };
-    let why = |name: String| match services.iter().find(|service| service.name_any() == name) {
-        None => Some(format!("{name} has no Service")),
-        Some(service) => is_pending(service).then(|| format!("the load balancer of {name} has no address")),
+    let why = |name: String| {
+        let mut own = services.iter().filter(|service| gateway_of(&service.name_any()) == name).peekable();
+        match own.peek() {
+            None => Some(format!("{name} has no Service")),
+            Some(_) => {
+                own.find(|it| is_pending(it)).map(|it| format!("the load balancer of {} has no address", it.name_any()))
+            }
+        }
     };
     (0..replicas).map(Gateways::name).filter_map(why).collect()
+}
+
+fn gateway_of(service: &str) -> &str {
+    service.strip_suffix(Gateways::TCP_SUFFIX).unwrap_or(service)
 }
 
 /// Waits until every gateway has an address.
@@ -75,9 +85,9 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
         }
         if Instant::now() >= deadline {
             let hint = format!(
-                "run `kubectl -n {SYSTEM_NAMESPACE} describe service` for details. The load balancer must support \
-                 UDP and TCP on the same port: select such a type with --gateway-annotation, or use \
-                 --gateway-service-type node-port"
+                "run `kubectl -n {SYSTEM_NAMESPACE} describe service` for details. If the load balancer does not \
+                 support UDP and TCP on the same port, set `separateTcpService: true` with --values; without load \
+                 balancers, use --gateway-service-type node-port"
             );
             return Err(Hint::error(missing, hint));
         }
@@ -88,15 +98,17 @@ pub(crate) async fn until_assigned(client: &Client, replicas: u16, deadline: Ins
     }
 }
 
-/// Removes the Services that an installation with more gateways has left.
-pub(crate) async fn remove_surplus(client: &Client, replicas: u16) -> Result<()> {
-    let wanted: BTreeSet<String> = (0..replicas).map(Gateways::name).collect();
+/// Removes the Services that an installation with more gateways, or with separate Services for TCP, has left.
+pub(crate) async fn remove_surplus(client: &Client, wanted: &[Object]) -> Result<()> {
+    let wanted: BTreeSet<&str> = wanted.iter().map(|service| service.name.as_str()).collect();
     let api: Api<Service> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     for service in services(client).await? {
         let name = service.name_any();
-        if !wanted.contains(&name) {
+        if !wanted.contains(gateway_of(&name)) {
             // Its last flows still come through the Service.
-            super::wait::until_pod_is_gone(client, &name).await?;
+            super::wait::until_pod_is_gone(client, gateway_of(&name)).await?;
+        }
+        if !wanted.contains(name.as_str()) {
             api.delete(&name, &DeleteParams::default()).await.map_err(explain)?;
         }
     }

@@ -14,12 +14,13 @@ use mesh::model::MeshId;
 use serde::{Deserialize, Serialize};
 
 use super::manifests::ServiceType;
+use super::settings::{HubSettings, PlatformDefaults};
 
 const OPERATOR: &str = "operator.json";
 const RECORD: &str = "installation.json";
 
 /// How a hub was installed. Together with the files beside it, it gives the same manifests again.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct HubInstallation {
     /// The context of the cluster that the hub runs on.
@@ -37,9 +38,23 @@ pub(crate) struct HubInstallation {
     /// Node ids by the number of their pod. A pod that is not listed has its number as id.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) node_ids: BTreeMap<u64, u64>,
+    /// What the operator chose with `--values`.
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) settings: HubSettings,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub(crate) defaults: PlatformDefaults,
+}
+
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 impl HubInstallation {
+    /// The operator's settings with the defaults of the platform.
+    pub(crate) fn effective_settings(&self) -> HubSettings {
+        self.settings.clone().with(&self.defaults, self.service_type == ServiceType::LoadBalancer)
+    }
+
     /// The ID of the hub node that runs in the pod `hub-<pod>`.
     pub(crate) fn node_id(&self, pod: u64) -> u64 {
         self.node_ids.get(&pod).copied().unwrap_or(pod)

@@ -6,6 +6,7 @@ use k8s_openapi::api::core::v1::{Node, Service};
 
 use super::home::Address;
 use super::manifests::{API_PORT, JOIN_PORT, ServiceType, node_port};
+use super::platform::provider;
 
 /// Providers whose clusters get load balancers, as the scheme of a node's `providerID`.
 const CLOUDS: [&str; 9] = ["aws", "azure", "gce", "digitalocean", "hcloud", "linode", "oci", "openstack", "scaleway"];
@@ -13,8 +14,7 @@ const CLOUDS: [&str; 9] = ["aws", "azure", "gce", "digitalocean", "hcloud", "lin
 /// How voters and gateways are reached if the operator does not say: a cluster whose cloud is not known may have no load balancer, and
 /// a Service would wait for its address for ever.
 pub(crate) fn service_type(nodes: &[Node]) -> ServiceType {
-    let provider = |node: &Node| Some(node.spec.as_ref()?.provider_id.as_ref()?.split_once("://")?.0.to_owned());
-    match nodes.iter().filter_map(provider).any(|provider| CLOUDS.contains(&provider.as_str())) {
+    match nodes.iter().filter_map(provider).any(|provider| CLOUDS.contains(&provider)) {
         true => ServiceType::LoadBalancer,
         false => ServiceType::NodePort,
     }

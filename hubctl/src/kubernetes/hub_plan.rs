@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use super::client::explain;
 use super::home::{Address, Home, HubInstallation};
-use super::manifests::{self, HUB_NAMESPACE, Hub, ServiceType, Voter, hub_pod_name, voter_services};
+use super::manifests::{self, HUB_NAMESPACE, Hub, Voter, hub_pod_name, voter_services};
 use super::object::Object;
 use super::{apply, hub_address, hub_pods};
 use crate::output::note;
@@ -36,6 +36,7 @@ pub(crate) fn plan(home: &Home, installation: &HubInstallation) -> Result<Hub> {
         image: installation.image.clone(),
         storage_class: installation.storage_class.clone(),
         service_type: installation.service_type,
+        settings: installation.effective_settings(),
         voters: (1..).zip(&installation.voters).map(voter).collect::<Result<_>>()?,
     })
 }
@@ -83,14 +84,28 @@ pub(crate) async fn machines(client: &Client) -> Result<Vec<Node>> {
     Ok(Api::all(client.clone()).list(&ListParams::default()).await.map_err(explain)?.items)
 }
 
-/// Load balancers get their addresses once their Services exist, so these are applied first.
-pub(crate) async fn load_balancers(client: &Client, voters: u64, deadline: Instant) -> Result<Vec<Address>> {
-    let services = voter_services(ServiceType::LoadBalancer, voters);
-    let mut objects = vec![Object::new(&manifests::namespace(HUB_NAMESPACE))?];
-    for service in &services {
-        objects.push(Object::new(service)?);
+/// Applies the Services of so many voters, and returns them.
+pub(crate) async fn apply_services(
+    client: &Client,
+    installation: &HubInstallation,
+    voters: u64,
+) -> Result<Vec<Service>> {
+    let services = voter_services(installation.service_type, &installation.effective_settings().service, voters);
+    if Api::<Namespace>::all(client.clone()).get_opt(HUB_NAMESPACE).await.map_err(explain)?.is_none() {
+        apply::apply(client, &[Object::new(&manifests::namespace(HUB_NAMESPACE))?]).await?;
     }
-    apply::apply(client, &objects).await?;
+    apply::apply(client, &services.iter().map(Object::new).collect::<Result<Vec<_>>>()?).await?;
+    Ok(services)
+}
+
+/// Load balancers get their addresses once their Services exist, so these are applied first.
+pub(crate) async fn load_balancers(
+    client: &Client,
+    installation: &HubInstallation,
+    voters: u64,
+    deadline: Instant,
+) -> Result<Vec<Address>> {
+    let services = apply_services(client, installation, voters).await?;
     note("waiting for the addresses of the load balancers");
     let api: Api<Service> = Api::namespaced(client.clone(), HUB_NAMESPACE);
     let mut interval = tokio::time::interval(INTERVAL);
@@ -113,6 +128,7 @@ pub(crate) async fn load_balancers(client: &Client, voters: u64, deadline: Insta
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::kubernetes::manifests::ServiceType;
 
     #[test]
     fn an_outdated_record_gives_the_nodes_that_run() {
@@ -127,6 +143,8 @@ mod tests {
             storage_class: None,
             voters: hub_address::given(&["hub.example".to_owned()], 1).unwrap(),
             node_ids: [].into(),
+            settings: Default::default(),
+            defaults: Default::default(),
         };
         let (mesh_id, members) = (outdated.mesh_id.clone(), vec!["1=a:1,a:2".parse().unwrap()]);
         hub_client::init(&hub_client::InitRequest { mesh_id, dir: home.path().to_owned(), members }).unwrap();

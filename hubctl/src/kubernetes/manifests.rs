@@ -5,6 +5,7 @@ mod agent;
 mod cni;
 mod dns;
 mod edge;
+mod exposed;
 mod gateway;
 mod hub;
 mod hub_restore;
@@ -27,11 +28,13 @@ use serde::{Deserialize, Serialize};
 
 use super::object::Object;
 use super::profile::Profile;
+use super::settings::{MemberSettings, PlatformDefaults};
 
 pub(crate) use agent::JoinSecret;
 pub(crate) use edge::ROLE_LABEL as EDGE_ROLE_LABEL;
+pub(crate) use exposed::ServiceType;
 pub(crate) use gateway::Gateways;
-pub(crate) use hub::{API_PORT, Hub, JOIN_PORT, ServiceType, Voter, node_port, voter_services};
+pub(crate) use hub::{API_PORT, Hub, JOIN_PORT, Voter, node_port, voter_services};
 pub(crate) use hub::{
     PODS_MAX as HUB_PODS_MAX, claim_name as hub_claim_name, pod_host as hub_pod_host, pod_name as hub_pod_name,
     secret_name as hub_secret_name,
@@ -53,6 +56,14 @@ pub(crate) struct Member {
     /// Whether Istio's injector was found when this was installed.
     #[serde(default)]
     pub(crate) beside_istio: bool,
+    /// What the operator chose with `--values`.
+    #[serde(default)]
+    pub(crate) settings: MemberSettings,
+    #[serde(default)]
+    pub(crate) defaults: PlatformDefaults,
+    /// Whether the operator chose to leave the cluster's DNS alone.
+    #[serde(default)]
+    pub(crate) no_dns: bool,
 }
 
 /// What only `join-cluster` applies: the operator may delete these objects, and nothing brings them back.
@@ -67,6 +78,31 @@ impl Member {
     /// The ConfigMap with the record, and its key.
     pub(crate) const RECORD: (&str, &str) = ("installation", "member.json");
 
+    /// A member with nothing but defaults.
+    pub(crate) fn new(cluster: ClusterName, image: String) -> Self {
+        Self {
+            cluster,
+            image,
+            gateways: Gateways::default(),
+            profile: Profile::default(),
+            revisions: BTreeMap::new(),
+            beside_istio: false,
+            settings: MemberSettings::default(),
+            defaults: PlatformDefaults::default(),
+            no_dns: false,
+        }
+    }
+
+    /// The operator's settings with the defaults of the platform.
+    pub(crate) fn effective_settings(&self) -> MemberSettings {
+        self.settings.clone().with(&self.defaults, self.gateways.load_balancer_annotations())
+    }
+
+    /// The Services through which other clusters reach the gateways. They are among [`Self::proxies`].
+    pub(crate) fn gateway_services(&self) -> Result<Vec<Object>> {
+        self.gateways.services(&self.effective_settings())
+    }
+
     /// What the cluster needs to join, in the order in which it is applied. CRDs come before.
     pub(crate) fn control_plane(&self, grants: Option<&Grants>) -> Result<Vec<Object>> {
         let mut objects = vec![Object::new(&namespace(mesh::model::SYSTEM_NAMESPACE))?];
@@ -77,7 +113,7 @@ impl Member {
             }
             objects.push(Object::new(&agent::join_secret(join)?)?);
         }
-        objects.extend(agent::objects(&self.cluster, None, &self.image, &self.profile)?);
+        objects.extend(agent::objects(&self.cluster, None, &self.image, &self.profile, &self.effective_settings())?);
         for revision in self.revisions.keys() {
             objects.extend(self.agents_of(revision)?);
         }
@@ -100,7 +136,9 @@ impl Member {
 
     /// Nothing if there is no such revision.
     pub(crate) fn agents_of(&self, revision: &Revision) -> Result<Vec<Object>> {
-        let objects = |image: &String| agent::objects(&self.cluster, Some(revision), image, &self.profile);
+        let objects = |image: &String| {
+            agent::objects(&self.cluster, Some(revision), image, &self.profile, &self.effective_settings())
+        };
         self.revisions.get(revision).map_or(Ok(Vec::new()), objects)
     }
 
@@ -112,13 +150,15 @@ impl Member {
 
     /// What starts once the cluster is a member: the agent writes the credentials that these pods mount.
     pub(crate) fn proxies(&self) -> Result<Vec<Object>> {
-        Ok([self.gateways.objects(&self.image)?, dns::objects(&self.image)?].concat())
+        let settings = self.effective_settings();
+        Ok([self.gateways.objects(&self.image, &settings)?, dns::objects(&self.image, &settings)?].concat())
     }
 
     /// The CNI plugin; and MeshConfig, ingress and egress gateways, in namespaces that belong to the operator.
     pub(crate) fn profile_objects(&self) -> Result<Vec<Object>> {
         let Profile { mesh_config, edge_gateways, cni, .. } = &self.profile;
-        let mut objects = if cni.enabled { cni::objects(cni, &self.image)? } else { Vec::new() };
+        let all = self.effective_settings().workloads;
+        let mut objects = if cni.enabled { cni::objects(cni, &self.image, &all)? } else { Vec::new() };
         if !mesh_config.is_empty() {
             let data = Some([("mesh".to_owned(), serde_saphyr::to_string(mesh_config)?)].into());
             let metadata = parts::profile_metadata("agent", ROOT_NAMESPACE, "istio");
@@ -128,7 +168,7 @@ impl Member {
             objects.extend(secret_reader::for_gateways(namespace)?);
         }
         for gateway in edge_gateways {
-            objects.extend(edge::objects(gateway, &self.image)?);
+            objects.extend(edge::objects(gateway, &self.image, &all)?);
         }
         Ok(objects)
     }

@@ -7,6 +7,7 @@ mod read;
 
 use std::collections::BTreeMap;
 
+use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::autoscaling::v2::MetricSpec;
 use k8s_openapi::api::core::v1::{Affinity, ResourceRequirements, ServiceSpec, Toleration};
 use mesh::model::Namespace;
@@ -14,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
+pub(crate) use fields::read_values;
 pub(crate) use read::{Request, read};
 
 /// A profile with the operator's changes. The default is what `join-cluster` alone installs.
@@ -81,7 +83,7 @@ pub(crate) struct PodOptions {
     /// Resource `requests`, which override the component's defaults, and `limits`.
     #[schemars(with = "Option<Unchecked>")]
     pub(crate) resources: Option<ResourceRequirements>,
-    /// The pods' `nodeSelector`.
+    /// The pods' `nodeSelector`, in addition to `kubernetes.io/os: linux`.
     pub(crate) node_selector: Option<BTreeMap<String, String>>,
     /// The pods' `tolerations`.
     #[schemars(with = "Option<Vec<Unchecked>>")]
@@ -93,6 +95,28 @@ pub(crate) struct PodOptions {
     pub(crate) priority_class_name: Option<String>,
     /// Pod annotations.
     pub(crate) annotations: BTreeMap<String, String>,
+    /// Pod labels. They cannot replace the labels that Isthmus sets.
+    pub(crate) labels: BTreeMap<String, String>,
+}
+
+impl PodOptions {
+    /// These options over defaults. Maps are merged and lists replaced, as Helm merges values.
+    pub(crate) fn over(&self, defaults: &Self) -> Self {
+        let (mut merged, own) = (defaults.clone(), self.clone());
+        merged.resources.merge_from(own.resources);
+        merged.affinity.merge_from(own.affinity);
+        if let Some(selector) = own.node_selector {
+            merged.node_selector.get_or_insert_default().extend(selector);
+        }
+        merged.annotations.extend(own.annotations);
+        merged.labels.extend(own.labels);
+        Self {
+            replicas: own.replicas,
+            tolerations: own.tolerations.or(merged.tolerations),
+            priority_class_name: own.priority_class_name.or(merged.priority_class_name),
+            ..merged
+        }
+    }
 }
 
 /// An ingress or egress gateway.

@@ -1,6 +1,7 @@
 //! Commands about a mesh on Kubernetes: pods are found by their labels, and asked through the API server.
 
 mod api_server;
+mod proxies;
 
 use std::net::SocketAddr;
 use std::path::Path;
@@ -93,9 +94,15 @@ async fn east() -> String {
 
 /// Runs `hubctl` with a kubeconfig and a home of its own, and no fleets.
 async fn hubctl(home: &Path, arguments: &[&str]) -> (Option<i32>, String, String) {
+    hubctl_with(home, &[], arguments).await
+}
+
+/// The same, with more environment variables.
+async fn hubctl_with(home: &Path, variables: &[(&str, &str)], arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = tokio::process::Command::new(env!("CARGO_BIN_EXE_hubctl"))
         .args(arguments)
         .env_clear()
+        .envs(variables.iter().copied())
         .env("HOME", home)
         .env("KUBECONFIG", home.join("kubeconfig"))
         .env("ISTHMUS_FLEETS", home.join("fleets"))

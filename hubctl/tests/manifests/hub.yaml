@@ -343,6 +343,15 @@ spec:
         app.kubernetes.io/name: isthmus-hub
         app.kubernetes.io/part-of: isthmus
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: isthmus-hub
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: true
       containers:
       - args:
@@ -420,6 +429,8 @@ spec:
           readOnly: true
           subPathExpr: $(POD_NAME)/hub-ca.crt
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 1337
         runAsGroup: 1337
@@ -435,6 +446,12 @@ spec:
             app.kubernetes.io/name: isthmus-hub
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-hub
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:

@@ -12,7 +12,7 @@ metadata:
 apiVersion: v1
 kind: ConfigMap
 data:
-  member.json: "{\"cluster\":\"east\",\"image\":\"isthmus:1\",\"gateways\":{\"replicas\":2,\"serviceType\":\"node-port\",\"addresses\":[],\"annotations\":{}},\"profile\":{\"meshConfig\":{},\"sidecarResources\":null,\"agent\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"edgeGateways\":[{\"name\":\"istio-ingressgateway\",\"namespace\":\"istio-system\",\"role\":\"ingress\",\"labels\":{\"app\":\"istio-ingressgateway\",\"istio\":\"ingressgateway\"},\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}},\"autoscaling\":{\"minReplicas\":1,\"maxReplicas\":5,\"metrics\":null},\"service\":{\"ports\":[{\"name\":\"http2\",\"port\":80,\"protocol\":\"TCP\",\"targetPort\":8080},{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\",\"targetPort\":8443}],\"type\":\"LoadBalancer\"},\"serviceAnnotations\":{},\"hostPorts\":{}}],\"cni\":{\"enabled\":false,\"binDir\":\"/opt/cni/bin\",\"confDir\":\"/etc/cni/net.d\",\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{}}}},\"revisions\":{},\"beside_istio\":false}"
+  member.json: "{\"cluster\":\"east\",\"image\":\"isthmus:1\",\"gateways\":{\"replicas\":2,\"serviceType\":\"node-port\",\"addresses\":[],\"annotations\":{}},\"profile\":{\"meshConfig\":{},\"sidecarResources\":null,\"agent\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}},\"edgeGateways\":[{\"name\":\"istio-ingressgateway\",\"namespace\":\"istio-system\",\"role\":\"ingress\",\"labels\":{\"app\":\"istio-ingressgateway\",\"istio\":\"ingressgateway\"},\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}},\"autoscaling\":{\"minReplicas\":1,\"maxReplicas\":5,\"metrics\":null},\"service\":{\"ports\":[{\"name\":\"http2\",\"port\":80,\"protocol\":\"TCP\",\"targetPort\":8080},{\"name\":\"https\",\"port\":443,\"protocol\":\"TCP\",\"targetPort\":8443}],\"type\":\"LoadBalancer\"},\"serviceAnnotations\":{},\"hostPorts\":{}}],\"cni\":{\"enabled\":false,\"binDir\":\"/opt/cni/bin\",\"confDir\":\"/etc/cni/net.d\",\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}}}},\"revisions\":{},\"beside_istio\":false,\"settings\":{\"imagePullSecrets\":[],\"pods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}},\"openshift\":false,\"dnsPods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}},\"gatewayPods\":{\"replicas\":null,\"resources\":null,\"nodeSelector\":null,\"tolerations\":null,\"affinity\":null,\"priorityClassName\":null,\"annotations\":{},\"labels\":{}},\"gatewayService\":{\"annotations\":{},\"labels\":{},\"loadBalancerClass\":null,\"loadBalancerSourceRanges\":[],\"externalTrafficPolicy\":null,\"ipFamilyPolicy\":null,\"perPod\":[]},\"separateTcpService\":null,\"webhookPort\":null,\"hubProxy\":null,\"hubProxySecret\":null,\"hubAddresses\":[]},\"defaults\":{\"openshift\":false,\"annotations\":{},\"loadBalancerClass\":null,\"mixedAnnotations\":{},\"publicMixedClass\":null,\"separateTcpService\":false},\"no_dns\":false}"
 metadata:
   labels:
     app.kubernetes.io/managed-by: hubctl
@@ -606,7 +606,7 @@ data:
       discovery: '[::]:15010'
       ca: '[::]:15012'
       admin: '[::]:15020'
-      webhook: '[::]:15017'
+      webhook: '[::]:10250'
 metadata:
   labels:
     app.kubernetes.io/managed-by: hubctl
@@ -637,7 +637,7 @@ spec:
   - name: webhook
     port: 443
     protocol: TCP
-    targetPort: 15017
+    targetPort: webhook
   selector:
     app.kubernetes.io/name: isthmus-agent
 ---
@@ -678,11 +678,20 @@ spec:
   template:
     metadata:
       annotations:
-        isthmus.dev/config-hash: 3703c1bc065a13e7
+        isthmus.dev/config-hash: e71df8fdc16bf7b5
       labels:
         app.kubernetes.io/name: isthmus-agent
         app.kubernetes.io/part-of: isthmus
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: isthmus-agent
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: true
       containers:
       - args:
@@ -725,7 +734,7 @@ spec:
         - containerPort: 15012
           name: ca
           protocol: TCP
-        - containerPort: 15017
+        - containerPort: 10250
           name: webhook
           protocol: TCP
         - containerPort: 15020
@@ -758,6 +767,8 @@ spec:
         - mountPath: /var/lib/isthmus
           name: data
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 1337
         runAsGroup: 1337
@@ -774,6 +785,12 @@ spec:
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
         whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-agent
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
+        whenUnsatisfiable: ScheduleAnyway
       volumes:
       - configMap:
           name: agent
@@ -788,6 +805,8 @@ spec:
 apiVersion: admissionregistration.k8s.io/v1
 kind: MutatingWebhookConfiguration
 metadata:
+  annotations:
+    admissions.enforcer/disabled: "true"
   labels:
     app.kubernetes.io/managed-by: hubctl
     app.kubernetes.io/name: isthmus-agent
@@ -1037,6 +1056,8 @@ webhooks:
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingWebhookConfiguration
 metadata:
+  annotations:
+    admissions.enforcer/disabled: "true"
   labels:
     app.kubernetes.io/managed-by: hubctl
     app.kubernetes.io/name: isthmus-agent
@@ -1426,6 +1447,15 @@ spec:
         app.kubernetes.io/name: isthmus-gateway
         app.kubernetes.io/part-of: isthmus
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: isthmus-gateway
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: false
       containers:
       - args:
@@ -1503,6 +1533,8 @@ spec:
         - mountPath: /var/lib/isthmus
           name: data
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 1337
         runAsGroup: 1337
@@ -1518,6 +1550,12 @@ spec:
             app.kubernetes.io/name: isthmus-gateway
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-gateway
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - name: config
@@ -1594,6 +1632,15 @@ spec:
         app.kubernetes.io/name: isthmus-dns
         app.kubernetes.io/part-of: isthmus
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: isthmus-dns
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: false
       containers:
       - args:
@@ -1666,6 +1713,8 @@ spec:
         - mountPath: /var/lib/isthmus
           name: data
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 1337
         runAsGroup: 1337
@@ -1681,6 +1730,12 @@ spec:
             app.kubernetes.io/name: isthmus-dns
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-dns
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - name: config
@@ -1846,6 +1901,15 @@ spec:
         istio: ingressgateway
         sidecar.istio.io/inject: "false"
     spec:
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/name: isthmus-istio-ingressgateway
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       automountServiceAccountToken: false
       containers:
       - args:
@@ -1921,6 +1985,8 @@ spec:
         - mountPath: /var/lib/isthmus
           name: data
       enableServiceLinks: false
+      nodeSelector:
+        kubernetes.io/os: linux
       securityContext:
         fsGroup: 1337
         runAsGroup: 1337
@@ -1939,6 +2005,12 @@ spec:
             app.kubernetes.io/name: isthmus-istio-ingressgateway
         maxSkew: 1
         topologyKey: kubernetes.io/hostname
+        whenUnsatisfiable: ScheduleAnyway
+      - labelSelector:
+          matchLabels:
+            app.kubernetes.io/name: isthmus-istio-ingressgateway
+        maxSkew: 1
+        topologyKey: topology.kubernetes.io/zone
         whenUnsatisfiable: ScheduleAnyway
       volumes:
       - name: config

@@ -172,7 +172,11 @@ fn lies(truth: &[Resource], before: &[Resource], thief: &ClusterCa) -> Vec<Resou
     let gateways = GatewaySet {
         cluster: "west".into(),
         serial: HIGH,
-        gateways: vec![Gateway { name: "gateway-1".into(), quic_address: "127.0.0.1:9".into() }],
+        gateways: vec![Gateway {
+            name: "gateway-1".into(),
+            quic_address: "127.0.0.1:9".into(),
+            tcp_address: String::new(),
+        }],
         revoked_ids: Vec::new(),
     };
     let lie = |resource: &Resource| {

@@ -9,7 +9,7 @@ use dial::Dialer;
 use tokio::net::TcpListener;
 use tokio::time::{Instant, sleep};
 
-use super::ruleset::VALIDATION_ADDRESS;
+use super::chains::VALIDATION_ADDRESS;
 
 /// Delay between connection attempts.
 const PAUSE: Duration = Duration::from_millis(200);

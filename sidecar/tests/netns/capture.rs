@@ -2,6 +2,7 @@
 //!
 //! Needs root, `ip`, `nft` and `curl`; `cargo netns capture::`.
 
+mod backends;
 mod client_address;
 mod ground;
 mod mesh_of;

@@ -49,8 +49,13 @@ fn export(name: &str, ports: Vec<ServicePort>) -> ClusterExport {
 /// `default/reviews` as east sees it, with these exports.
 fn reviews(exports: &[ClusterExport]) -> ClustersetService {
     let merged = merge_exports(exports).expect("an export");
-    let import =
-        |export: &ClusterExport| Import { serial: 1, ports: export.ports.clone(), pods: vec![], groups: vec![] };
+    let import = |export: &ClusterExport| Import {
+        serial: 1,
+        ports: export.ports.clone(),
+        pods: vec![],
+        groups: vec![],
+        target_ports: Default::default(),
+    };
     let imported = exports.iter().filter(|export| export.cluster.as_str() != "east");
     let service = Service {
         name: "default/reviews".parse().expect("a name"),
@@ -82,6 +87,7 @@ fn pod(name: &str, address: &str, ready: bool, ports: &[(u16, u16)]) -> Endpoint
         unmeshed_identity: None,
         plain_ports: BTreeSet::new(),
         weight: 1,
+        hostname: None,
     }
 }
 

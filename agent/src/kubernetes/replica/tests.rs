@@ -59,7 +59,8 @@ impl Agent {
         let loaded = SignedExports::load(&path, "east".parse().expect("valid")).expect("readable");
         let (signed_exports, signed) = watch::channel(Arc::new(loaded));
         let hbone = "127.0.0.1:1".parse().expect("valid");
-        let gateways = vec![GatewayConfig { name: gateway.to_owned(), hbone, quic: "127.0.0.1:2".to_owned() }];
+        let gateways =
+            vec![GatewayConfig { name: gateway.to_owned(), hbone, quic: "127.0.0.1:2".to_owned(), tcp: None }];
         let content = watch::Sender::new(Arc::new(Content { gateways, ..Content::default() }));
         let local = watch::Sender::new(Arc::default());
         let exporter = Exporter {

@@ -14,6 +14,8 @@ use crate::config::{GatewayConfig, is_host_port};
 const NAME_LABEL: (&str, &str) = ("app.kubernetes.io/name", "isthmus-gateway");
 /// The annotation of a Service that says where other clusters reach it, `host:port`.
 const ADDRESS_ANNOTATION: &str = "gateway.isthmus.dev/address";
+/// Ends the name of a gateway's second Service, if it has separate load balancers for UDP and TCP.
+const TCP_SERVICE_SUFFIX: &str = "-tcp";
 /// The port for workloads of the cluster.
 const HBONE_PORT: u16 = 15008;
 /// The port for gateways of other clusters.
@@ -139,7 +141,10 @@ pub(super) fn gateways<'a>(
         // The pod that replaces one has its name, and has not been ready yet.
         let known = previous.iter().any(|gateway| gateway.name == name && Some(gateway.hbone.ip()) == pod.address);
         if let Some(address) = pod.address.filter(|_| known || pod.state == State::Ready) {
-            gateways.push(GatewayConfig { name: name.to_owned(), hbone: SocketAddr::new(address, HBONE_PORT), quic });
+            let of_tcp = services.get(&format!("{name}{TCP_SERVICE_SUFFIX}")).copied();
+            let tcp = of_tcp.and_then(|service| pod.outside(Some(service)).ok()).filter(|tcp| *tcp != quic);
+            let hbone = SocketAddr::new(address, HBONE_PORT);
+            gateways.push(GatewayConfig { name: name.to_owned(), hbone, quic, tcp });
         }
     }
     if gateways.is_empty() {
@@ -216,7 +221,10 @@ mod tests {
             match expected {
                 Ok(quic) => {
                     let hbone = "10.1.0.9:15008".parse().expect("an address");
-                    assert_eq!(found, [GatewayConfig { name: "gateway-1".to_owned(), hbone, quic: quic.to_owned() }]);
+                    assert_eq!(
+                        found,
+                        [GatewayConfig { name: "gateway-1".to_owned(), hbone, quic: quic.to_owned(), tcp: None }]
+                    );
                 }
                 Err(part) => {
                     assert_eq!(found, []);
@@ -252,5 +260,23 @@ mod tests {
         let pods = [("gateway-0", &ready), ("gateway-1", &new)];
         let (now, _) = gateways(pods.into_iter(), empty(), &found(&ready, &[]));
         assert_eq!(now.iter().map(|gateway| gateway.name.as_str()).collect::<Vec<_>>(), ["gateway-0"]);
+    }
+
+    #[test]
+    fn a_second_load_balancer_gives_the_address_for_tcp() {
+        let balancer = |name: &str, ingress: Value| {
+            let status = json!({"loadBalancer": {"ingress": ingress}});
+            service(&json!({"metadata": {"name": name}, "spec": {"type": "LoadBalancer"}, "status": status}))
+        };
+        let (pod, udp) = (pod(&json!({})), balancer("gateway-1", json!([{"hostname": "udp.example"}])));
+        for (ingress, expected) in [
+            (json!([{"hostname": "tcp.example"}]), Some("tcp.example:15443")),
+            (json!([{"hostname": "udp.example"}]), None),
+            (json!([]), None),
+        ] {
+            let services = [&udp, &balancer("gateway-1-tcp", ingress)];
+            let found = gateways([("gateway-1", &pod)].into_iter(), services.into_iter(), &[]).0;
+            assert_eq!((found[0].quic.as_str(), found[0].tcp.as_deref()), ("udp.example:15443", expected));
+        }
     }
 }

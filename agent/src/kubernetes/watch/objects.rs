@@ -54,7 +54,8 @@ pub(super) fn inventory(observed: &mut Observed, previous: &Inventory) -> Invent
         Content::Manifest(manifest) => Some(manifest.clone()),
         _ => None,
     });
-    Inventory { manifests: manifests.collect(), pods, lost: lost(observed), ..Inventory::default() }
+    let cluster_domain = crate::kubernetes::cluster_domain::detected();
+    Inventory { manifests: manifests.collect(), pods, lost: lost(observed), cluster_domain, ..Inventory::default() }
 }
 
 fn lost(observed: &Observed) -> Vec<LostObject> {

@@ -17,7 +17,6 @@ const TOPOLOGY: [&str; 3] =
 pub(super) struct PodRecord {
     /// Without its locality.
     pod: config::Pod,
-    node: Option<String>,
     /// Set if it is an east-west gateway.
     pub(super) gateway: Option<GatewayPod>,
 }
@@ -35,13 +34,13 @@ impl PodRecord {
         let is_gateway = pod.namespace().as_deref() == Some(SYSTEM_NAMESPACE) && gateways::is_gateway(pod.labels());
         let gateway = is_gateway.then(|| GatewayPod::read(&pod));
         let described = config::Pod::of_kubernetes(&pod, injection::has_sidecar(&pod));
-        Some(Self { pod: described, node: pod.spec.and_then(|spec| spec.node_name), gateway })
+        Some(Self { pod: described, gateway })
     }
 
     /// The pod for the compiler; `locality_of` knows the nodes.
     pub(super) fn describe(&self, locality_of: impl Fn(&str) -> Option<String>) -> config::Pod {
         let own = self.pod.labels.get(LOCALITY_LABEL).map(|label| label.replace('.', "/"));
-        let locality = own.or_else(|| self.node.as_deref().and_then(locality_of)).unwrap_or_default();
+        let locality = own.or_else(|| self.pod.node.as_deref().and_then(locality_of)).unwrap_or_default();
         config::Pod { locality, ..self.pod.clone() }
     }
 }
@@ -80,6 +79,7 @@ mod tests {
             addresses: vec!["10.1.0.7".parse().expect("IPv4"), "fd00::7".parse().expect("IPv6")],
             meshed: true,
             locality: "at worker".to_owned(),
+            node: Some("worker".to_owned()),
             ..config::Pod::default()
         };
         assert_eq!(read(pod), Some(expected));

@@ -1,9 +1,15 @@
 //! The answer to one question of the API server.
 
+use std::time::Duration;
+
 use injection::{Decision, Namespace, NamespacePolicy, Options, inject};
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Namespace as ApiNamespace, Pod};
 use kube::core::DynamicObject;
 use kube::core::admission::{AdmissionRequest, AdmissionResponse, AdmissionReview, Operation};
+use kube::{Api, ResourceExt as _};
+
+/// How long a pod waits for its namespace to be read.
+const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The request is not a valid review. The API server shows the message to the user who created the pod.
 #[derive(Debug, thiserror::Error)]
@@ -23,10 +29,11 @@ pub(super) enum ReviewError {
 }
 
 /// Decides about the pod of a review. Whatever is no new pod is allowed as it is.
-pub(super) fn review(
+pub(super) async fn review(
     body: &[u8],
     policy: NamespacePolicy,
     options: &Options,
+    namespaces: Option<&Api<ApiNamespace>>,
 ) -> Result<AdmissionReview<DynamicObject>, ReviewError> {
     let review: AdmissionReview<Pod> = serde_json::from_slice(body).map_err(ReviewError::Malformed)?;
     let request: AdmissionRequest<Pod> = review.try_into().map_err(|_| ReviewError::NoRequest)?;
@@ -36,7 +43,9 @@ pub(super) fn review(
     };
     let namespace = request.namespace.as_deref().or(pod.metadata.namespace.as_deref()).unwrap_or_default();
     let name = pod.metadata.name.as_deref().or(pod.metadata.generate_name.as_deref()).unwrap_or_default();
-    let response = match inject(pod, Namespace { name: namespace, policy }, options) {
+    let proxy_user = assigned_user(namespaces, namespace).await.unwrap_or(options.proxy_user);
+    let options = Options { proxy_user, ..options.clone() };
+    let response = match inject(pod, Namespace { name: namespace, policy }, &options) {
         Decision::Inject(injection) => {
             tracing::info!(namespace, pod = name, "injecting a sidecar into a pod");
             let mut injected = allowed.with_patch(injection.patch).map_err(ReviewError::Patch)?;
@@ -54,4 +63,11 @@ pub(super) fn review(
         }
     };
     Ok(response.into_review())
+}
+
+/// The namespace is read each time, because a pod can follow it sooner than a watch reports it. If it cannot be read, the
+/// sidecar gets the default user; OpenShift then rejects the pod, and its controller tries again.
+async fn assigned_user(namespaces: Option<&Api<ApiNamespace>>, name: &str) -> Option<i64> {
+    let namespace = tokio::time::timeout(NAMESPACE_TIMEOUT, namespaces?.get_metadata(name)).await.ok()?.ok()?;
+    injection::assigned_proxy_user(namespace.annotations())
 }

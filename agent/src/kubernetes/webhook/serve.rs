@@ -15,6 +15,8 @@ use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use identity::HandshakeLimits;
 use injection::{NamespacePolicy, Options, VALIDATE_PATH};
+use k8s_openapi::api::core::v1::Namespace;
+use kube::Api;
 use tokio::net::TcpListener;
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
@@ -41,6 +43,8 @@ const MAX_BODY: usize = 8 * 1024 * 1024;
 #[derive(Debug)]
 pub(super) struct Webhooks {
     pub(super) injection: Options,
+    /// Where OpenShift records the users of a namespace.
+    pub(super) namespaces: Option<Api<Namespace>>,
     pub(super) validator: Validator,
 }
 
@@ -104,7 +108,7 @@ async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Ful
         Err(_) => return text(StatusCode::REQUEST_TIMEOUT, "timed out reading the request body"),
     };
     let reviewed = match policy {
-        Some(policy) => review(&body, policy, &webhooks.injection),
+        Some(policy) => review(&body, policy, &webhooks.injection, webhooks.namespaces.as_ref()).await,
         None => webhooks.validator.review(body).await,
     };
     match reviewed.map(|review| serde_json::to_vec(&review)) {

@@ -40,7 +40,7 @@ impl World {
         let credentials = Credentials::fixed(issue(&ca, WEBHOOK_HOST).expect("a certificate"), TrustBundles::new());
         let tls = credentials.server_config_without_client_cert(&[]).expect("TLS");
         let validator = validator::Validator::new(watch::channel(Some(Arc::new(validation::cluster()))).1);
-        let webhooks = serve::Webhooks { injection: Options::new("isthmus:1"), validator };
+        let webhooks = serve::Webhooks { injection: Options::new("isthmus:1"), namespaces: None, validator };
         tokio::spawn(serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()));
         tokio::spawn(ca_bundle::keep(api_server.client(), identity::files::certs_to_pem([ca.root_der()]).into_bytes()));
         Self { api_server, address, roots, bundle, shutdown, _directory: directory }

@@ -28,6 +28,18 @@ impl TryFrom<&trust::Export> for ClusterExport {
     }
 }
 
+impl trust::Export {
+    /// Port of the pods of a headless service → service port.
+    pub fn valid_target_ports(&self) -> BTreeMap<u16, u16> {
+        target_ports(&self.target_ports)
+    }
+}
+
+/// Leaves out what is not a pair of ports.
+fn target_ports(numbers: &BTreeMap<u32, u32>) -> BTreeMap<u16, u16> {
+    numbers.iter().filter_map(|(own, port)| u16::try_from(*own).ok().zip(u16::try_from(*port).ok())).collect()
+}
+
 fn sctp_port(port: &trust::Port) -> Result<HostPort, WireError> {
     let number = port_number("sctp_ports", port.number)?;
     Ok(HostPort { name: port.name.clone(), number, transport: PortTransport::Sctp })
@@ -49,6 +61,7 @@ impl TryFrom<&discovery::Endpoint> for Endpoint {
         let plain_ports = endpoint.plain_ports.iter().map(|number| port_number("plain_ports", *number));
         Ok(Self {
             name: endpoint.name.clone(),
+            hostname: Some(endpoint.hostname.clone()).filter(|name| !name.is_empty()),
             address: parse("address", &endpoint.address)?,
             other_addresses: parse_all("other_addresses", &endpoint.other_addresses)?,
             ports: ports.collect::<Result<_, WireError>>()?,
@@ -67,6 +80,7 @@ impl From<&Endpoint> for discovery::Endpoint {
     fn from(endpoint: &Endpoint) -> Self {
         Self {
             name: endpoint.name.clone(),
+            hostname: endpoint.hostname.clone().unwrap_or_default(),
             address: endpoint.address.to_string(),
             other_addresses: endpoint.other_addresses.iter().map(ToString::to_string).collect(),
             ports: endpoint.ports.iter().map(|(from, to)| ((*from).into(), (*to).into())).collect(),
@@ -160,7 +174,8 @@ fn imports(imports: &[discovery::Import]) -> Result<BTreeMap<ClusterName, Import
         let cluster: ClusterName = parse("imports.cluster", &import.cluster)?;
         let ports = convert_all(&import.ports)?;
         let (groups, pods) = (convert_all(&import.groups)?, convert_all(&import.pods)?);
-        Ok((cluster, Import { serial: import.serial, ports, groups, pods }))
+        let target_ports = target_ports(&import.target_ports);
+        Ok((cluster, Import { serial: import.serial, ports, groups, pods, target_ports }))
     };
     imports.iter().map(import).collect()
 }
@@ -180,6 +195,7 @@ impl From<&Service> for discovery::Service {
             ports: import.ports.iter().map(Into::into).collect(),
             groups: import.groups.iter().map(Into::into).collect(),
             pods: import.pods.iter().map(Into::into).collect(),
+            target_ports: import.target_ports.iter().map(|(own, port)| ((*own).into(), (*port).into())).collect(),
         };
         Self {
             namespace: service.name.namespace().to_string(),

@@ -35,19 +35,22 @@ impl From<&MeshInfo> for discovery::Mesh {
     }
 }
 
+impl From<&trust::Gateway> for RemoteGateway {
+    fn from(gateway: &trust::Gateway) -> Self {
+        let tcp_address = Some(gateway.tcp_address.clone()).filter(|address| !address.is_empty());
+        Self { name: gateway.name.clone(), quic_address: gateway.quic_address.clone(), tcp_address }
+    }
+}
+
 impl TryFrom<&discovery::Cluster> for RemoteCluster {
     type Error = WireError;
     fn try_from(cluster: &discovery::Cluster) -> Result<Self, WireError> {
-        let gateway = |gateway: &trust::Gateway| RemoteGateway {
-            name: gateway.name.clone(),
-            quic_address: gateway.quic_address.clone(),
-        };
         Ok(Self {
             name: parse("name", &cluster.name)?,
             trust_domain: parse::<TrustDomain>("trust_domain", &cluster.trust_domain)?,
             roots: cluster.roots.clone(),
             bundle_serial: cluster.bundle_serial,
-            gateways: cluster.gateways.iter().map(gateway).collect(),
+            gateways: cluster.gateways.iter().map(Into::into).collect(),
             imported: cluster.imported,
             stale_since_ms: (cluster.stale_since_ms > 0).then_some(cluster.stale_since_ms),
             share_percent: 100_u32.saturating_sub(cluster.drained_percent),
@@ -60,6 +63,7 @@ impl From<&RemoteCluster> for discovery::Cluster {
         let gateway = |gateway: &RemoteGateway| trust::Gateway {
             name: gateway.name.clone(),
             quic_address: gateway.quic_address.clone(),
+            tcp_address: gateway.tcp_address.clone().unwrap_or_default(),
         };
         Self {
             name: cluster.name.to_string(),

@@ -12,7 +12,7 @@ pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings:
     for Route { manifest, object, namespace, parents, .. } in routes {
         let hosts = object.spec.hosts.iter();
         let hosts: Vec<HostPattern> =
-            hosts.filter_map(|it| resolved.hosts.full_name(it, namespace).parse().ok()).collect();
+            hosts.filter_map(|it| resolved.hosts.requested_name(it, namespace).parse().ok()).collect();
         for gateway in parents.iter().filter(|it| it.path.starts_with("spec.gateways")).filter_map(|it| it.gateway) {
             let served = gateway.gateway.spec.servers.iter().flat_map(|server| &server.hosts);
             let mut served = served.filter_map(|text| server_host(text, gateway.manifest.namespace()));

@@ -13,7 +13,7 @@ pub(super) fn routes(context: &Context<'_>, gateway: &str, hosts: &[ServerHost])
     let bound = context.bound.iter().filter(|bound| bound.routes.gateways.contains(gateway));
     for bound in bound.filter(|bound| bound.routes.visible_to.includes(&context.workload.namespace)) {
         for server_host in hosts {
-            for host in bound.hosts.iter().filter_map(|host| attach(server_host, &bound.namespace, host)) {
+            for host in bound.requested_hosts.iter().filter_map(|host| attach(server_host, &bound.namespace, host)) {
                 let known = found.iter().any(|it| it.host == host && Arc::ptr_eq(&it.routes, &bound.routes));
                 if !known {
                     found.push(VirtualHost { host, routes: bound.routes.clone() });

@@ -66,7 +66,7 @@ fn read_pods(mut manifests: Vec<Manifest>) -> Inventory {
     }
     remove_aliases(&mut pods);
     let pods = pods.into_iter().map(|(key, description)| (key, Pod::from(description))).collect();
-    Inventory { manifests, pods, problems, lost: Vec::new() }
+    Inventory { manifests, pods, problems, ..Inventory::default() }
 }
 
 /// Removes the unmeshed pods that only repeat the address of a meshed pod, so that their endpoints resolve to that pod.

@@ -22,6 +22,7 @@ impl Pod {
             created_at: pod.metadata.creation_timestamp.as_ref().map_or(0, |time| time.0.as_second()),
             meshed: has_sidecar || is_gateway,
             proxy_config: proxy_config.filter(|_| is_gateway).cloned(),
+            node: spec.and_then(|spec| spec.node_name.clone()),
             has_sidecar,
             labels,
             ..unknown

@@ -27,6 +27,8 @@ pub struct LocalCluster {
     pub pod_addresses: PodAddresses,
     /// MeshConfig's `isthmus.network`.
     pub network: Option<String>,
+    /// The cluster's DNS domain, unless it is `cluster.local`.
+    pub cluster_domain: Option<String>,
     /// Objects that were left out, with the reason; part of `/debug/source`.
     pub problems: Vec<String>,
 }

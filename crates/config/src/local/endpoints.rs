@@ -7,8 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use k8s_openapi::api::discovery::v1::Endpoint as SliceEndpoint;
-use mesh::model::Endpoint;
+use mesh::model::{Endpoint, NODE_LABEL};
 
+use super::cluster::LocalService;
 use super::pods::PodIdentity;
 
 /// What the slices of a service say of one endpoint.
@@ -37,6 +38,7 @@ impl GatheredEndpoint {
         let locality = Some(&pod.locality).filter(|locality| !locality.is_empty()).or(endpoint.zone.as_ref());
         let endpoint = Endpoint {
             name: name.to_owned(),
+            hostname: None,
             address,
             other_addresses: Vec::new(),
             ports: BTreeMap::new(),
@@ -56,6 +58,18 @@ impl GatheredEndpoint {
     pub(super) fn add(&mut self, address: IpAddr, endpoint: &SliceEndpoint, ports: &BTreeMap<u16, u16>) {
         self.endpoint.add_address(address);
         self.ports.entry(Condition::of(endpoint)).or_default().extend(ports);
+    }
+
+    /// Adds what only some kinds of service need to know of an endpoint.
+    pub(super) fn describe_for(&mut self, service: &LocalService, endpoint: &SliceEndpoint) {
+        let own = &mut self.endpoint;
+        if service.headless {
+            let hostname = service.names.pods.get(&own.name).and_then(|names| names.hostname.as_ref());
+            own.hostname = hostname.filter(|hostname| **hostname != own.name).cloned();
+        } else if service.node_local {
+            own.labels.remove(NODE_LABEL);
+            own.labels.extend(endpoint.node_name.clone().map(|node| (NODE_LABEL.to_owned(), node)));
+        }
     }
 
     /// Adds the endpoints of a service to those that it has.

@@ -3,7 +3,7 @@
 use std::net::IpAddr;
 
 use imbl::OrdMap;
-use mesh::model::{NameError, Namespace, SpiffeId, TrustDomain, Workload};
+use mesh::model::{NODE_LABEL, NameError, Namespace, SpiffeId, TrustDomain, Workload};
 
 use super::cluster::LocalCluster;
 use crate::inventory::Pod;
@@ -72,11 +72,13 @@ impl<'a> Pods<'a> {
 impl PodIdentity<'_> {
     /// The workload, without ports.
     pub(super) fn workload(&self, name: &str) -> Workload {
+        let mut labels = self.pod.labels.clone();
+        labels.extend(self.pod.node.clone().map(|node| (NODE_LABEL.to_owned(), node)));
         Workload {
             namespace: self.account.namespace().clone(),
             name: name.to_owned(),
             service_account: self.pod.service_account.clone(),
-            labels: self.pod.labels.clone(),
+            labels,
             ports: Vec::new(),
             mtls: self.pod.mtls,
             locality: self.pod.locality.clone(),

@@ -65,10 +65,10 @@ fn gather(
         };
         let Some(pod) = pod else { continue };
         service.names.add(&own_name, endpoint, slice_ports);
-        endpoints
-            .entry(own_name.clone())
-            .or_insert_with(|| GatheredEndpoint::new(&own_name, address, &pod, endpoint))
-            .add(address, endpoint, &ports);
+        let new = || GatheredEndpoint::new(&own_name, address, &pod, endpoint);
+        let gathered = endpoints.entry(own_name.clone()).or_insert_with(new);
+        gathered.add(address, endpoint, &ports);
+        gathered.describe_for(service, endpoint);
         if pod.account.namespace() != namespace {
             continue;
         }

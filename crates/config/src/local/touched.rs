@@ -70,6 +70,7 @@ impl<'a> Touched<'a> {
         };
         let part = Inventory {
             manifests: whole.manifests.iter().filter(is_needed).cloned().collect(),
+            cluster_domain: whole.cluster_domain.clone(),
             ..Inventory::default()
         };
         let keys = self.workloads.iter().map(text);

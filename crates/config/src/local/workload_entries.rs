@@ -68,6 +68,7 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
                 .then(|| account_identity(&entry.spec, &namespace, trust_domain))
                 .flatten(),
             weight: weight(&entry.spec),
+            hostname: None,
         });
         if is_of_pod {
             continue;

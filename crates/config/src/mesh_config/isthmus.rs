@@ -1,12 +1,13 @@
 //! The member `isthmus` of MeshConfig: settings that Istio does not have.
 
+use mesh::model::{CLUSTERSET_ZONE, Namespace};
 use serde_json::Value;
 
 use super::field_reader::FieldReader;
 use super::settings::MeshConfig;
 
-const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, accessLogKeys, \
-     federatedTrustDomains, bundleEndpoint";
+const FIELDS: &str = "valid fields: unmeshedClients, unmeshedServers, clustersetEndpoints, network, clusterDomain, \
+     accessLogKeys, federatedTrustDomains, bundleEndpoint";
 
 pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     if !value.is_object() && !value.is_null() {
@@ -22,6 +23,13 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
                 config.network = value.as_str().filter(|name| is_network_name(name)).map(str::to_owned);
                 if config.network.is_none() {
                     reader.invalid(&path, &format!("invalid name {value}"), "use up to 63 letters, digits, - _ and .");
+                }
+                continue;
+            }
+            "clusterDomain" => {
+                config.cluster_domain = value.as_str().filter(|name| is_domain(name)).map(str::to_owned);
+                if config.cluster_domain.is_none() {
+                    reader.invalid(&path, &format!("invalid domain {value}"), "use a name such as k8s.example.com");
                 }
                 continue;
             }
@@ -44,6 +52,10 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             reader.invalid(&path, &format!("unknown value {value}, so {off} applies"), &format!("use {on} or {off}"));
         }
     }
+}
+
+fn is_domain(name: &str) -> bool {
+    name.len() <= 253 && name != CLUSTERSET_ZONE && name.split('.').all(|label| Namespace::new(label).is_ok())
 }
 
 /// As the value of Istio's label `topology.istio.io/network`.

@@ -41,6 +41,8 @@ pub struct MeshConfig {
     pub exported_only: bool,
     /// `isthmus.network`: clusters with the same name here reach each other's pods at their own addresses.
     pub network: Option<String>,
+    /// `isthmus.clusterDomain`: overrides the domain that the agent detects.
+    pub cluster_domain: Option<String>,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
     /// `defaultServiceExportTo`, `defaultVirtualServiceExportTo` and `defaultDestinationRuleExportTo`.
@@ -67,6 +69,7 @@ impl Default for MeshConfig {
             unmeshed_servers: false,
             exported_only: false,
             network: None,
+            cluster_domain: None,
             istio_access_log: false,
             export_defaults: ExportDefaults::default(),
             discovery_selectors: Vec::new(),

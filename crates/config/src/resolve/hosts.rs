@@ -2,14 +2,17 @@
 
 mod lookup;
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
-use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility};
+use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonical_host};
 
 use super::scoping::Scoping;
 use crate::input::ImportedService;
 use crate::local::LocalCluster;
+use crate::mesh_config::MeshConfig;
 
 pub(crate) use lookup::{HostLookupError, KnownHost};
 
@@ -67,7 +70,21 @@ impl<'a> Hosts<'a> {
             [name] => format!("{name}.{namespace}{CLUSTER_SUFFIX}"),
             [name, other, "svc"] => format!("{name}.{other}{CLUSTER_SUFFIX}"),
             [name, other] if self.is_service(name, other) => format!("{name}.{other}{CLUSTER_SUFFIX}"),
-            _ => host,
+            _ => self.canonical(&host).into_owned(),
+        }
+    }
+
+    /// A name or wildcard with `cluster.local` in place of the cluster's own domain.
+    pub(crate) fn canonical<'h>(&self, host: &'h str) -> Cow<'h, str> {
+        canonical_host(host, self.local.cluster_domain.as_deref())
+    }
+
+    /// The full name as clients write it. Gateways compare it with the host or SNI of a request as it is.
+    pub(crate) fn requested_name(&self, host: &str, namespace: &Namespace) -> String {
+        let name = self.full_name(host, namespace);
+        match (name.strip_suffix(CLUSTER_SUFFIX), &self.local.cluster_domain) {
+            (Some(service), Some(domain)) if name != normal(host) => format!("{service}.svc.{domain}"),
+            _ => name,
         }
     }
 
@@ -91,12 +108,23 @@ impl<'a> Hosts<'a> {
 
 /// The target of a Service of type ExternalName. A CNAME is a full name, so only full names of services match services:
 /// `httpbin.org` is not the service `httpbin` of a namespace `org`.
-pub(crate) fn alias_target(external_name: &str, alias: &ServiceName) -> Host {
-    let name = external_name.trim_end_matches('.').to_ascii_lowercase();
+pub(crate) fn alias_target(external_name: &str, alias: &ServiceName, local: &LocalCluster) -> Host {
+    let name = normal(&canonical_host(external_name, local.cluster_domain.as_deref()));
     let in_zone = |zone: &&str| name.strip_suffix(*zone).is_some_and(|rest| rest.ends_with('.'));
     match [mesh::model::CLUSTER_ZONE, mesh::model::CLUSTERSET_ZONE].iter().any(in_zone) {
         true => Host::parse(&name, alias.namespace()),
         false => Host::External(name),
+    }
+}
+
+/// Recognizes the services of extension providers that are named with the cluster's own domain.
+pub(super) fn resolve_providers(config: &mut MeshConfig, local: &LocalCluster) {
+    for authorizer in config.authorizers.values_mut() {
+        if let Host::External(name) = &authorizer.destination.host
+            && let Some(service) = cluster_service(&canonical_host(name, local.cluster_domain.as_deref()))
+        {
+            Arc::make_mut(authorizer).destination.host = Host::Cluster(service);
+        }
     }
 }
 

@@ -15,7 +15,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     }
     for (name, service) in &resolved.local.services {
         let Some(external_name) = &service.names.external_name else { continue };
-        let target = alias_target(external_name, name);
+        let target = alias_target(external_name, name, resolved.local);
         let config = compiled.services.entry(name.clone()).or_default();
         if let Host::External(host) = &target {
             config.entry = Some(entry(name, host));

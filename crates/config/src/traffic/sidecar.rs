@@ -102,7 +102,7 @@ fn compile_one<'a>(
 ) -> CompiledSidecar<'a> {
     let spec = &sidecar.spec;
     let listeners = listeners(&spec.ingress, notes);
-    let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, &object.namespace, notes));
+    let egress = (!spec.egress.is_empty()).then(|| egress_hosts(&spec.egress, &object.namespace, hosts, notes));
     let unknown = match &spec.outbound_traffic_policy {
         None => mesh_config.unknown_hosts.clone(),
         Some(policy) => unknown_hosts(policy, &object.namespace, hosts, notes),
@@ -177,7 +177,12 @@ fn note_unknown_ports(sidecar: &CompiledSidecar<'_>, workloads: &[&Workload], co
     }
 }
 
-fn egress_hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes: &mut Notes<'_>) -> Vec<EgressHost> {
+fn egress_hosts(
+    listeners: &[crd::EgressListener],
+    namespace: &Namespace,
+    known: &Hosts<'_>,
+    notes: &mut Notes<'_>,
+) -> Vec<EgressHost> {
     let mut hosts = Vec::new();
     for (index, listener) in listeners.iter().enumerate() {
         let path = format!("spec.egress[{index}]");
@@ -198,10 +203,14 @@ fn egress_hosts(listeners: &[crd::EgressListener], namespace: &Namespace, notes:
         // `~/*` is how a Sidecar lists nothing. It takes nothing away from the hosts beside it.
         for (inner, text) in listener.hosts.iter().enumerate().filter(|(_, text)| *text != "~/*") {
             let list = if text.starts_with('~') { &mut except } else { &mut listed };
-            match egress_host(text.trim_start_matches('~'), namespace) {
+            // Services are known by their canonical name, and ServiceEntries by the name that they have.
+            let written = text.trim_start_matches('~');
+            let canonical = known.canonical(written);
+            match egress_host(written, namespace) {
                 Ok(host) => list.push(host),
                 Err(why) => notes.not_compiled(format!("{path}.hosts[{inner}]"), why),
             }
+            list.extend((canonical != written).then(|| egress_host(&canonical, namespace).ok()).flatten());
         }
         let port = number.filter(|port| *port > 0);
         hosts.extend(listed.into_iter().map(|host| EgressHost { port, except: except.clone(), ..host }));

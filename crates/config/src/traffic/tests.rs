@@ -1,5 +1,6 @@
 //! Compilation of traffic manifests.
 
+mod cluster_domain;
 mod clusters;
 mod destination_rules;
 mod effect;

@@ -27,6 +27,8 @@ pub(crate) struct BoundRoutes {
     pub(crate) namespace: Namespace,
     /// Its hosts, as full names.
     pub(crate) hosts: Vec<HostPattern>,
+    /// The same as clients of a gateway write them.
+    pub(crate) requested_hosts: Vec<HostPattern>,
     /// The compiled routes.
     pub(crate) routes: Arc<HostRoutes>,
 }
@@ -131,7 +133,9 @@ impl VirtualServiceCompiler<'_, '_> {
             tcp: opaque::tcp(&spec.tcp, &scope, self.notes),
         };
         note_claims(&routes, self.notes);
-        BoundRoutes { namespace: namespace.clone(), hosts, routes: Arc::new(routes) }
+        let requested_hosts =
+            spec.hosts.iter().filter_map(|host| self.hosts.requested_name(host, namespace).parse().ok()).collect();
+        BoundRoutes { namespace: namespace.clone(), hosts, requested_hosts, routes: Arc::new(routes) }
     }
 
     fn http(&mut self, object: &Object, routes: &[HttpRoute]) -> Vec<Arc<HttpRule>> {

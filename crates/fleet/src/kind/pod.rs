@@ -10,7 +10,10 @@ use tokio::process::{Child, Command};
 use super::containers::find;
 use crate::handle::Fleet;
 use crate::network_mode::NetworkMode;
-use crate::plan::{ProcessPlan, port};
+use crate::plan::ProcessPlan;
+
+/// The port that the injector gives the explicit proxy.
+const EXPLICIT_PORT: u16 = 15004;
 
 /// The explicit proxy of a sidecar, which this machine reaches until the value is dropped.
 #[derive(Debug)]
@@ -30,7 +33,7 @@ impl ExplicitProxy {
         let (cluster, found) = find(fleet, &application(fleet, workload)?).await?;
         let mut command = cluster.kubectl();
         command.args(["port-forward", "--address=127.0.0.1", "-n", &found[0].namespace, &found[0].pod]);
-        command.arg(format!(":{}", port::EXPLICIT)).stdin(Stdio::null()).stdout(Stdio::piped());
+        command.arg(format!(":{EXPLICIT_PORT}")).stdin(Stdio::null()).stdout(Stdio::piped());
         let mut child = command.kill_on_drop(true).spawn().context("cannot run kubectl")?;
         let mut lines = BufReader::new(child.stdout.take().context("kubectl has no output")?).lines();
         let first = lines.next_line().await?.unwrap_or_default();

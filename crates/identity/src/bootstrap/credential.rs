@@ -64,6 +64,11 @@ pub struct CredentialFile {
 }
 
 impl Credential {
+    /// The namespace of the workload. The name after it may be that of any pod, so it is not checked.
+    pub fn namespace(&self) -> Result<mesh::model::Namespace, mesh::model::NameError> {
+        mesh::model::Namespace::new(self.workload.split_once('/').map_or("", |(namespace, _)| namespace))
+    }
+
     /// Reads a credential file. What it leaves out comes from the environment.
     pub fn load(path: &Path) -> Result<Self, BootstrapError> {
         let file: CredentialFile = versioned::read(path)?;

@@ -59,6 +59,7 @@ spec:
               capabilities:
                 add:
                 - NET_ADMIN
+                - NET_RAW
                 drop:
                 - ALL
               privileged: false
@@ -73,6 +74,9 @@ spec:
             - name: isthmus-proxy
               mountPath: /etc/isthmus
               readOnly: true
+            env:
+            - name: ISTHMUS_CAPTURE_DNS
+              value: dns.isthmus-system.svc:53
           - name: isthmus-sidecar
             image: isthmus:test
             command:
@@ -95,6 +99,10 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: status.podIP
+            - name: ISTHMUS_EXPLICIT_PROXY_PORT
+              value: "15004"
+            - name: ISTHMUS_CAPTURE_DNS
+              value: dns.isthmus-system.svc:53
             ports:
             - name: isthmus-admin
               containerPort: 15020

@@ -41,6 +41,7 @@ spec:
           capabilities:
             add:
             - NET_ADMIN
+            - NET_RAW
             drop:
             - ALL
           privileged: false
@@ -55,6 +56,9 @@ spec:
         - name: isthmus-proxy
           mountPath: /etc/isthmus
           readOnly: true
+        env:
+        - name: ISTHMUS_CAPTURE_DNS
+          value: dns.isthmus-system.svc:53
       - name: isthmus-sidecar
         image: isthmus:test
         command:
@@ -77,8 +81,12 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: status.podIP
+        - name: ISTHMUS_EXPLICIT_PROXY_PORT
+          value: "15004"
         - name: ISTHMUS_APP_PROBES
           value: "{\"/app-health/web/livez\":{\"httpGet\":{\"httpHeaders\":[{\"name\":\"Host\",\"value\":\"shop.example\"}],\"path\":\"/healthz\",\"port\":8080,\"scheme\":\"HTTPS\"},\"timeoutSeconds\":2},\"/app-health/web/readyz\":{\"tcpSocket\":{\"port\":8080},\"timeoutSeconds\":1},\"/app-lifecycle/web/prestopz\":{\"httpGet\":{\"path\":\"/drain?by=$$(whom)\",\"port\":8080}},\"/app-health/grpc/readyz\":{\"grpc\":{\"port\":9090,\"service\":\"shop.Cart\"},\"timeoutSeconds\":1}}"
+        - name: ISTHMUS_CAPTURE_DNS
+          value: dns.isthmus-system.svc:53
         ports:
         - name: isthmus-admin
           containerPort: 15020

@@ -1,5 +1,6 @@
 //! Which service a host name refers to (design: "Names and addresses").
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 
 use serde::{Deserialize, Serialize};
@@ -10,6 +11,22 @@ use crate::model::{ClusterName, Namespace, ServiceName};
 pub const CLUSTERSET_ZONE: &str = "clusterset.local";
 /// The zone of the names of the local cluster.
 pub const CLUSTER_ZONE: &str = "cluster.local";
+
+/// Rewrites a name or wildcard below `svc.<domain>` to `cluster.local`, by which the mesh knows the services of a cluster
+/// whatever its DNS domain is. `domain` is `None` where it is `cluster.local`.
+pub fn canonical_host<'a>(host: &'a str, domain: Option<&str>) -> Cow<'a, str> {
+    let service = domain.and_then(|domain| {
+        let name = host.trim_end_matches('.');
+        let service = strip_suffix_ignoring_case(strip_suffix_ignoring_case(name, domain)?, ".svc.")?;
+        Some(format!("{service}.svc.{CLUSTER_ZONE}"))
+    });
+    service.map_or(Cow::Borrowed(host), Cow::Owned)
+}
+
+fn strip_suffix_ignoring_case<'a>(text: &'a str, suffix: &str) -> Option<&'a str> {
+    let (rest, end) = text.split_at_checked(text.len().checked_sub(suffix.len())?)?;
+    end.eq_ignore_ascii_case(suffix).then_some(rest)
+}
 
 /// Takes the place of the pod in the host of a probe. No pod can have this name.
 const PROBE_LABEL: &str = "_probe";
@@ -127,6 +144,16 @@ impl Host {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_service_names_of_the_clusters_own_domain_are_rewritten() {
+        let canonical = |host| canonical_host(host, Some("k8s.example"));
+        assert_eq!(canonical("db-0.db.shop.SVC.K8s.example."), "db-0.db.shop.svc.cluster.local");
+        assert_eq!(canonical("*.svc.k8s.example"), "*.svc.cluster.local");
+        for other in ["www.k8s.example", "a.b.svc.other-k8s.example", "a.b.svc.clusterset.local", "é", ""] {
+            assert_eq!(canonical(other), other);
+        }
+    }
 
     #[test]
     fn names_mean_what_kubernetes_and_the_clusterset_say() {

@@ -148,6 +148,9 @@ pub struct ServiceConfig {
     /// DestinationRule sets a load balancer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub session_affinity: Option<u32>,
+    /// `internalTrafficPolicy: Local`: clients use only the endpoints whose [`NODE_LABEL`](super::NODE_LABEL) they share.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub node_local: bool,
     /// What a newer agent configured and this version does not know.
     #[serde(skip)]
     pub not_understood: Vec<String>,
@@ -226,6 +229,9 @@ pub struct WorkloadConfig {
     /// Whether its access log has Istio's keys (MeshConfig).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub istio_access_log: bool,
+    /// The DNS domain of the cluster, unless it is `cluster.local`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster_domain: Option<String>,
     /// What a newer agent configured and this version does not know.
     #[serde(skip)]
     pub not_understood: Vec<String>,

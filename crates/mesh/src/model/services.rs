@@ -139,6 +139,12 @@ impl Service {
 }
 
 impl Import {
+    /// The service port that a client means by dialling one of the pods at `dialled`.
+    pub fn service_port(&self, dialled: u16, udp: bool) -> u16 {
+        let of_target = self.target_ports.get(&dialled).copied();
+        of_target.filter(|number| self.port_over(*number, udp).is_some()).unwrap_or(dialled)
+    }
+
     /// The port with this number, of UDP or of TCP.
     pub fn port_over(&self, number: u16, udp: bool) -> Option<&ServicePort> {
         find_port(&self.ports, number, udp)
@@ -181,6 +187,9 @@ impl ExportPolicy {
 pub struct Endpoint {
     /// Pod name.
     pub name: String,
+    /// The first label of its DNS name in a headless service, if that differs from the pod's name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub hostname: Option<String>,
     /// Its address; the first, if it has several.
     pub address: IpAddr,
     /// Its further addresses: a pod of both IP families has one of each.
@@ -245,6 +254,9 @@ pub struct Import {
     pub groups: Vec<Group>,
     /// The ready pods of a headless service: clients address them one by one.
     pub pods: Vec<ImportPod>,
+    /// Port of those pods → service port, where they differ. Clients of a headless service dial the pods' ports.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub target_ports: BTreeMap<u16, u16>,
 }
 
 /// A pod of a headless service in another cluster.

@@ -11,12 +11,15 @@ use serde::{Deserialize, Serialize};
 
 use super::trust::{FederatedBundle, Revocations};
 use super::{
-    AddressEntry, ClusterName, ExportPolicy, HostEntry, MeshId, Namespace, PathNormalization, Protocol, Service,
-    ServiceName, SpiffeId, TrustDomain, UnmeshedWorkload, WorkloadConfig,
+    AddressEntry, ClusterName, ExportPolicy, Host, HostEntry, MeshId, Namespace, PathNormalization, Protocol, Service,
+    ServiceName, SpiffeId, TrustDomain, UnmeshedWorkload, WorkloadConfig, canonical_host,
 };
 
 /// The port on which every sidecar accepts mTLS from peers and gateways.
 pub const MTLS_PORT: u16 = 15008;
+
+/// The label with the node's name. The agent adds it to workloads, and to the endpoints of node-local services.
+pub const NODE_LABEL: &str = "kubernetes.io/hostname";
 
 /// Labels of a workload, a group or an object.
 pub type Labels = BTreeMap<String, String>;
@@ -153,6 +156,9 @@ pub struct RemoteGateway {
     pub name: String,
     /// `host:port` of its QUIC listener; a host name is resolved by the dialling gateway.
     pub quic_address: String,
+    /// `host:port` of its TCP listener, if that differs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tcp_address: Option<String>,
 }
 
 /// An east-west gateway of the local cluster.
@@ -201,6 +207,11 @@ pub struct Workload {
 }
 
 impl Workload {
+    /// Parses a host as this workload's application names it.
+    pub fn parse_host(&self, host: &str) -> Host {
+        Host::parse(&canonical_host(host, self.config.cluster_domain.as_deref()), &self.namespace)
+    }
+
     /// The TCP port for `number`: a port of the workload, else the target of a service port.
     pub fn port(&self, number: u16) -> Option<&WorkloadPort> {
         self.port_over(number, false)

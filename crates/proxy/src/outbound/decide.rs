@@ -84,8 +84,10 @@ impl Outbound {
 impl Engine {
     /// A host as the workload names it: short names are in its namespace.
     pub(super) fn host(&self, view: &View, host: &str) -> Host {
-        let namespace = view.workload.as_deref().map_or(&self.config.namespace, |workload| &workload.namespace);
-        Host::parse(host, namespace)
+        match &view.workload {
+            Some(workload) => workload.parse_host(host),
+            None => Host::parse(host, &self.config.namespace),
+        }
     }
 
     /// The decision for a connection of which only host and port are known.

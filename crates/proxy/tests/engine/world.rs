@@ -157,6 +157,7 @@ impl ViewBuilder {
                     labels: Labels::new(),
                     locality: String::new(),
                     ready: true,
+                    hostname: None,
                 })
                 .collect();
         })
@@ -165,7 +166,8 @@ impl ViewBuilder {
     /// The same service in the cluster `west`.
     pub(crate) fn import(mut self, name: &str, protocol: Protocol) -> Self {
         let west = ClusterName::new("west").unwrap();
-        let gateways = vec![RemoteGateway { name: "gateway-1".into(), quic_address: "127.0.0.1:1".into() }];
+        let gateways =
+            vec![RemoteGateway { name: "gateway-1".into(), quic_address: "127.0.0.1:1".into(), tcp_address: None }];
         let remote = RemoteCluster { gateways, imported: true, ..member("west") };
         self.0.clusters.insert(west.clone(), Arc::new(remote));
         let key = GroupKey { service_account: name.to_owned(), labels: Labels::new(), locality: String::new() };
@@ -174,7 +176,13 @@ impl ViewBuilder {
             service.ports.clone_from(&ports);
             service.imports.insert(
                 west,
-                Import { serial: 1, ports, groups: vec![Group { key, meshed: true, healthy: 1 }], pods: Vec::new() },
+                Import {
+                    serial: 1,
+                    ports,
+                    groups: vec![Group { key, meshed: true, healthy: 1 }],
+                    pods: Vec::new(),
+                    target_ports: Default::default(),
+                },
             );
         })
     }

@@ -106,6 +106,15 @@ StatefulSet hub:
           app.kubernetes.io/name: isthmus-hub
           app.kubernetes.io/part-of: isthmus
       spec:
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: isthmus-hub
+                topologyKey: kubernetes.io/hostname
+              weight: 100
         automountServiceAccountToken: true
         containers:
         - args:
@@ -183,6 +192,8 @@ StatefulSet hub:
             readOnly: true
             subPathExpr: $(POD_NAME)/hub-ca.crt
         enableServiceLinks: false
+        nodeSelector:
+          kubernetes.io/os: linux
         securityContext:
           fsGroup: 1337
           runAsGroup: 1337
@@ -198,6 +209,12 @@ StatefulSet hub:
               app.kubernetes.io/name: isthmus-hub
           maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-hub
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
         volumes:
         - configMap:

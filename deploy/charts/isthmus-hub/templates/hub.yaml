@@ -24,10 +24,7 @@
 
   {{- $service := get $objects "Service hub-1" | toJson | replace "hub-1" $name | fromJson }}
   {{- range $port := $service.spec.ports }}{{ $_ = set $port "nodePort" (add $port.nodePort (mul 2 $index)) }}{{ end }}
-  {{- if eq $.Values.serviceType "load-balancer" }}
-    {{- $_ = set (unset $service.spec "ipFamilyPolicy") "type" "LoadBalancer" }}
-    {{- range $service.spec.ports }}{{ $_ = unset . "nodePort" }}{{ end }}
-  {{- end }}
+  {{- include "isthmus.setService" (dict "service" $service "index" $index "type" $.Values.serviceType "options" $.Values.service) }}
 ---
 {{ toYaml $service }}
 {{- end }}
@@ -37,8 +34,7 @@
 
 {{- $set := (get $objects "StatefulSet hub").spec }}
 {{- $_ := set $set "replicas" (len .Values.nodes) }}
-{{- $_ = set (first $set.template.spec.containers) "image" .Values.image }}
-{{- $_ = set $set.template.metadata.annotations "isthmus.dev/config-hash" (print "node_id: 0\n" $shared | sha256sum | trunc 16) }}
+{{- include "isthmus.setPods" (dict "root" $ "workload" (get $objects "StatefulSet hub") "image" .Values.image "config" (print "node_id: 0\n" $shared)) }}
 {{- with .Values.storageClass }}{{ $_ = set (first $set.volumeClaimTemplates).spec "storageClassName" . }}{{ end }}
 {{- $_ = unset $objects "Service hub-1" }}
 {{- if eq (len .Values.nodes) 1 }}{{ $_ = unset $objects "PodDisruptionBudget hub" }}{{ end }}

@@ -3982,6 +3982,14 @@ others:
         jsonPath: .spec.ips
         name: IP
         type: string
+      - description: The first port
+        jsonPath: .spec.ports[0].port
+        name: Port
+        type: string
+      - description: The exporting clusters
+        jsonPath: .status.clusters
+        name: Clusters
+        type: string
       - jsonPath: .metadata.creationTimestamp
         name: Age
         type: date
@@ -4170,6 +4178,14 @@ others:
       - description: The VIP for this ServiceImport
         jsonPath: .spec.ips
         name: IP
+        type: string
+      - description: The first port
+        jsonPath: .spec.ports[0].port
+        name: Port
+        type: string
+      - description: The exporting clusters
+        jsonPath: .status.clusters
+        name: Clusters
         type: string
       - jsonPath: .metadata.creationTimestamp
         name: Age

@@ -584,7 +584,7 @@ ConfigMap agent:
         discovery: '[::]:15010'
         ca: '[::]:15012'
         admin: '[::]:15020'
-        webhook: '[::]:15017'
+        webhook: '[::]:10250'
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
@@ -615,7 +615,7 @@ Service agent:
     - name: webhook
       port: 443
       protocol: TCP
-      targetPort: 15017
+      targetPort: webhook
     selector:
       app.kubernetes.io/name: isthmus-agent
 PodDisruptionBudget agent:
@@ -656,11 +656,20 @@ Deployment agent:
     template:
       metadata:
         annotations:
-          isthmus.dev/config-hash: 23b1975e73f5e324
+          isthmus.dev/config-hash: 4905f0426c7dc0c3
         labels:
           app.kubernetes.io/name: isthmus-agent
           app.kubernetes.io/part-of: isthmus
       spec:
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: isthmus-agent
+                topologyKey: kubernetes.io/hostname
+              weight: 100
         automountServiceAccountToken: true
         containers:
         - args:
@@ -703,7 +712,7 @@ Deployment agent:
           - containerPort: 15012
             name: ca
             protocol: TCP
-          - containerPort: 15017
+          - containerPort: 10250
             name: webhook
             protocol: TCP
           - containerPort: 15020
@@ -736,6 +745,8 @@ Deployment agent:
           - mountPath: /var/lib/isthmus
             name: data
         enableServiceLinks: false
+        nodeSelector:
+          kubernetes.io/os: linux
         securityContext:
           fsGroup: 1337
           runAsGroup: 1337
@@ -751,6 +762,12 @@ Deployment agent:
               app.kubernetes.io/name: isthmus-agent
           maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-agent
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
         volumes:
         - configMap:
@@ -872,6 +889,15 @@ StatefulSet gateway:
           app.kubernetes.io/name: isthmus-gateway
           app.kubernetes.io/part-of: isthmus
       spec:
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: isthmus-gateway
+                topologyKey: kubernetes.io/hostname
+              weight: 100
         automountServiceAccountToken: false
         containers:
         - args:
@@ -949,6 +975,8 @@ StatefulSet gateway:
           - mountPath: /var/lib/isthmus
             name: data
         enableServiceLinks: false
+        nodeSelector:
+          kubernetes.io/os: linux
         securityContext:
           fsGroup: 1337
           runAsGroup: 1337
@@ -964,6 +992,12 @@ StatefulSet gateway:
               app.kubernetes.io/name: isthmus-gateway
           maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-gateway
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
         volumes:
         - name: config
@@ -1040,6 +1074,15 @@ Deployment dns:
           app.kubernetes.io/name: isthmus-dns
           app.kubernetes.io/part-of: isthmus
       spec:
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: isthmus-dns
+                topologyKey: kubernetes.io/hostname
+              weight: 100
         automountServiceAccountToken: false
         containers:
         - args:
@@ -1112,6 +1155,8 @@ Deployment dns:
           - mountPath: /var/lib/isthmus
             name: data
         enableServiceLinks: false
+        nodeSelector:
+          kubernetes.io/os: linux
         securityContext:
           fsGroup: 1337
           runAsGroup: 1337
@@ -1127,6 +1172,12 @@ Deployment dns:
               app.kubernetes.io/name: isthmus-dns
           maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-dns
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
         volumes:
         - name: config
@@ -1483,6 +1534,15 @@ Deployment the-gateway:
           isthmus.dev/meshed: "true"
           sidecar.istio.io/inject: "false"
       spec:
+        affinity:
+          podAntiAffinity:
+            preferredDuringSchedulingIgnoredDuringExecution:
+            - podAffinityTerm:
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: isthmus-the-gateway
+                topologyKey: kubernetes.io/hostname
+              weight: 100
         automountServiceAccountToken: false
         containers:
         - args:
@@ -1552,6 +1612,8 @@ Deployment the-gateway:
           - mountPath: /var/lib/isthmus
             name: data
         enableServiceLinks: false
+        nodeSelector:
+          kubernetes.io/os: linux
         securityContext:
           fsGroup: 1337
           runAsGroup: 1337
@@ -1570,6 +1632,12 @@ Deployment the-gateway:
               app.kubernetes.io/name: isthmus-the-gateway
           maxSkew: 1
           topologyKey: kubernetes.io/hostname
+          whenUnsatisfiable: ScheduleAnyway
+        - labelSelector:
+            matchLabels:
+              app.kubernetes.io/name: isthmus-the-gateway
+          maxSkew: 1
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
         volumes:
         - name: config
@@ -1610,6 +1678,8 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
   apiVersion: admissionregistration.k8s.io/v1
   kind: MutatingWebhookConfiguration
   metadata:
+    annotations:
+      admissions.enforcer/disabled: "true"
     labels:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: isthmus-agent
@@ -2009,6 +2079,8 @@ ValidatingWebhookConfiguration isthmus-validator:
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingWebhookConfiguration
   metadata:
+    annotations:
+      admissions.enforcer/disabled: "true"
     labels:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: isthmus-agent
@@ -2543,6 +2615,8 @@ MutatingWebhookConfiguration isthmus-sidecar-injector beside Istio:
   apiVersion: admissionregistration.k8s.io/v1
   kind: MutatingWebhookConfiguration
   metadata:
+    annotations:
+      admissions.enforcer/disabled: "true"
     labels:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: isthmus-agent
@@ -2649,6 +2723,8 @@ ValidatingWebhookConfiguration isthmus-validator beside Istio:
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingWebhookConfiguration
   metadata:
+    annotations:
+      admissions.enforcer/disabled: "true"
     labels:
       app.kubernetes.io/managed-by: Helm
       app.kubernetes.io/name: isthmus-agent

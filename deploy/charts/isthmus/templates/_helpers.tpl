@@ -17,21 +17,3 @@ data. Only names, which the schema has checked, replace text.
 {{- end }}
 {{- if $found }}true{{ end }}
 {{- end }}
-
-{{/* Changes the pods of .workload: their .image, the text of their .config, and .pods as the values `agent` are. */}}
-{{- define "isthmus.setPods" }}
-{{- $template := .workload.spec.template }}
-{{- $container := first $template.spec.containers }}
-{{- $pods := .pods | default dict }}
-{{- $_ := set $container "image" .image }}
-{{- $annotations := $pods.annotations | default dict | deepCopy }}
-{{- $_ = set $annotations "isthmus.dev/config-hash" (sha256sum .config | trunc 16) }}
-{{- $_ = set $template.metadata "annotations" $annotations }}
-{{- range $key, $value := pick $pods "nodeSelector" "tolerations" "affinity" "priorityClassName" }}
-  {{- $_ = set $template.spec $key $value }}
-{{- end }}
-{{- with $pods.resources }}
-  {{- $_ = mergeOverwrite $container.resources.requests (.requests | default dict) }}
-  {{- with .limits }}{{ $_ = set $container.resources "limits" . }}{{ end }}
-{{- end }}
-{{- end }}

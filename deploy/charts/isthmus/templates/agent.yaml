@@ -36,10 +36,26 @@
 {{- end }}
 
 {{- $shared := get (get $objects "ConfigMap agent").data "agent.yaml" | replace "the-cluster" .Values.cluster }}
+
+{{- /* NetworkPolicies that were written for 0.1.0 allow only its port. */}}
+{{- $webhookPort := 10250 }}
+{{- $policies := list }}
+{{- range (lookup "networking.k8s.io/v1" "NetworkPolicy" "isthmus-system" "").items }}{{ $policies = append $policies .spec }}{{ end }}
+{{- if and (toJson $policies | contains `"port":15017`) (toJson $policies | contains `"port":10250` | not) }}{{ $webhookPort = 15017 }}{{ end }}
+{{- $webhookPort = .Values.webhookPort | default $webhookPort | int }}
+{{- if has $webhookPort (list 15010 15012 15020) }}{{ fail "webhookPort: the agent uses this port for something else\nhint: use a port such as 9443" }}{{ end }}
+{{- $shared = replace ":10250'" (printf ":%d'" $webhookPort) $shared }}
 {{- with .Values.sidecarResources }}
   {{- $shared = printf "%ssidecar_resources: {\"requests\":%s,\"limits\":%s}\n" $shared (.requests | default dict | toJson) (.limits | default dict | toJson) }}
 {{- end }}
 {{- if .Values.cni.enabled }}{{ $shared = print $shared "cni: true\n" }}{{ end }}
+{{- with .Values.imagePullSecrets }}{{ $shared = printf "%ssidecar_pull_secrets: %s\n" $shared (toJson .) }}{{ end }}
+{{- with .Values.hubAddresses }}{{ $shared = printf "%shub_addresses: %s\n" $shared (toJson .) }}{{ end }}
+{{- $proxy := list }}
+{{- with .Values.hubProxy }}{{ $proxy = list (dict "name" "HTTPS_PROXY" "value" .) }}{{ end }}
+{{- with .Values.hubProxySecret }}
+  {{- $proxy = list (dict "name" "HTTPS_PROXY" "valueFrom" (dict "secretKeyRef" (dict "name" . "key" "url"))) }}
+{{- end }}
 
 {{- /* The default revision has no name. */}}
 {{- range $revision, $image := set (deepCopy .Values.revisions) "" .Values.image }}
@@ -54,7 +70,10 @@
       {{- $_ := set $object.data "agent.yaml" $config }}
     {{- else if eq $kind "Deployment" }}
       {{- with $.Values.agent.replicas }}{{ $_ := set $object.spec "replicas" . }}{{ end }}
-      {{- include "isthmus.setPods" (dict "workload" $object "image" $image "config" $config "pods" $.Values.agent) }}
+      {{- $container := first $object.spec.template.spec.containers }}
+      {{- $_ := set $container "env" (concat $container.env $proxy) }}
+      {{- range $container.ports }}{{ if eq .name "webhook" }}{{ $_ = set . "containerPort" $webhookPort }}{{ end }}{{ end }}
+      {{- include "isthmus.setPods" (dict "root" $ "workload" $object "image" $image "config" $config "pods" $.Values.agent) }}
     {{- end }}
     {{- include "isthmus.print" $object }}
   {{- end }}

@@ -8,7 +8,9 @@
   {{- end }}
   {{- $container := first $set.spec.template.spec.containers }}
   {{- $_ := set $container "args" (append (initial $container.args) .binDir) }}
-  {{- include "isthmus.setPods" (dict "workload" $set "image" $.Values.image "config" "" "pods" .pods) }}
+  {{- /* It runs on every node, wherever the other workloads go. */}}
+  {{- $defaults := pick $.Values.pods "resources" "annotations" "labels" }}
+  {{- include "isthmus.setPods" (dict "root" $ "defaults" $defaults "workload" $set "image" $.Values.image "config" "" "pods" .pods) }}
   {{- range list "Namespace isthmus-cni" "ResourceQuota cni" "ServiceAccount cni" "ClusterRole isthmus-cni" "ClusterRoleBinding isthmus-cni" "DaemonSet cni" }}
     {{- include "isthmus.print" (get $objects .) }}
   {{- end }}

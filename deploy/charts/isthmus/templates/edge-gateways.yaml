@@ -37,7 +37,7 @@
   {{- $_ = set $container "ports" (concat $sorted $container.ports) }}
   {{- $_ = merge (set $spec.template.metadata.labels "gateway.isthmus.dev/role" .role) .labels }}
   {{- if .hostPorts }}{{ $_ = set $spec.strategy "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" 1) }}{{ end }}
-  {{- include "isthmus.setPods" (dict "workload" $own.Deployment "image" $.Values.image "config" (get $own.ConfigMap.data "gateway.yaml") "pods" .pods) }}
+  {{- include "isthmus.setPods" (dict "root" $ "workload" $own.Deployment "image" $.Values.image "config" (get $own.ConfigMap.data "gateway.yaml") "pods" .pods) }}
   {{- with .autoscaling }}
     {{- $_ = mergeOverwrite $own.HorizontalPodAutoscaler.spec . }}
   {{- else }}

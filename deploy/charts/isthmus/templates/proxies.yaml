@@ -8,16 +8,22 @@
 {{- range $ordinal := until $count }}
   {{- $service := get $objects "Service gateway-0" | toJson | replace "gateway-0" (printf "gateway-%d" $ordinal) | fromJson }}
   {{- range $port := $service.spec.ports }}{{ $_ := set $port "nodePort" (add $port.nodePort $ordinal) }}{{ end }}
-  {{- if eq $gateways.serviceType "load-balancer" }}
-    {{- $_ := set (unset $service.spec "ipFamilyPolicy") "type" "LoadBalancer" }}
-    {{- range $service.spec.ports }}{{ $_ = unset . "nodePort" }}{{ end }}
-  {{- end }}
   {{- $annotations := deepCopy $gateways.annotations }}
   {{- with $gateways.addresses }}{{ $_ := set $annotations "gateway.isthmus.dev/address" (index . $ordinal) }}{{ end }}
-  {{- with $annotations }}{{ $_ := set $service.metadata "annotations" . }}{{ end }}
+  {{- $_ := set $service.metadata "annotations" $annotations }}
+  {{- include "isthmus.setService" (dict "service" $service "index" $ordinal "type" $gateways.serviceType "options" $.Values.gatewayService) }}
+  {{- if and $.Values.separateTcpService (eq $gateways.serviceType "load-balancer") }}
+    {{- $tcp := deepCopy $service }}
+    {{- $_ = set $tcp.metadata "name" (print $service.metadata.name "-tcp") }}
+    {{- $_ = set $tcp.spec "ports" (rest $tcp.spec.ports) }}
+    {{- $_ = set $service.spec "ports" (initial $service.spec.ports) }}
+    {{- include "isthmus.print" $tcp }}
+  {{- end }}
   {{- include "isthmus.print" $service }}
 {{- end }}
 
+{{- if .Values.gatewayPods.replicas }}{{ fail "gatewayPods.replicas: it cannot be set here\nhint: set gateways.replicas" }}{{ end }}
+{{- with .Values.dnsPods.replicas }}{{ $_ := set (get $objects "Deployment dns").spec "replicas" . }}{{ end }}
 {{- $_ := set (get $objects "StatefulSet gateway").spec "replicas" $count }}
 {{- with $gateways.idleTimeoutSeconds }}
   {{- $data := (get $objects "ConfigMap gateway").data }}
@@ -25,7 +31,7 @@
 {{- end }}
 {{- range $name, $kind := dict "gateway" "StatefulSet" "dns" "Deployment" }}
   {{- $config := get (get $objects (print "ConfigMap " $name)).data (print $name ".yaml") }}
-  {{- include "isthmus.setPods" (dict "workload" (get $objects (print $kind " " $name)) "image" $.Values.image "config" $config) }}
+  {{- include "isthmus.setPods" (dict "root" $ "pods" (get $.Values (print $name "Pods")) "workload" (get $objects (print $kind " " $name)) "image" $.Values.image "config" $config) }}
   {{- range list "ServiceAccount" "ConfigMap" "PodDisruptionBudget" $kind }}
     {{- include "isthmus.print" (get $objects (print . " " $name)) }}
   {{- end }}

@@ -29,5 +29,19 @@
       {{- end }}
     {{- end }}
   {{- end }}
+
+  {{- /* AKS may have added to the selectors before it was told not to. Helm conflicts with it unless it applies the same. */}}
+  {{- range $live := (lookup $configuration.apiVersion $configuration.kind "" $configuration.metadata.name).webhooks }}
+    {{- range $webhook := $webhooks }}
+      {{- if eq $webhook.name $live.name }}
+        {{- range ($live.namespaceSelector).matchExpressions }}
+          {{- if has .key (list "control-plane" "kubernetes.azure.com/managedby") }}
+            {{- $namespaces := $webhook.namespaceSelector | default dict }}
+            {{- $_ := set $webhook "namespaceSelector" (set $namespaces "matchExpressions" (append ($namespaces.matchExpressions | default list) .)) }}
+          {{- end }}
+        {{- end }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
   {{- include "isthmus.print" (set $configuration "webhooks" $webhooks) }}
 {{- end }}

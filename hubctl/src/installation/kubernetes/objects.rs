@@ -4,7 +4,7 @@ use anyhow::{Context as _, Result};
 use config::analyze::{not_in_effect, rejected};
 use config::{Finding, Inventory, reference_of};
 use federation_crds::{Kind, Manifest, parse_served};
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::api::{DynamicObject, ListParams};
 use kube::{Api, Client};
 
@@ -29,7 +29,11 @@ pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding
     }
     let all = Api::<Pod>::all(client.clone()).list(&ListParams::default()).await.map_err(client::explain)?;
     let pods = pods::in_use(all.items.iter()).into_iter().map(pods::describe).collect();
-    let mut inventory = Inventory { manifests, pods, ..Inventory::default() };
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), mesh::model::SYSTEM_NAMESPACE);
+    // Whoever may not read it analyzes the cluster as if it had the usual domain.
+    let of_proxies = maps.get_opt(injection::PROXY_CONFIG_MAP).await.ok().flatten();
+    let cluster_domain = of_proxies.and_then(|map| map.data?.remove(injection::CLUSTER_DOMAIN_KEY));
+    let mut inventory = Inventory { manifests, pods, cluster_domain, ..Inventory::default() };
     for (namespace, names) in config::resolve::secrets::wanted(&inventory) {
         let secrets = Api::<DynamicObject>::namespaced_with(
             client.clone(),

@@ -22,6 +22,7 @@ const NAME: &str = "app.kubernetes.io/name";
 
 /// The ports of every pod of the mesh; see the port table in ARCHITECTURE.md.
 const ADMIN: u16 = 15020;
+/// Where the environment of the sidecar names no other.
 const EXPLICIT: u16 = 15002;
 const DNS: u16 = 15053;
 
@@ -76,6 +77,7 @@ pub(super) fn cluster(pods: &Pods, forwarder: &Arc<Forwarder>, now: Timestamp) -
 
 fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener, now: Timestamp) -> MeshPod {
     let account = pod.spec.as_ref().and_then(|spec| spec.service_account_name.clone());
+    let explicit = injection::sidecar_variable(pod, injection::EXPLICIT_PORT_VARIABLE).and_then(|it| it.parse().ok());
     MeshPod {
         name: name(pod).to_owned(),
         workload: workload(pod),
@@ -84,7 +86,7 @@ fn meshed(pod: &Pod, listener: &impl Fn(&Pod, u16) -> Listener, now: Timestamp) 
         labels: pod.metadata.labels.clone().unwrap_or_default(),
         sidecar: Some(Sidecar {
             admin: listener(pod, ADMIN),
-            outbound: listener(pod, EXPLICIT),
+            outbound: listener(pod, explicit.unwrap_or(EXPLICIT)),
             is_starting: is_starting(pod, now),
         }),
     }

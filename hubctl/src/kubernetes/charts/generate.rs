@@ -32,15 +32,7 @@ pub(super) fn is_in_chart(object: &Object) -> bool {
 }
 
 pub(super) fn plain_member() -> Member {
-    let (cluster, image) = ("the-cluster".parse().unwrap(), IMAGE.to_owned());
-    Member {
-        cluster,
-        image,
-        gateways: Gateways::default(),
-        profile: Profile::default(),
-        revisions: [].into(),
-        beside_istio: false,
-    }
+    Member::new("the-cluster".parse().unwrap(), IMAGE.to_owned())
 }
 
 /// One of everything that a chart can have, by title. Names that begin with `the-` are replaced by the templates.
@@ -135,7 +127,7 @@ fn files<T: JsonSchema + Serialize>(
     let mut schema = schema::<T>(&defaults);
     // Pods are described once.
     let mut keys = settings::keys_of_schema(&schema);
-    keys.retain(|key| !key.path.contains("pods."));
+    keys.retain(|key| !key.path.to_lowercase().contains("pods."));
     // Helm adds it to the values of a subchart.
     schema["properties"]["global"] = json!({"type": "object"});
     let version = env!("CARGO_PKG_VERSION");
@@ -171,6 +163,8 @@ fn the_generated_files_of_the_charts_are_current() {
     objects.extend(prototypes(hub.objects().unwrap()));
     objects.remove("Service hub-2");
     of_hub.push(("files/objects.yaml", yaml(&objects)));
+    let shared = std::fs::read_to_string(directory("isthmus").join("templates/_shared.tpl")).unwrap();
+    of_hub.push(("templates/_shared.tpl", shared));
 
     for (chart, files) in [("isthmus", of_member), ("isthmus-hub", of_hub)] {
         for (name, text) in files {

@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use serde_json::json;
+use serde_json::{from_value, json};
 
 use super::generate::{directory, for_helm, is_in_chart, plain_member};
 use super::*;
@@ -13,6 +13,21 @@ use crate::manifests::SourceText;
 
 /// Text that would be something else if a template wrote it as it is.
 const AWKWARD: &str = "a: \"b\" # {{ .c }}\n- the-gateway $(d)";
+
+fn workloads() -> Value {
+    let affinity =
+        json!({"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": {}}]}});
+    let pods = json!({"resources": {"requests": {"memory": "1Gi"}, "limits": {"memory": "2Gi"}}, "affinity": affinity,
+        "nodeSelector": {"tier": "infra"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "all",
+        "annotations": {"all": AWKWARD}, "labels": {"team": "mesh", "app.kubernetes.io/name": "other"}});
+    json!({"imagePullSecrets": ["registry"], "openshift": true, "pods": pods})
+}
+
+fn service() -> Value {
+    json!({"annotations": {"note": "replaced", "all": AWKWARD}, "labels": {"team": "mesh"}, "loadBalancerClass": "a/b",
+        "loadBalancerSourceRanges": ["192.0.2.0/24"], "externalTrafficPolicy": "Local", "ipFamilyPolicy": "SingleStack",
+        "perPod": [{"loadBalancerIP": "192.0.2.1"}, {"annotations": {"all": "second"}}]})
+}
 
 fn helm(arguments: &[&str], chart: &str, values: &str) -> Result<String, String> {
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -98,13 +113,21 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
         annotations: [("note".to_owned(), AWKWARD.to_owned())].into(),
         idle_timeout_seconds: Some(20),
     };
+    let mut member_settings = workloads();
+    member_settings["gatewayService"] = service();
+    member_settings["dnsPods"] = json!({"replicas": 3, "labels": {"team": "dns"}, "priorityClassName": "dns"});
+    member_settings["gatewayPods"] = json!({"tolerations": [{"key": "edge"}], "resources": {"limits": {"cpu": "2"}}});
+    member_settings["webhookPort"] = json!(9443);
+    member_settings["hubProxy"] = json!("http://proxy.example:3128");
+    member_settings["hubAddresses"] = json!(["[fd00::1]:7443"]);
     let mut member = Member {
         cluster: "east".parse().unwrap(),
         image: "example.org/isthmus:2".to_owned(),
         gateways,
         profile: profile::read(&[SourceText { source: "file".to_owned(), text }], &[]).unwrap().profile,
         revisions: ["canary", "3"].map(|name| (name.parse().unwrap(), format!("isthmus:{name}"))).into(),
-        beside_istio: false,
+        settings: from_value(member_settings).unwrap(),
+        ..plain_member()
     };
     let join = JoinSecret {
         hub: vec!["[fd00::1]:7444".to_owned()],
@@ -115,6 +138,7 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     let mut grants = Grants { secrets_in: ["shop", "7"].map(|name| name.parse().unwrap()).into(), join };
     assert_same_member(member.clone(), Some(grants.clone()));
     (member.beside_istio, member.profile.cni.pods) = (true, Default::default());
+    (member.settings.separate_tcp_service, member.settings.hub_proxy_secret) = (Some(true), Some("proxy".to_owned()));
     grants.join.trust_domain = "east.example".parse().ok();
     assert_same_member(member, Some(grants));
 }
@@ -124,6 +148,8 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
 fn the_chart_of_the_hub_has_the_objects_of_hubctl() {
     let mut large = Hub { service_type: ServiceType::LoadBalancer, storage_class: Some("fast".to_owned()), ..hub(5) };
     (large.voters[1].id, large.voters[1].advertised.api) = (12, "[fd00::1]:7443".to_owned());
+    large.settings =
+        HubSettings { workloads: from_value(workloads()).unwrap(), service: from_value(service()).unwrap() };
     for hub in [hub(1), hub(3), large] {
         assert_same("isthmus-hub", &HubValues::new(&hub), &hub.objects().unwrap());
     }
@@ -140,6 +166,8 @@ fn mistakes_in_values_are_refused_with_their_key() {
         ("isthmus", "{cluster: a, gateways: {addresses: ['a:1']}}", "gateways.addresses: 2 gateways need"),
         ("isthmus", "{cluster: a, revisions: {default: b}}", "default"),
         ("isthmus", &format!("{{cluster: a, edgeGateways: [{gateway}]}}"), "edgeGateways[0].service.ports[0]"),
+        ("isthmus", "{cluster: a, pods: {replicas: 3}}", "pods.replicas"),
+        ("isthmus", "{cluster: a, gatewayService: {loadBalancerKlass: b}}", "loadBalancerKlass"),
         ("isthmus-hub", "{meshId: a}", "nodes"),
         ("isthmus-hub", "{meshId: a, nodes: [{id: 1, api: \"a':1\", join: 'a:2'}]}", "/nodes/0/api"),
     ] {

@@ -6,7 +6,10 @@ use anyhow::Result;
 use injection::Revision;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
-use k8s_openapi::api::core::v1::{ConfigMapVolumeSource, Secret, SecretVolumeSource, Volume};
+use k8s_openapi::api::core::v1::{
+    ConfigMapVolumeSource, EnvVar, EnvVarSource, Secret, SecretKeySelector, SecretVolumeSource, ServicePort, Volume,
+};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::{ClusterName, TrustDomain};
 use serde::Serialize;
 
@@ -15,11 +18,11 @@ use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, mounted, port, sc
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{PodOptions, Profile};
+use crate::kubernetes::settings::{MemberSettings, WEBHOOK_PORT};
 
 const NAME: &str = "agent";
 const DISCOVERY: u16 = 15010;
 const CA: u16 = 15012;
-const WEBHOOK: u16 = 15017;
 /// Lifetime of certificates in seconds, as in Istio. None is issued while the API server is unavailable, and a proxy may have only
 /// half of it left when that begins.
 const SVID_TTL: u32 = 24 * 3600;
@@ -49,29 +52,43 @@ pub(super) fn objects(
     revision: Option<&Revision>,
     image: &str,
     profile: &Profile,
+    settings: &MemberSettings,
 ) -> Result<Vec<Object>> {
-    let (name, mut config) = (injection::agent_name(revision), config(cluster));
+    let (name, mut config) = (injection::agent_name(revision), config(cluster, webhook_port(settings)));
     if let Some(resources) = &profile.sidecar_resources {
         config.push_str(&format!("sidecar_resources: {}\n", serde_json::to_string(resources)?));
     }
     if profile.cni.enabled {
         config.push_str("cni: true\n");
     }
+    let lists =
+        [("sidecar_pull_secrets", &settings.workloads.image_pull_secrets), ("hub_addresses", &settings.hub_addresses)];
+    for (key, list) in lists.into_iter().filter(|(_, list)| !list.is_empty()) {
+        config.push_str(&format!("{key}: {}\n", serde_json::to_string(list)?));
+    }
     config.extend(revision.map(|revision| format!("revision: '{revision}'\n")));
     let ports = vec![
         service_port("discovery", DISCOVERY, DISCOVERY, "TCP"),
         service_port("ca", CA, CA, "TCP"),
-        service_port("webhook", 443, WEBHOOK, "TCP"),
+        // By name, so that it leads to old and new pods while the port changes.
+        ServicePort {
+            target_port: Some(IntOrString::String("webhook".to_owned())),
+            ..service_port("webhook", 443, 0, "TCP")
+        },
     ];
     Ok(vec![
         Object::new(&config_map(&name, "agent.yaml", &config))?,
         Object::new(&service(&name, ports))?,
         Object::new(&disruption_budget(&name))?,
-        Object::new(&deployment(&name, image, &config, &profile.agent))?,
+        Object::new(&deployment(&name, image, &config, &profile.agent, settings))?,
     ])
 }
 
-fn config(cluster: &ClusterName) -> String {
+fn webhook_port(settings: &MemberSettings) -> u16 {
+    settings.webhook_port.unwrap_or(WEBHOOK_PORT)
+}
+
+fn config(cluster: &ClusterName, webhook_port: u16) -> String {
     format!(
         "cluster: {cluster}
 source: {{kubernetes: {{}}}}
@@ -82,7 +99,7 @@ listen:
   discovery: '[::]:{DISCOVERY}'
   ca: '[::]:{CA}'
   admin: '[::]:{ADMIN_PORT}'
-  webhook: '[::]:{WEBHOOK}'
+  webhook: '[::]:{webhook_port}'
 "
     )
 }
@@ -92,7 +109,7 @@ pub(super) fn join_secret(join: &JoinSecret) -> Result<Secret> {
     Ok(Secret { metadata: metadata(NAME, "join"), data, ..Secret::default() })
 }
 
-fn deployment(name: &str, image: &str, config: &str, options: &PodOptions) -> Deployment {
+fn deployment(name: &str, image: &str, config: &str, options: &PodOptions, settings: &MemberSettings) -> Deployment {
     let config_map = ConfigMapVolumeSource { name: name.to_owned(), ..ConfigMapVolumeSource::default() };
     let config_volume = Volume { name: "config".to_owned(), config_map: Some(config_map), ..Volume::default() };
     // Optional, for it can be deleted once the cluster is a member.
@@ -107,7 +124,11 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions) -> De
         image,
         config,
         arguments: vec!["--config".to_owned(), format!("{CONFIG_DIR}/agent.yaml")],
-        ports: vec![port("discovery", DISCOVERY, "TCP"), port("ca", CA, "TCP"), port("webhook", WEBHOOK, "TCP")],
+        ports: vec![
+            port("discovery", DISCOVERY, "TCP"),
+            port("ca", CA, "TCP"),
+            port("webhook", webhook_port(settings), "TCP"),
+        ],
         mounted: vec![mounted(config_volume, CONFIG_DIR, true), mounted(join_volume, JOIN_DIR, true), scratch()],
         cpu: "20m",
         memory: "64Mi",
@@ -116,13 +137,26 @@ fn deployment(name: &str, image: &str, config: &str, options: &PodOptions) -> De
     };
     let mut template = pod.template();
     template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(name_label(name));
+    for container in template.spec.iter_mut().flat_map(|pod| &mut pod.containers) {
+        container.env.get_or_insert_default().extend(hub_proxy(settings));
+    }
     let spec = DeploymentSpec {
         // Without an agent no pod with a sidecar can be created.
         replicas: Some(options.replicas.unwrap_or(2).into()),
         selector: selector(name),
         strategy: Some(strategy(1, 0)),
-        template: placed(replaceable(name, template), options),
+        template: placed(replaceable(name, template), &settings.workloads, options),
         ..DeploymentSpec::default()
     };
     Deployment { metadata: metadata(name, name), spec, ..Deployment::default() }
+}
+
+/// The agent's client of the API server does not read this variable, so only the hub is reached through the proxy.
+fn hub_proxy(settings: &MemberSettings) -> Option<EnvVar> {
+    let name = "HTTPS_PROXY".to_owned();
+    let Some(secret) = settings.hub_proxy_secret.clone() else {
+        return Some(EnvVar { name, value: Some(settings.hub_proxy.clone()?), value_from: None });
+    };
+    let secret_key_ref = Some(SecretKeySelector { name: secret, key: "url".to_owned(), optional: None });
+    Some(EnvVar { name, value: None, value_from: Some(EnvVarSource { secret_key_ref, ..EnvVarSource::default() }) })
 }

@@ -14,7 +14,8 @@ use super::pod::{ProgramPod, from_field, mounted, scratch};
 use super::roles::{READ, account, role_ref, rule};
 use super::rollout::placed;
 use crate::kubernetes::object::Object;
-use crate::kubernetes::profile::Cni;
+use crate::kubernetes::profile::{Cni, PodOptions};
+use crate::kubernetes::settings::Workloads;
 
 pub(super) const NAME: &str = "cni";
 /// Where plugin and node agent meet.
@@ -22,7 +23,7 @@ const SOCKET_DIR: &str = "/run/isthmus-cni";
 /// On a full node it must have room: no pod with a sidecar starts there without it.
 const PRIORITY: &str = "system-node-critical";
 
-pub(super) fn objects(cni: &Cni, image: &str) -> Result<Vec<Object>> {
+pub(super) fn objects(cni: &Cni, image: &str, all: &Workloads) -> Result<Vec<Object>> {
     let mut namespace = namespace(CNI_NAMESPACE);
     let privileged = ("pod-security.kubernetes.io/enforce", "privileged");
     namespace.metadata.labels.get_or_insert_default().extend(to_map([privileged, OF_PROFILE]));
@@ -35,7 +36,8 @@ pub(super) fn objects(cni: &Cni, image: &str) -> Result<Vec<Object>> {
         role_ref: role_ref("ClusterRole", CNI_NAMESPACE),
         subjects: Some(vec![account(NAME)]),
     };
-    let spec = DaemonSetSpec { selector: selector(NAME), template: template(cni, image), ..DaemonSetSpec::default() };
+    let spec =
+        DaemonSetSpec { selector: selector(NAME), template: template(cni, image, all), ..DaemonSetSpec::default() };
     // Some providers admit that priority only in namespaces with a quota for it.
     let scope = json!({"matchExpressions": [{"scopeName": "PriorityClass", "operator": "In", "values": [PRIORITY]}]});
     let quota = Some(serde_json::from_value(json!({"hard": {"pods": "100k"}, "scopeSelector": scope}))?);
@@ -49,7 +51,7 @@ pub(super) fn objects(cni: &Cni, image: &str) -> Result<Vec<Object>> {
     ])
 }
 
-fn template(cni: &Cni, image: &str) -> PodTemplateSpec {
+fn template(cni: &Cni, image: &str, all: &Workloads) -> PodTemplateSpec {
     let of_node = |name: &str, path: &str, kind: &str, at: &str| {
         let host_path = Some(HostPathVolumeSource { path: path.to_owned(), type_: Some(kind.to_owned()) });
         mounted(Volume { name: name.to_owned(), host_path, ..Volume::default() }, at, false)
@@ -71,12 +73,14 @@ fn template(cni: &Cni, image: &str) -> PodTemplateSpec {
         grace_seconds: 10,
         calls_api_server: true,
     };
-    let mut template = placed(pod.template(), &cni.pods);
+    // It runs on every node, wherever the other workloads go.
+    let PodOptions { resources, annotations, labels, .. } = all.pods.clone();
+    let all = Workloads { pods: PodOptions { resources, annotations, labels, ..PodOptions::default() }, ..all.clone() };
+    let mut template = placed(pod.template(), &all, &cni.pods);
     let pod = template.spec.get_or_insert_default();
     // It finds network namespaces by their processes. Whoever writes the node's plugins is root there anyway.
     (pod.host_pid, pod.security_context) = (Some(true), None);
     pod.priority_class_name.get_or_insert_with(|| PRIORITY.to_owned());
-    pod.node_selector.get_or_insert_with(|| to_map([("kubernetes.io/os", "linux")]));
     pod.tolerations
         .get_or_insert_with(|| vec![Toleration { operator: Some("Exists".to_owned()), ..Toleration::default() }]);
     for container in &mut pod.containers {

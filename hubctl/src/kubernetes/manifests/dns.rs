@@ -1,4 +1,4 @@
-//! The DNS shim, to which the cluster's own DNS forwards the zone of all clusters.
+//! The DNS shim, to which sidecars and the cluster's own DNS forward the zone of all clusters.
 
 use anyhow::Result;
 use k8s_openapi::api::apps::v1::{Deployment, DeploymentSpec};
@@ -6,8 +6,9 @@ use k8s_openapi::api::core::v1::Service;
 
 use super::parts::{self, config_map, metadata, selector, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
-use super::rollout::{PROPAGATION_SECONDS, disruption_budget, replaceable};
+use super::rollout::{PROPAGATION_SECONDS, disruption_budget, placed, replaceable};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::settings::MemberSettings;
 
 /// Name of the DNS shim's Deployment and Service.
 const NAME: &str = "dns";
@@ -18,12 +19,12 @@ pub(super) fn service() -> Service {
     parts::service(NAME, vec![service_port("dns-udp", 53, DNS, "UDP"), service_port("dns-tcp", 53, DNS, "TCP")])
 }
 
-pub(super) fn objects(image: &str) -> Result<Vec<Object>> {
+pub(super) fn objects(image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
     let config = config();
     Ok(vec![
         Object::new(&config_map(NAME, "dns.yaml", &config))?,
         Object::new(&disruption_budget(NAME))?,
-        Object::new(&deployment(image, &config))?,
+        Object::new(&deployment(image, &config, settings))?,
     ])
 }
 
@@ -42,7 +43,7 @@ tcp: {{max_connections: 2048, max_connections_per_client: 1024}}
     )
 }
 
-fn deployment(image: &str, config: &str) -> Deployment {
+fn deployment(image: &str, config: &str, settings: &MemberSettings) -> Deployment {
     let pod = ProgramPod {
         component: NAME,
         image,
@@ -57,10 +58,10 @@ fn deployment(image: &str, config: &str) -> Deployment {
     };
     let spec = DeploymentSpec {
         // Names must resolve while one node is unavailable.
-        replicas: Some(2),
+        replicas: Some(settings.dns_pods.replicas.unwrap_or(2).into()),
         selector: selector(NAME),
         min_ready_seconds: Some(PROPAGATION_SECONDS),
-        template: replaceable(NAME, pod.template()),
+        template: placed(replaceable(NAME, pod.template()), &settings.workloads, &settings.dns_pods),
         ..DeploymentSpec::default()
     };
     Deployment { metadata: metadata(NAME, NAME), spec, ..Deployment::default() }

@@ -19,6 +19,7 @@ use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
+use crate::kubernetes::settings::Workloads;
 
 /// The label of its pods, with `ingress` or `egress`.
 pub(crate) const ROLE_LABEL: &str = config::GATEWAY_ROLE_LABEL;
@@ -26,7 +27,7 @@ const MTLS: u16 = 15008;
 /// Open connections may continue for so long while a gateway ends.
 const DRAIN_SECONDS: i64 = 20;
 
-pub(super) fn objects(gateway: &EdgeGateway, image: &str) -> Result<Vec<Object>> {
+pub(super) fn objects(gateway: &EdgeGateway, image: &str, all: &Workloads) -> Result<Vec<Object>> {
     let (name, config) = (gateway.name.as_str(), config(gateway));
     let metadata = || profile_metadata(name, gateway.namespace.as_str(), name);
     let account = ObjectMeta { name: Some(account_name(gateway)), ..metadata() };
@@ -35,7 +36,7 @@ pub(super) fn objects(gateway: &EdgeGateway, image: &str) -> Result<Vec<Object>>
         Object::new(&ConfigMap { metadata: metadata(), ..config_map(name, "gateway.yaml", &config) })?,
         Object::new(&service(gateway, metadata()))?,
         Object::new(&PodDisruptionBudget { metadata: metadata(), ..disruption_budget(name) })?,
-        Object::new(&deployment(gateway, metadata(), template(gateway, image, &config)))?,
+        Object::new(&deployment(gateway, metadata(), template(gateway, image, &config, all)))?,
     ];
     if let Some(autoscaling) = &gateway.autoscaling {
         objects.push(Object::new(&autoscaler(name, autoscaling, metadata()))?);
@@ -71,7 +72,7 @@ fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
     Service { metadata, spec: Some(spec), ..Service::default() }
 }
 
-fn template(gateway: &EdgeGateway, image: &str, config: &str) -> PodTemplateSpec {
+fn template(gateway: &EdgeGateway, image: &str, config: &str, all: &Workloads) -> PodTemplateSpec {
     let pod = ProgramPod {
         component: "gateway",
         image,
@@ -84,7 +85,7 @@ fn template(gateway: &EdgeGateway, image: &str, config: &str) -> PodTemplateSpec
         grace_seconds: DRAIN_SECONDS + 10,
         calls_api_server: false,
     };
-    let mut template = placed(replaceable(&gateway.name, pod.template()), &gateway.pods);
+    let mut template = placed(replaceable(&gateway.name, pod.template()), all, &gateway.pods);
     // It is a workload of the mesh like a pod with a sidecar, and needs none.
     let own = [
         PART_OF,
@@ -93,7 +94,7 @@ fn template(gateway: &EdgeGateway, image: &str, config: &str) -> PodTemplateSpec
         ("sidecar.istio.io/inject", "false"),
     ];
     let labels = gateway.labels.clone().into_iter().chain(to_map(own)).chain(name_label(&gateway.name));
-    template.metadata.get_or_insert_default().labels = Some(labels.collect());
+    template.metadata.get_or_insert_default().labels.get_or_insert_default().extend(labels);
     let pod = template.spec.get_or_insert_default();
     pod.service_account_name = Some(account_name(gateway));
     // For Gateways whose target port is below 1024. Pod Security counts this setting as safe.

@@ -8,13 +8,15 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
-use k8s_openapi::api::core::v1::{Service, ServicePort, ServiceSpec};
+use k8s_openapi::api::core::v1::{Service, ServicePort};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
-use super::hub::ServiceType;
-use super::parts::{config_map, metadata, selector, service_port, to_map};
+use super::exposed::{ExposedPod, ServiceType};
+use super::parts::{config_map, metadata, selector, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
-use super::rollout::{PROPAGATION_SECONDS, disruption_budget, replaceable};
+use super::rollout::{PROPAGATION_SECONDS, disruption_budget, placed, replaceable};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::settings::{MemberSettings, ServiceOptions};
 
 const NAME: &str = "gateway";
 const HBONE: u16 = 15008;
@@ -60,6 +62,9 @@ impl Gateways {
     /// The annotation of a Service whose value the agent announces as the gateway's address.
     pub(crate) const ADDRESS_ANNOTATION: &str = "gateway.isthmus.dev/address";
 
+    /// Ends the name of a gateway's separate Service for TCP.
+    pub(crate) const TCP_SUFFIX: &str = "-tcp";
+
     /// The name of a gateway, its pod and its Service.
     pub(crate) fn name(ordinal: u16) -> String {
         format!("{NAME}-{ordinal}")
@@ -73,40 +78,42 @@ impl Gateways {
         }
     }
 
-    pub(super) fn objects(&self, image: &str) -> Result<Vec<Object>> {
-        let config = config(self.idle_timeout_seconds);
-        let services = (0..self.replicas).map(|ordinal| Object::new(&self.service(ordinal)));
-        let others = [
-            Object::new(&config_map(NAME, "gateway.yaml", &config)),
-            Object::new(&disruption_budget(NAME)),
-            Object::new(&stateful_set(image, &config, self.replicas)),
-        ];
-        services.chain(others).collect()
+    /// The annotations of load balancers; `None` if the gateways have node ports.
+    pub(crate) fn load_balancer_annotations(&self) -> Option<&BTreeMap<String, String>> {
+        (self.service_type == ServiceType::LoadBalancer).then_some(&self.annotations)
     }
 
-    fn service(&self, ordinal: u16) -> Service {
-        let name = Self::name(ordinal);
-        let (type_, node_port) = match self.service_type {
-            ServiceType::NodePort => ("NodePort", Some(Self::outside_port(self.service_type, ordinal).into())),
-            ServiceType::LoadBalancer => ("LoadBalancer", None),
+    pub(super) fn objects(&self, image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
+        let config = config(self.idle_timeout_seconds);
+        let others = vec![
+            Object::new(&config_map(NAME, "gateway.yaml", &config))?,
+            Object::new(&disruption_budget(NAME))?,
+            Object::new(&stateful_set(image, &config, self.replicas, settings))?,
+        ];
+        Ok([self.services(settings)?, others].concat())
+    }
+
+    /// One Service for each gateway, or two where a load balancer has one protocol only.
+    pub(super) fn services(&self, settings: &MemberSettings) -> Result<Vec<Object>> {
+        let is_separate = settings.separate_tcp_service == Some(true) && self.service_type == ServiceType::LoadBalancer;
+        let layout: &[(&str, &[&str])] =
+            if is_separate { &[("", &["UDP"]), (Self::TCP_SUFFIX, &["TCP"])] } else { &[("", &["UDP", "TCP"])] };
+        let of_gateway =
+            |ordinal| layout.iter().map(move |part| self.service(ordinal, *part, &settings.gateway_service));
+        (0..self.replicas).flat_map(of_gateway).map(|service| Object::new(&service)).collect()
+    }
+
+    fn service(&self, ordinal: u16, (suffix, protocols): (&str, &[&str]), options: &ServiceOptions) -> Service {
+        let port = |protocol: &&str| ServicePort {
+            node_port: Some(Self::outside_port(ServiceType::NodePort, ordinal).into()),
+            ..service_port(&format!("{}-tunnel", protocol.to_lowercase()), TUNNEL, TUNNEL, protocol)
         };
-        let port = |name, protocol| ServicePort { node_port, ..service_port(name, TUNNEL, TUNNEL, protocol) };
-        let spec = ServiceSpec {
-            type_: Some(type_.to_owned()),
-            selector: Some(to_map([("statefulset.kubernetes.io/pod-name", &name)])),
-            ports: Some(vec![port("udp-tunnel", "UDP"), port("tcp-tunnel", "TCP")]),
-            // A gateway that drains is not ready. Unlike those of TCP, its flows of UDP would end with the endpoint.
-            publish_not_ready_addresses: Some(true),
-            ip_family_policy: self.service_type.ip_family_policy(),
-            ..ServiceSpec::default()
-        };
+        let (name, index) = (Self::name(ordinal), usize::from(ordinal));
         let mut annotations = self.annotations.clone();
-        if let Some(address) = self.addresses.get(usize::from(ordinal)) {
-            annotations.insert(Self::ADDRESS_ANNOTATION.to_owned(), address.clone());
-        }
-        let mut metadata = metadata(NAME, &name);
-        metadata.annotations = Some(annotations).filter(|annotations| !annotations.is_empty());
-        Service { metadata, spec: Some(spec), ..Service::default() }
+        annotations.extend(self.addresses.get(index).map(|it| (Self::ADDRESS_ANNOTATION.to_owned(), it.clone())));
+        let metadata = ObjectMeta { annotations: Some(annotations), ..metadata(NAME, &format!("{name}{suffix}")) };
+        let pod = ExposedPod { name: &name, index, service_type: self.service_type, options };
+        pod.service(metadata, protocols.iter().map(port).collect())
     }
 }
 
@@ -128,7 +135,7 @@ drain_seconds: {DRAIN_SECONDS}
     )
 }
 
-fn stateful_set(image: &str, config: &str, replicas: u16) -> StatefulSet {
+fn stateful_set(image: &str, config: &str, replicas: u16, settings: &MemberSettings) -> StatefulSet {
     let pod = ProgramPod {
         component: NAME,
         image,
@@ -150,7 +157,7 @@ fn stateful_set(image: &str, config: &str, replicas: u16) -> StatefulSet {
         // A gateway that cannot start must not hold up the others. Updates still replace one at a time.
         pod_management_policy: Some("Parallel".to_owned()),
         min_ready_seconds: Some(PROPAGATION_SECONDS),
-        template: replaceable(NAME, pod.template()),
+        template: placed(replaceable(NAME, pod.template()), &settings.workloads, &settings.gateway_pods),
         ..StatefulSetSpec::default()
     };
     StatefulSet { metadata: metadata(NAME, NAME), spec, ..StatefulSet::default() }

@@ -9,7 +9,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetOrdinals, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{
     ConfigMap, ConfigMapVolumeSource, EnvVar, KeyToPath, PersistentVolumeClaim, PersistentVolumeClaimSpec,
-    ProjectedVolumeSource, Secret, SecretProjection, Service, ServiceSpec, Volume, VolumeMount, VolumeProjection,
+    ProjectedVolumeSource, Secret, SecretProjection, Service, ServicePort, Volume, VolumeMount, VolumeProjection,
     VolumeResourceRequirements,
 };
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
@@ -17,11 +17,14 @@ use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::MeshId;
 
+use super::exposed::{ExposedPod, ServiceType};
 use super::parts::{HUB_NAMESPACE, metadata, namespace, selector, service, service_account, service_port, to_map};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, Mounted, ProgramPod, mounted, port};
 use super::roles::{READ, WRITE, account, role_ref, rule};
-use super::rollout::disruption_budget;
+use super::rollout::{disruption_budget, placed, spread};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::PodOptions;
+use crate::kubernetes::settings::{HubSettings, ServiceOptions};
 
 pub(super) const NAME: &str = "hub";
 /// Maximum number of hub pods: five voters and two learners.
@@ -40,6 +43,8 @@ pub(crate) struct Hub {
     pub(crate) image: String,
     pub(crate) storage_class: Option<String>,
     pub(crate) service_type: ServiceType,
+    /// With the defaults of the platform.
+    pub(crate) settings: HubSettings,
     pub(crate) voters: Vec<Voter>,
 }
 
@@ -70,33 +75,14 @@ impl Voter {
     }
 }
 
-/// How a voter or a gateway is exposed outside the cluster.
-#[derive(
-    Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize, clap::ValueEnum, schemars::JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub(crate) enum ServiceType {
-    /// A NodePort Service for each pod
-    NodePort,
-    /// A LoadBalancer Service for each pod
-    LoadBalancer,
-}
-
-impl ServiceType {
-    /// Node ports serve both IP families in a dual-stack cluster. Some clouds reject dual-stack load balancers.
-    pub(super) fn ip_family_policy(self) -> Option<String> {
-        (self == Self::NodePort).then(|| "PreferDualStack".to_owned())
-    }
-}
-
 /// The port of the nodes that leads to the API of a voter; the next one leads to its join listener.
 pub(crate) fn node_port(voter: u64) -> u16 {
     30443 + 2 * u16::try_from(voter.saturating_sub(1)).unwrap_or_default()
 }
 
 /// One Service for each voter, for those outside. A load balancer has no address before these are applied.
-pub(crate) fn voter_services(service_type: ServiceType, voters: u64) -> Vec<Service> {
-    (1..=voters).map(|voter| voter_service(service_type, voter)).collect()
+pub(crate) fn voter_services(service_type: ServiceType, options: &ServiceOptions, voters: u64) -> Vec<Service> {
+    (1..=voters).map(|voter| voter_service(service_type, options, voter)).collect()
 }
 
 impl Hub {
@@ -112,7 +98,7 @@ impl Hub {
             Object::new(&Role { metadata: metadata(NAME, NAME), rules: Some(vec![profiles]) })?,
             Object::new(&RoleBinding { metadata: metadata(NAME, NAME), role_ref, subjects })?,
         ]);
-        for service in voter_services(self.service_type, voters) {
+        for service in voter_services(self.service_type, &self.settings.service, voters) {
             objects.push(Object::new(&service)?);
         }
         objects.push(Object::new(&self.config_map())?);
@@ -195,7 +181,7 @@ members:
             grace_seconds: 30,
             calls_api_server: true,
         };
-        let mut template = super::rollout::spread(NAME, pod.template());
+        let mut template = placed(spread(NAME, pod.template()), &self.settings.workloads, &PodOptions::default());
         let pod = template.spec.get_or_insert_default();
         pod.volumes.get_or_insert_default().push(Self::tls_volume());
         for container in &mut pod.containers {
@@ -309,25 +295,12 @@ fn peers() -> Service {
     peers
 }
 
-fn voter_service(service_type: ServiceType, voter: u64) -> Service {
-    let mut ports = [("api", API_PORT), ("join", JOIN_PORT)].map(|(name, port)| service_port(name, port, port, "TCP"));
-    let type_ = match service_type {
-        ServiceType::LoadBalancer => "LoadBalancer",
-        ServiceType::NodePort => {
-            for (port, number) in ports.iter_mut().zip(node_port(voter)..) {
-                port.node_port = Some(number.into());
-            }
-            "NodePort"
-        }
+fn voter_service(service_type: ServiceType, options: &ServiceOptions, voter: u64) -> Service {
+    let port = |((name, port), node_port): ((&str, u16), u16)| ServicePort {
+        node_port: Some(node_port.into()),
+        ..service_port(name, port, port, "TCP")
     };
-    let spec = ServiceSpec {
-        type_: Some(type_.to_owned()),
-        selector: Some(to_map([("statefulset.kubernetes.io/pod-name", &pod_name(voter))])),
-        ports: Some(ports.into()),
-        // An operator who looks for the leader reaches voters that are not ready, too.
-        publish_not_ready_addresses: Some(true),
-        ip_family_policy: service_type.ip_family_policy(),
-        ..ServiceSpec::default()
-    };
-    Service { metadata: metadata(NAME, &pod_name(voter)), spec: Some(spec), ..Service::default() }
+    let ports = [("api", API_PORT), ("join", JOIN_PORT)].into_iter().zip(node_port(voter)..).map(port).collect();
+    let (name, index) = (pod_name(voter), usize::try_from(voter - 1).unwrap_or(usize::MAX));
+    ExposedPod { name: &name, index, service_type, options }.service(metadata(NAME, &name), ports)
 }

@@ -5,7 +5,8 @@ use k8s_openapi::api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimVol
 use super::hub::{Hub, NAME, claim_name};
 use super::parts::{metadata, name_label};
 use super::pod::{DATA_DIR, ProgramPod, mounted};
-use super::rollout::spread;
+use super::rollout::{placed, spread};
+use crate::kubernetes::profile::PodOptions;
 
 /// A dedicated label keeps restore pods out of the hub's Services.
 const COMPONENT: &str = "hub-restore";
@@ -32,7 +33,9 @@ impl Hub {
             grace_seconds: 1,
             calls_api_server: false,
         };
-        let mut spec = spread(COMPONENT, program.template()).spec.unwrap_or_default();
+        let mut spec = placed(spread(COMPONENT, program.template()), &self.settings.workloads, &PodOptions::default())
+            .spec
+            .unwrap_or_default();
         spec.restart_policy = Some("Never".to_owned());
         for container in &mut spec.containers {
             container.command = Some(vec!["sleep".to_owned()]);

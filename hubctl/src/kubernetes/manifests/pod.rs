@@ -90,6 +90,8 @@ impl ProgramPod<'_> {
                 seccomp_profile: Some(SeccompProfile { type_: "RuntimeDefault".to_owned(), localhost_profile: None }),
                 ..PodSecurityContext::default()
             }),
+            // Not every provider taints its Windows nodes.
+            node_selector: Some(to_map([("kubernetes.io/os", "linux")])),
             containers: vec![container],
             volumes: Some(volumes),
             ..PodSpec::default()

@@ -1,25 +1,47 @@
 //! What keeps a component in service while its pods are replaced or its nodes are drained.
 
+use k8s_openapi::DeepMerge as _;
 use k8s_openapi::api::apps::v1::{DeploymentStrategy, RollingUpdateDeployment};
-use k8s_openapi::api::core::v1::{ExecAction, Lifecycle, LifecycleHandler, PodTemplateSpec, TopologySpreadConstraint};
+use k8s_openapi::api::core::v1::{
+    Affinity, ExecAction, Lifecycle, LifecycleHandler, LocalObjectReference, PodAffinityTerm, PodAntiAffinity,
+    PodTemplateSpec, TopologySpreadConstraint, WeightedPodAffinityTerm,
+};
 use k8s_openapi::api::policy::v1::{PodDisruptionBudget, PodDisruptionBudgetSpec};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
 use super::parts::{metadata, selector};
 use crate::kubernetes::profile::PodOptions;
+use crate::kubernetes::settings::Workloads;
 
 /// The time in which kube-proxy, sidecars and other clusters learn that a pod has come or is going.
 pub(super) const PROPAGATION_SECONDS: i32 = 5;
 
-/// The pods of a component on different nodes where there are several.
+/// The pods of a component on different nodes and in different zones where there are several. The scheduler ignores the
+/// constraints on nodes without a zone, so there the anti-affinity keeps the pods apart.
 pub(super) fn spread(component: &str, mut template: PodTemplateSpec) -> PodTemplateSpec {
-    template.spec.get_or_insert_default().topology_spread_constraints = Some(vec![TopologySpreadConstraint {
+    const NODE: &str = "kubernetes.io/hostname";
+    let constraint = |topology_key: &str| TopologySpreadConstraint {
         label_selector: Some(selector(component)),
         max_skew: 1,
-        topology_key: "kubernetes.io/hostname".to_owned(),
+        topology_key: topology_key.to_owned(),
         when_unsatisfiable: "ScheduleAnyway".to_owned(),
         ..TopologySpreadConstraint::default()
-    }]);
+    };
+    let pod_affinity_term = PodAffinityTerm {
+        label_selector: Some(selector(component)),
+        topology_key: NODE.to_owned(),
+        ..Default::default()
+    };
+    let apart = PodAntiAffinity {
+        preferred_during_scheduling_ignored_during_execution: Some(vec![WeightedPodAffinityTerm {
+            pod_affinity_term,
+            weight: 100,
+        }]),
+        ..PodAntiAffinity::default()
+    };
+    let pod = template.spec.get_or_insert_default();
+    pod.topology_spread_constraints = Some([NODE, "topology.kubernetes.io/zone"].map(constraint).into());
+    pod.affinity = Some(Affinity { pod_anti_affinity: Some(apart), ..Affinity::default() });
     template
 }
 
@@ -37,15 +59,23 @@ pub(super) fn replaceable(component: &str, template: PodTemplateSpec) -> PodTemp
     template
 }
 
-/// The pods with the resources and on the nodes that the operator chose.
-pub(super) fn placed(mut template: PodTemplateSpec, options: &PodOptions) -> PodTemplateSpec {
-    let annotations = template.metadata.get_or_insert_default().annotations.get_or_insert_default();
-    *annotations = options.annotations.clone().into_iter().chain(std::mem::take(annotations)).collect();
+/// The pods with the resources and on the nodes that the operator chose, for all workloads and for this one.
+pub(super) fn placed(mut template: PodTemplateSpec, all: &Workloads, own: &PodOptions) -> PodTemplateSpec {
+    let options = own.over(&all.pods);
+    let metadata = template.metadata.get_or_insert_default();
+    for (present, added) in [(&mut metadata.annotations, options.annotations), (&mut metadata.labels, options.labels)] {
+        *present = Some(added.into_iter().chain(present.take().into_iter().flatten()).collect());
+    }
     let pod = template.spec.get_or_insert_default();
-    pod.node_selector.clone_from(&options.node_selector);
-    pod.tolerations.clone_from(&options.tolerations);
-    pod.affinity.clone_from(&options.affinity);
-    pod.priority_class_name.clone_from(&options.priority_class_name);
+    pod.node_selector.get_or_insert_default().extend(options.node_selector.into_iter().flatten());
+    pod.tolerations = options.tolerations;
+    pod.affinity.merge_from(options.affinity);
+    pod.priority_class_name = options.priority_class_name;
+    let secrets = all.image_pull_secrets.iter().map(|name| LocalObjectReference { name: name.clone() });
+    pod.image_pull_secrets = Some(secrets.collect::<Vec<_>>()).filter(|secrets| !secrets.is_empty());
+    if let Some(security) = pod.security_context.as_mut().filter(|_| all.openshift) {
+        (security.run_as_user, security.run_as_group, security.fs_group) = (None, None, None);
+    }
     for (container, chosen) in pod.containers.iter_mut().zip(&options.resources) {
         let resources = container.resources.get_or_insert_default();
         resources.requests.get_or_insert_default().extend(chosen.requests.clone().into_iter().flatten());

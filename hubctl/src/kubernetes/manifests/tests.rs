@@ -1,6 +1,7 @@
 use super::*;
 use crate::kubernetes::home::Address;
 use crate::kubernetes::object::to_yaml;
+use crate::kubernetes::platform::tests::detect;
 use crate::kubernetes::profile;
 
 /// Compares with the stored manifests, or writes them again.
@@ -34,22 +35,27 @@ pub(in crate::kubernetes) fn hub(voters: u64) -> Hub {
         image: "isthmus:1".to_owned(),
         storage_class: None,
         service_type: ServiceType::NodePort,
+        settings: Default::default(),
         voters: (1..=voters).map(voter).collect(),
     }
 }
 
 fn member() -> Vec<Object> {
+    member_with(Default::default(), false)
+}
+
+fn member_with(settings: MemberSettings, cni: bool) -> Vec<Object> {
     let join = JoinSecret {
         hub: vec!["172.18.0.2:30444".to_owned()],
         token: "id.secret".to_owned(),
         ca_hash: "sha256:00".to_owned(),
         trust_domain: None,
     };
-    let gateways = Gateways::default();
     let secrets_in = vec!["ingress".parse().unwrap()];
-    let profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+    let mut profile = profile::read(&[], &[("profile".into(), "default".into())]).unwrap().profile;
+    profile.cni.enabled = cni;
     let (cluster, image) = ("east".parse().unwrap(), "isthmus:1".to_owned());
-    let member = Member { cluster, image, gateways, profile, revisions: [].into(), beside_istio: false };
+    let member = Member { profile, settings, ..Member::new(cluster, image) };
     let recorded: Member = serde_json::from_str(&serde_json::to_string(&member).unwrap()).unwrap();
     let control_plane = recorded.control_plane(Some(&Grants { secrets_in, join })).unwrap();
     [control_plane, recorded.proxies().unwrap(), recorded.profile_objects().unwrap()].concat()
@@ -74,7 +80,7 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
         annotations: [("cloud.example/scheme".to_owned(), "internal".to_owned())].into(),
         idle_timeout_seconds: None,
     };
-    let objects = gateways.objects("isthmus:1").unwrap();
+    let objects = gateways.objects("isthmus:1", &Default::default()).unwrap();
     let service = &objects.iter().find(|object| object.title() == "Service gateway-1").unwrap().content;
     assert_eq!(service["spec"]["type"], "LoadBalancer");
     assert!(service["spec"]["ports"][0]["nodePort"].is_null());
@@ -85,7 +91,9 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
 
 #[test]
 fn the_idle_timeout_reaches_the_configuration_of_the_gateways() {
-    let objects = Gateways { idle_timeout_seconds: Some(20), ..Gateways::default() }.objects("isthmus:1").unwrap();
+    let objects = Gateways { idle_timeout_seconds: Some(20), ..Gateways::default() }
+        .objects("isthmus:1", &Default::default())
+        .unwrap();
     let config_map = &objects.iter().find(|object| object.title() == "ConfigMap gateway").unwrap().content;
     let config: serde_json::Value =
         serde_saphyr::from_str(config_map["data"]["gateway.yaml"].as_str().unwrap()).unwrap();
@@ -127,4 +135,61 @@ fn the_agent_reads_secrets_only_where_the_hub_has_none() {
     let granted: Vec<_> = member().iter().filter(grants_secrets).map(|role| role.namespace.clone()).collect();
     assert_eq!(granted, ["isthmus-system", "ingress", "istio-system"].map(|name| Some(name.to_owned())));
     assert!(hub(3).objects().unwrap().iter().all(|object| !granted.contains(&object.namespace)));
+}
+
+#[test]
+fn the_load_balancers_of_each_cloud_have_the_manifests_that_are_stored() {
+    let internal = [("networking.gke.io/load-balancer-type", "Internal")];
+    let private = [("service.beta.kubernetes.io/aws-load-balancer-internal", "true")];
+    for (name, version, groups, provider, annotations) in [
+        ("eks", "v1.33.0-eks-1", [].as_slice(), "aws", [].as_slice()),
+        ("eks-controller", "v1.33.0-eks-1", &["elbv2.k8s.aws"], "aws", &[]),
+        ("eks-controller-internal", "v1.33.0-eks-1", &["elbv2.k8s.aws"], "aws", &private),
+        ("eks-auto-mode", "v1.33.0-eks-1", &["eks.amazonaws.com"], "aws", &[]),
+        ("gke", "v1.34.1-gke.1", &[], "gce", &[]),
+        ("gke-1.33", "v1.33.5-gke.1", &[], "gce", &[]),
+        ("gke-internal", "v1.34.1-gke.1", &[], "gce", &internal),
+        ("aks", "v1.33.0", &[], "azure", &[]),
+        ("hetzner", "v1.33.0", &[], "hcloud", &[]),
+    ] {
+        let defaults = detect(version, groups, provider).defaults();
+        let mut member = Member { defaults, ..Member::new("east".parse().unwrap(), "isthmus:1".to_owned()) };
+        member.gateways = Gateways { replicas: 1, service_type: ServiceType::LoadBalancer, ..Gateways::default() };
+        member.settings.gateway_service.annotations =
+            annotations.iter().map(|(key, it)| (key.to_string(), it.to_string())).collect();
+        let mut of_hub = crate::kubernetes::settings::HubSettings::default();
+        of_hub.service.annotations.clone_from(&member.settings.gateway_service.annotations);
+        let of_hub = voter_services(ServiceType::LoadBalancer, &of_hub.with(&member.defaults, true).service, 1);
+        let services = [vec![Object::new(&of_hub[0]).unwrap()], member.gateway_services().unwrap()].concat();
+        golden(&format!("load-balancers/{name}.yaml"), &services);
+    }
+}
+
+#[test]
+fn every_workload_takes_the_common_settings() {
+    let pods = serde_json::json!({"labels": {"team": "mesh", NAME_LABEL: "other"}, "annotations": {"note": "a"},
+        "nodeSelector": {"pool": "infra"}, "tolerations": [{"key": "infra"}], "priorityClassName": "high",
+        "resources": {"limits": {"memory": "1Gi"}}, "affinity": {"nodeAffinity": {}}});
+    let settings = serde_json::json!({"imagePullSecrets": ["registry"], "openshift": true, "pods": pods});
+    let hub = Hub { settings: serde_json::from_value(settings.clone()).unwrap(), ..hub(3) };
+    let mut workloads = [hub.objects().unwrap(), member_with(serde_json::from_value(settings).unwrap(), true)].concat();
+    workloads.retain(|object| object.content["spec"]["template"].is_object());
+    assert_eq!(workloads.len(), 6);
+    for Object { name, content, .. } in &workloads {
+        let (metadata, pod) = (&content["spec"]["template"]["metadata"], &content["spec"]["template"]["spec"]);
+        assert_eq!([&metadata["labels"]["team"], &metadata["annotations"]["note"]], ["mesh", "a"], "{name}");
+        assert_eq!(metadata["labels"][NAME_LABEL], format!("isthmus-{name}"));
+        assert_eq!(
+            [&pod["imagePullSecrets"][0]["name"], &pod["nodeSelector"]["kubernetes.io/os"]],
+            ["registry", "linux"],
+            "{name}"
+        );
+        assert_eq!(pod["containers"][0]["resources"]["limits"]["memory"], "1Gi", "{name}");
+        assert!(!pod.to_string().contains("1337"), "{name} has a user of its own");
+        let is_placed = pod["nodeSelector"]["pool"] == "infra"
+            && pod["tolerations"][0]["key"] == "infra"
+            && pod["priorityClassName"] == "high"
+            && pod["affinity"].as_object().is_some_and(|kinds| kinds.len() == 2);
+        assert_eq!(is_placed, name != "cni", "{name}: {pod}");
+    }
 }

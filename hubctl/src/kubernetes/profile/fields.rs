@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use hint::Hint;
 use k8s_openapi::api::core::v1::ResourceRequirements;
 use serde::Serialize;
@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::overlay::merge;
 use super::{PodOptions, Quantities};
+use crate::manifests::SourceText;
 
 /// A part of a spec.
 pub(super) struct Fields {
@@ -33,7 +34,10 @@ impl Fields {
 
     /// Kubernetes' types skip fields that they do not know, so what is read is compared with what was written.
     pub(super) fn parse<T: DeserializeOwned + Serialize>(&self) -> Result<Option<T>> {
-        let hint = "docs/install/profiles.md lists the supported fields";
+        self.parse_with_hint("docs/install/profiles.md lists the supported fields")
+    }
+
+    fn parse_with_hint<T: DeserializeOwned + Serialize>(&self, hint: &str) -> Result<Option<T>> {
         let typed: Option<T> = serde_json::from_value(self.value.clone()).map_err(|error| self.refuse(error, hint))?;
         let read = BTreeSet::from_iter(Self { path: self.path.clone(), value: serde_json::to_value(&typed)? }.leaves());
         match self.leaves().into_iter().find(|leaf| !read.contains(leaf)) {
@@ -71,9 +75,9 @@ impl Fields {
         }
         if let Some(kinds) = merged.as_object_mut() {
             kinds.retain(|_, quantities| !quantities.is_null());
-            for quantities in kinds.values_mut().filter_map(Value::as_object_mut) {
-                quantities.retain(|_, quantity| !quantity.is_null());
-                quantities.values_mut().filter(|it| it.is_number()).for_each(|it| *it = it.to_string().into());
+            for quantities in kinds.values_mut() {
+                quantities.as_object_mut().into_iter().for_each(|all| all.retain(|_, quantity| !quantity.is_null()));
+                quote_numbers(quantities);
             }
         }
         self.value = merged;
@@ -95,8 +99,29 @@ impl Fields {
             affinity: self.get("k8s.affinity")?,
             priority_class_name: self.get("k8s.priorityClassName")?,
             annotations: self.get("k8s.podAnnotations")?.unwrap_or_default(),
+            labels: self.get("k8s.podLabels")?.unwrap_or_default(),
         })
     }
+}
+
+/// Reads a file of `--values`.
+pub(crate) fn read_values<T: DeserializeOwned + Serialize + Default>(file: &SourceText) -> Result<T> {
+    let hint = "docs/install/settings.md lists the supported keys";
+    let mut value: Value =
+        serde_saphyr::from_str_with_options(&file.text, federation_crds::yaml_options()).map_err(|error| {
+            Hint::error(format!("{} is not valid YAML: {}", file.source, error.without_snippet()), hint)
+        })?;
+    for kind in value.as_object_mut().into_iter().flatten().filter_map(|(_, pods)| pods.get_mut("resources")) {
+        kind.as_object_mut().into_iter().flatten().for_each(|(_, quantities)| quote_numbers(quantities));
+    }
+    let values = Fields { path: "values".to_owned(), value }.parse_with_hint(hint);
+    Ok(values.with_context(|| format!("{} cannot be used", file.source))?.unwrap_or_default())
+}
+
+/// People write quantities as numbers.
+fn quote_numbers(quantities: &mut Value) {
+    let numbers = quantities.as_object_mut().into_iter().flatten().filter(|(_, it)| it.is_number());
+    numbers.for_each(|(_, it)| *it = it.to_string().into());
 }
 
 fn add_leaves(value: &Value, path: String, leaves: &mut Vec<String>) {

@@ -17,8 +17,6 @@ use super::{Autoscaling, EdgeGateway};
 const NAME_LENGTH_MAX: usize = 47;
 /// The gateway's own ports: mutual TLS of the mesh, and debug pages that the world must not see.
 const RESERVED_PORTS: [u16; 2] = [15008, 15020];
-/// Where Envoy answers health checks of load balancers.
-const STATUS_PORT: u16 = 15021;
 
 /// The gateways that are enabled. What has no effect on them is added to `unused`.
 pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<EdgeGateway>> {
@@ -71,7 +69,7 @@ fn gateway(fields: &mut Fields, defaults: &Defaults, unused: &mut Vec<String>) -
     labels.extend(fields.get::<BTreeMap<String, String>>("label")?.unwrap_or_default());
     let pods = fields.pod_options()?;
     let autoscaling = autoscaling(fields, defaults, pods.replicas.is_some())?;
-    let (ports, host_ports) = ports(fields.take("k8s.service.ports"), unused)?;
+    let (ports, host_ports) = ports(fields.take("k8s.service.ports"))?;
     let mut service: ServiceSpec = fields.get("k8s.service")?.unwrap_or_default();
     service.ports = Some(ports);
     service.type_.get_or_insert_with(|| defaults.service_type.clone());
@@ -108,7 +106,7 @@ fn autoscaling(fields: &mut Fields, defaults: &Defaults, has_replicas: bool) -> 
     }))
 }
 
-fn ports(mut listed: Fields, unused: &mut Vec<String>) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {
+fn ports(mut listed: Fields) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {
     if listed.value.is_null() {
         listed.value = json!([{"name": "http2", "port": 80, "targetPort": 8080}, {"name": "https", "port": 443, "targetPort": 8443}]);
     }
@@ -119,10 +117,6 @@ fn ports(mut listed: Fields, unused: &mut Vec<String>) -> Result<(Vec<ServicePor
         let number =
             number.ok_or_else(|| fields.refuse("the port number is missing", "add a port, such as port: 80"))?;
         let target = target.unwrap_or(number);
-        if target == STATUS_PORT {
-            unused.push(fields.path);
-            continue;
-        }
         if RESERVED_PORTS.contains(&target) {
             return Err(fields.refuse(format!("the gateway itself listens on {target}"), "choose another targetPort"));
         }

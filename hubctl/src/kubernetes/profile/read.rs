@@ -31,14 +31,14 @@ const SPEC_FIELDS: [&str; 13] = [
 ];
 const COMPONENTS: [&str; 7] = ["base", "cni", "egressGateways", "ingressGateways", "istiodRemote", "pilot", "ztunnel"];
 
-/// What to know instead, by the beginning or end of a field's path.
+/// What to know instead, by the beginning of a field's path.
 const HINTS: [(&str, &str); 6] = [
     ("spec.hub", "Isthmus uses a single image; set it with --image"),
     ("spec.tag", "Isthmus uses a single image; set it with --image"),
     ("spec.namespace", "the control plane runs in isthmus-system"),
     ("spec.revision", "revisions share all settings and differ only in the image; use --revision and --image"),
     ("spec.components.ztunnel", "Isthmus uses sidecars and has no ambient mode"),
-    ("]", "load balancers health-check the serving ports"),
+    ("spec.values.global.proxy.clusterDomain", "the agent detects the cluster's domain"),
 ];
 
 /// What an operator asks for.
@@ -49,6 +49,8 @@ pub(crate) struct Request {
     pub(crate) cluster: Option<ClusterName>,
     /// `values.global.meshID`.
     pub(crate) mesh_id: Option<MeshId>,
+    /// `values.global.imagePullSecrets`.
+    pub(crate) image_pull_secrets: Option<Vec<String>>,
     /// Fields without effect, each with a hint.
     pub(crate) without_effect: Vec<(String, String)>,
 }
@@ -79,9 +81,10 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
         return Err(pilot.take("k8s.replicaCount").refuse("a cluster needs an agent", "use 1 or more"));
     }
     let (cluster, mesh_id) = (spec.get("values.global.multiCluster.clusterName")?, spec.get("values.global.meshID")?);
+    let image_pull_secrets = spec.get("values.global.imagePullSecrets")?;
     unused.extend([pilot.leaves(), spec.leaves()].concat());
     without_effect.extend(unused.into_iter().map(with_hint));
-    Ok(Request { profile, cluster, mesh_id, without_effect })
+    Ok(Request { profile, cluster, mesh_id, image_pull_secrets, without_effect })
 }
 
 fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
@@ -95,8 +98,7 @@ fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
 }
 
 fn with_hint(path: String) -> (String, String) {
-    let hint =
-        HINTS.iter().find(|(part, _)| path.starts_with(part) || (path.ends_with(part) && path.contains(".ports[")));
+    let hint = HINTS.iter().find(|(part, _)| path.starts_with(part));
     (path, hint.map_or("docs/install/profiles.md lists the supported fields", |(_, hint)| hint).to_owned())
 }
 

@@ -71,12 +71,11 @@ fn values_stay_what_they_were_written_as() {
 fn what_means_nothing_here_is_named() {
     let spec = "{tag: 1.24.0, meshConfig: {enableTracing: true}, values: {pilot: {traceSampling: 1}}, components: {
         pilot: {k8s: {env: [{name: A}]}},
-        ingressGateways: [{k8s: {service: {ports: [{port: 15021}, {port: 80, targetPort: 8080, hostPort: 81}]}}}]}}";
+        ingressGateways: [{k8s: {service: {ports: [{port: 80, targetPort: 8080, hostPort: 81}]}}}]}}";
     let request = request(&spec.replace('\n', " "), "").unwrap();
     let paths: Vec<_> = request.without_effect.iter().map(|(path, _)| path.as_str()).collect();
     let expected = [
         "spec.meshConfig.enableTracing",
-        "spec.components.ingressGateways[0].k8s.service.ports[0]",
         "spec.components.pilot.k8s.env[0].name",
         "spec.tag",
         "spec.values.pilot.traceSampling",

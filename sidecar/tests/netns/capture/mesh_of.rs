@@ -147,6 +147,7 @@ fn view(workload: Workload) -> View {
 
 fn service(name: &str, own: [&str; 2], (number, port): (u16, u16), protocol: Protocol) -> Service {
     let endpoint = |address| Endpoint {
+        hostname: None,
         name: "reviews-1".to_owned(),
         address,
         ports: BTreeMap::from([(number, port)]),

@@ -1,6 +1,6 @@
 //! EndpointSlices as the controllers of Kubernetes write them, with the pods behind them.
 
-use mesh::model::Endpoint;
+use mesh::model::{Endpoint, NODE_LABEL};
 
 use super::*;
 use crate::inventory::Pod;
@@ -273,4 +273,15 @@ endpoints: [{addresses: [10.1.0.2]}]
 ";
     let local = cluster(derived, &[]);
     assert_eq!((local.services.len(), local.problems), (0, Vec::new()));
+}
+
+#[test]
+fn workloads_and_the_endpoints_of_a_node_local_service_know_their_node() {
+    let pods = [("v1-a", Pod { node: Some("east-worker".into()), ..pod("one", "v1", true) })];
+    for (policy, expected) in [("Local", Some("east-worker")), ("Cluster", None)] {
+        let slice = slice("x2x4q", HTTP, &[("v1-a", "10.1.0.5", READY)]);
+        let local = cluster(&format!("{SERVICE}  internalTrafficPolicy: {policy}\n{slice}"), &pods);
+        assert_eq!(endpoints(&local, "shop/reviews")[0].labels.get(NODE_LABEL).map(String::as_str), expected);
+        assert_eq!(local.workloads["shop/v1-a"].labels[NODE_LABEL], "east-worker");
+    }
 }

@@ -60,7 +60,7 @@ impl Hosts<'_> {
     pub(crate) fn alias_target(&self, host: &str, namespace: &str) -> Option<AliasTarget> {
         let external_name = |host: &Host| {
             let Host::Cluster(name) = host else { return None };
-            Some(alias_target(self.local.services.get(name)?.names.external_name.as_ref()?, name))
+            Some(alias_target(self.local.services.get(name)?.names.external_name.as_ref()?, name, self.local))
         };
         let mut host = external_name(&self.host(host, &Namespace::new(namespace).ok()?))?;
         for _ in 0..mesh::request::ALIASES_MAX {

@@ -75,6 +75,7 @@ impl EndpointCollector<'_> {
                 plain_ports: BTreeSet::new(),
                 unmeshed_identity: None,
                 weight: weight(endpoint),
+                hostname: None,
             }),
             Err(_) if endpoint.address.starts_with("unix://") || endpoint.address.is_empty() => {
                 let hint = "use an IP address, or a host name with resolution: DNS";

@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use super::context::Context;
 use super::index;
-use crate::model::{ClusterName, Endpoint, Host, ImportPod, Service, ServiceEntryConfig, ServiceName, SpiffeId};
+use crate::model::{
+    CLUSTER_ZONE, ClusterName, Host, Import, ImportPod, Service, ServiceEntryConfig, ServiceName, SpiffeId,
+};
 use crate::request::ip_to_label;
 
 /// The result of a lookup.
@@ -76,7 +78,7 @@ fn find_host<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
             return resolved.map_or(LookupResult::Unknown, LookupResult::Service);
         }
         Host::Pod { service, cluster: None, pod } => {
-            pod_named(context, service, None, pod).or_else(|| entry(context, &host.text()))
+            pod_named(context, service, None, pod).or_else(|| entry_in_zone(context, &host.text()))
         }
         Host::Cluster(name) => match service(context, name) {
             Some(service) => Some(ResolvedService::of(service)),
@@ -112,36 +114,46 @@ fn pod_named<'a>(
     }
     let other = cluster.filter(|cluster| Some(*cluster) != context.view.cluster());
     let at = |address: IpAddr| ip_to_label(address) == pod;
-    let address = match other.map(|cluster| service.imports.get(cluster)) {
-        Some(import) => {
-            let mut pods = import.iter().flat_map(|import| &import.pods);
+    let (address, service_port) = match other {
+        Some(other) => {
+            let import = service.imports.get(other)?;
             let named = |own: &&ImportPod| {
                 own.hostname.as_deref().unwrap_or(&own.name) == pod || own.addresses.iter().any(|address| at(*address))
             };
-            pods.find(named).and_then(|pod| pod.addresses.first().copied())
+            (*import.pods.iter().find(named)?.addresses.first()?, remote_service_port(context, import))
         }
         None => {
-            let named = |own: &&Endpoint| own.name == pod || own.addresses().any(at);
-            service.endpoints.iter().find(named).map(|endpoint| endpoint.address)
+            let by_hostname = service.endpoints.iter().find(|own| own.hostname.as_deref() == Some(pod));
+            let by_name = || service.endpoints.iter().find(|own| own.name == pod || own.addresses().any(at));
+            let (endpoint, port) = (by_hostname.or_else(by_name)?, context.request.port);
+            let leading = endpoint.ports.iter().find(|(_, own)| **own == port);
+            (endpoint.address, leading.map_or(port, |(number, _)| *number))
         }
     };
-    let address = address?;
-    let port = context.request.port;
-    let endpoint = service.endpoints.iter().find(|endpoint| endpoint.has_address(address));
-    let leading = endpoint.and_then(|endpoint| endpoint.ports.iter().find(|(_, own)| **own == port));
-    let service_port = leading.map_or(port, |(number, _)| *number);
     let pod = Some(DialledPod { address, service_port });
     Some(ResolvedService { clusterset: cluster.is_some(), pod, ..ResolvedService::of(service) })
 }
 
-/// A pod of another cluster by the address that the local cluster allocated: it is dialled at ports of the service.
+/// A pod of another cluster by the address that the local cluster allocated.
 fn of_remote_pod<'a>(context: &Context<'a>, address: IpAddr) -> Option<ResolvedService<'a>> {
-    let has = |service: &Service| {
-        service.imports.values().flat_map(|import| &import.pods).any(|pod| pod.addresses.contains(&address))
-    };
-    let service = services_at(context, address).find(|service| has(service))?;
-    let pod = Some(DialledPod { address, service_port: context.request.port });
-    Some(ResolvedService { clusterset: true, pod, ..ResolvedService::of(service) })
+    services_at(context, address).find_map(|service| {
+        let has_pod = |import: &&Import| import.pods.iter().any(|pod| pod.addresses.contains(&address));
+        let service_port = remote_service_port(context, service.imports.values().find(has_pod)?);
+        let pod = Some(DialledPod { address, service_port });
+        Some(ResolvedService { clusterset: true, pod, ..ResolvedService::of(service) })
+    })
+}
+
+fn remote_service_port(context: &Context<'_>, import: &Import) -> u16 {
+    import.service_port(context.request.port, context.request.connection.udp)
+}
+
+/// A ServiceEntry with a name of the cluster's zone, which it may write with the cluster's own domain.
+fn entry_in_zone<'a>(context: &Context<'a>, host: &str) -> Option<ResolvedService<'a>> {
+    entry(context, host).or_else(|| {
+        let domain = context.workload()?.config.cluster_domain.as_deref()?;
+        entry(context, &format!("{}{domain}", host.strip_suffix(CLUSTER_ZONE)?))
+    })
 }
 
 /// A ServiceEntry whose host also reads as a service's name: `httpbin.org` is service `httpbin` of namespace `org` too.
@@ -150,7 +162,7 @@ fn entry_named<'a>(context: &Context<'a>, name: &ServiceName) -> Option<Resolved
         return None;
     }
     let (short, namespace) = (name.name(), name.namespace());
-    let full = || entry(context, &format!("{short}.{namespace}.svc.cluster.local"));
+    let full = || entry_in_zone(context, &format!("{short}.{namespace}.svc.cluster.local"));
     let own = || context.is_in(namespace).then(|| entry(context, short)).flatten();
     entry(context, &format!("{short}.{namespace}")).or_else(full).or_else(own)
 }

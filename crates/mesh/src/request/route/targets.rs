@@ -11,8 +11,8 @@ use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
 use crate::model::{
-    ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import, Labels, Protocol,
-    Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
+    ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import, Labels, NODE_LABEL,
+    Protocol, Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
 };
 
 /// Selects endpoints of a service.
@@ -69,7 +69,13 @@ fn compute_tiers(
         let text = "the local Service is not exported, and MeshConfig has clustersetEndpoints: exported".to_owned();
         decision.reasons.push(Reason::Note { text });
     }
-    let mut local = local_candidates(endpoints, filter, own, decision);
+    let node = required_node(context, service, filter);
+    decision.reasons.extend(node.map(|node| Reason::Note {
+        text: format!("the Service has internalTrafficPolicy Local: only endpoints on the node {node} are used"),
+    }));
+    let is_near = |it: &&Endpoint| node.is_none() || it.labels.get(NODE_LABEL).map(String::as_str) == node;
+    let endpoints = endpoints.iter().filter(is_near);
+    let mut local = local_candidates(endpoints.clone(), filter, own, decision);
     local.extend(dns_candidates(context, resolved, filter, decision.port));
     decision.reasons.push(match local.len() {
         0 => Reason::NoLocalEndpoint,
@@ -93,16 +99,21 @@ fn compute_tiers(
     clusters::tiers(context, service, ServiceCandidates { local, remote, local_endpoints }, decision)
 }
 
+/// The node to which `internalTrafficPolicy: Local` confines the client. A pod that is dialled directly may be anywhere.
+fn required_node<'a>(context: &Context<'a>, service: &Service, filter: &EndpointFilter<'_>) -> Option<&'a str> {
+    (service.config.node_local && filter.address.is_none()).then(|| context.label(NODE_LABEL)).flatten()
+}
+
 /// Local endpoints that match, ready or not.
-fn count_local_endpoints(
-    endpoints: &[Endpoint],
+fn count_local_endpoints<'a>(
+    endpoints: impl Iterator<Item = &'a Endpoint>,
     filter: &EndpointFilter<'_>,
     own: Option<&ClusterName>,
     port: u16,
 ) -> usize {
     let would_do =
         |endpoint: &&Endpoint| endpoint.ports.contains_key(&port) && topology_labels(endpoint, own).has(filter.labels);
-    endpoints.iter().filter(would_do).count()
+    endpoints.filter(would_do).count()
 }
 
 fn topology_labels<'a>(endpoint: &'a Endpoint, cluster: Option<&'a ClusterName>) -> TopologyLabels<'a> {
@@ -110,7 +121,7 @@ fn topology_labels<'a>(endpoint: &'a Endpoint, cluster: Option<&'a ClusterName>)
 }
 
 fn local_candidates<'a>(
-    endpoints: &'a [Endpoint],
+    endpoints: impl Iterator<Item = &'a Endpoint>,
     filter: &EndpointFilter<'_>,
     own: Option<&ClusterName>,
     decision: &mut RouteDecision,

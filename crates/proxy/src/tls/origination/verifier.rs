@@ -39,6 +39,12 @@ impl ServerVerifier {
         Ok(Self { chain: Some(chain), pinned: trust.certificates, names })
     }
 
+    /// If any certificate is accepted, a signature by its key proves nothing. Checking it would only reject certificates that
+    /// webpki cannot read, such as those of version 1 or with short RSA keys.
+    fn accepts_any(&self) -> bool {
+        self.chain.is_none()
+    }
+
     fn verify_names(&self, certificate: &CertificateDer<'_>, server: &ServerName<'_>) -> Result<(), Error> {
         let names = SubjectAltNames::of(certificate);
         let found = match self.names.is_empty() {
@@ -84,6 +90,9 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.accepts_any() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         verify_tls12_signature(message, certificate, signed, &identity::provider().signature_verification_algorithms)
     }
 
@@ -93,6 +102,9 @@ impl ServerCertVerifier for ServerVerifier {
         certificate: &CertificateDer<'_>,
         signed: &DigitallySignedStruct,
     ) -> Result<HandshakeSignatureValid, Error> {
+        if self.accepts_any() {
+            return Ok(HandshakeSignatureValid::assertion());
+        }
         verify_tls13_signature(message, certificate, signed, &identity::provider().signature_verification_algorithms)
     }
 

@@ -180,7 +180,10 @@ impl Builder {
         }
         let service = Arc::make_mut(self.view.services.get_mut(&name_of(name)).unwrap());
         let ports = service.ports.clone();
-        service.imports.insert(cluster(from), Import { serial: 1, ports, groups, pods: Vec::new() });
+        service.imports.insert(
+            cluster(from),
+            Import { serial: 1, ports, groups, pods: Vec::new(), target_ports: Default::default() },
+        );
     }
 
     fn alias(&mut self, words: &Words<'_>) {
@@ -422,6 +425,7 @@ fn pods(service: &str, words: &[&str], ports: &[ServicePort]) -> Vec<Endpoint> {
                 plain_ports: ports.iter().filter(|_| pod.plain_port).map(|port| port.number + 1000).collect(),
                 unmeshed_identity: None,
                 weight: 1,
+                hostname: None,
             });
         }
     }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use crate::fixture::{Mesh, cluster, identity, service};
-use crate::model::{Denial, GroupKey, Host, ImportPod, Labels, Namespace, View};
+use crate::model::{Denial, GroupKey, Host, ImportPod, Labels, NODE_LABEL, Namespace, Service, View, Workload};
 use crate::request::{RouteOutcome, RouteRequest, Target, route};
 
 /// `db` is headless: two pods here, two in west.
@@ -101,4 +101,49 @@ fn a_probe_goes_only_to_the_cluster_that_it_names() {
     let (view, host) =
         (View { gateways: Default::default(), ..view.clone() }, Host::probe(service("db"), cluster("west")));
     assert_eq!(route(&view, &RouteRequest::to(&host, 9080)).denial(), Some(Denial::ClusterUnreachable));
+}
+
+/// [`view`] with a change to `db`, for a client with these labels.
+fn changed(labels: &Labels, change: impl FnOnce(&mut Service)) -> View {
+    let mut view = view();
+    let mut db = view.services[&service("db")].as_ref().clone();
+    change(&mut db);
+    view.services.insert(service("db"), Arc::new(db));
+    let client = super::language::view("client default").workload.unwrap();
+    view.workload = Some(Arc::new(Workload { labels: labels.clone(), ..Workload::clone(&client) }));
+    view
+}
+
+#[test]
+fn a_pod_is_reached_by_its_hostname_in_its_own_cluster() {
+    let view = changed(&Labels::new(), |db| db.endpoints[1].hostname = Some("db-1".into()));
+    check(&view, "db-1.east.db.default.svc.clusterset.local", "db-2");
+    check(&view, "db-1.db.default.svc.cluster.local", "db-2");
+}
+
+#[test]
+fn a_pod_of_another_cluster_is_reached_at_its_target_port() {
+    let view = changed(&Labels::new(), |db| {
+        db.imports.get_mut(&cluster("west")).unwrap().target_ports = [(7000, 9080)].into();
+    });
+    for host in ["first.west.db.default.svc.clusterset.local", "242.0.0.1"] {
+        let host = Host::parse(host, &Namespace::new("default").unwrap());
+        for (dialled, expected) in [(7000, Some(9080)), (9080, Some(9080)), (7001, None)] {
+            let decision = route(&view, &RouteRequest::to(&host, dialled));
+            assert_eq!(decision.denial().is_none().then_some(decision.port), expected, "{host:?} {dialled}");
+        }
+    }
+}
+
+#[test]
+fn a_node_local_service_is_served_only_from_the_clients_node() {
+    let on = |node: &str| Labels::from([(NODE_LABEL.to_owned(), node.to_owned())]);
+    for (client, expected) in [(on("b"), "db-2"), (on("c"), "refused"), (Labels::new(), "db-1 db-2")] {
+        let view = changed(&client, |db| {
+            (db.headless, Arc::make_mut(&mut db.config).node_local) = (false, true);
+            (db.endpoints[0].labels, db.endpoints[1].labels) = (on("a"), on("b"));
+        });
+        check(&view, "db.default", expected);
+        check(&view, "127.0.0.21", "db-1");
+    }
 }

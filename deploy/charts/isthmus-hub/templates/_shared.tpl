@@ -1,0 +1,50 @@
+{{/* Both charts have this file. Edit it in the chart isthmus; the chart isthmus-hub has a generated copy. */}}
+
+{{/*
+Changes the pods of .workload: their .image, the text of their .config, and the settings .pods over .defaults. .root has the
+values.
+*/}}
+{{- define "isthmus.setPods" }}
+{{- $template := .workload.spec.template }}
+{{- $container := first $template.spec.containers }}
+{{- if .root.Values.pods.replicas }}
+  {{- fail "pods.replicas: it cannot be set for all workloads\nhint: set the number for each workload" }}
+{{- end }}
+{{- $pods := mergeOverwrite (.defaults | default .root.Values.pods | deepCopy) (.pods | default dict | deepCopy) }}
+{{- $_ := set $container "image" .image }}
+{{- $annotations := $pods.annotations | default dict }}
+{{- $_ = set $annotations "isthmus.dev/config-hash" (sha256sum .config | trunc 16) }}
+{{- $_ = set $template.metadata "annotations" $annotations }}
+{{- $_ = merge $template.metadata.labels ($pods.labels | default dict) }}
+{{- $_ = mergeOverwrite $template.spec (pick $pods "nodeSelector" "tolerations" "affinity" "priorityClassName") }}
+{{- with $pods.resources }}
+  {{- $_ = mergeOverwrite $container.resources.requests (.requests | default dict) }}
+  {{- with .limits }}{{ $_ = set $container.resources "limits" . }}{{ end }}
+{{- end }}
+{{- $secrets := list }}
+{{- range .root.Values.imagePullSecrets }}{{ $secrets = append $secrets (dict "name" .) }}{{ end }}
+{{- with $secrets }}{{ $_ = set $template.spec "imagePullSecrets" . }}{{ end }}
+{{- if and .root.Values.openshift $template.spec.securityContext }}
+  {{- $_ = set $template.spec "securityContext" (omit $template.spec.securityContext "runAsUser" "runAsGroup" "fsGroup") }}
+{{- end }}
+{{- end }}
+
+{{/* Changes .service, a NodePort Service of the pod with this .index, to its .type and .options. Its own annotations stay. */}}
+{{- define "isthmus.setService" }}
+{{- $spec := .service.spec }}
+{{- $metadata := .service.metadata }}
+{{- $ofPod := dict }}
+{{- if lt .index (len .options.perPod) }}{{ $ofPod = index .options.perPod .index }}{{ end }}
+{{- $annotations := mergeOverwrite (deepCopy .options.annotations) ($metadata.annotations | default dict) ($ofPod.annotations | default dict) }}
+{{- $_ := unset $metadata "annotations" }}
+{{- with $annotations }}{{ $_ = set $metadata "annotations" . }}{{ end }}
+{{- $_ = merge $metadata.labels .options.labels }}
+{{- if eq .type "load-balancer" }}
+  {{- $_ = set (unset $spec "ipFamilyPolicy") "type" "LoadBalancer" }}
+  {{- range $spec.ports }}{{ $_ = unset . "nodePort" }}{{ end }}
+  {{- with .options.loadBalancerClass }}{{ $_ = set $spec "loadBalancerClass" . }}{{ end }}
+  {{- with .options.loadBalancerSourceRanges }}{{ $_ = set $spec "loadBalancerSourceRanges" . }}{{ end }}
+  {{- with $ofPod.loadBalancerIP }}{{ $_ = set $spec "loadBalancerIP" . }}{{ end }}
+{{- end }}
+{{- $_ = mergeOverwrite $spec (pick .options "externalTrafficPolicy" "ipFamilyPolicy") }}
+{{- end }}

@@ -1,0 +1,170 @@
+//! CoreDNS that reads the ConfigMap `kube-system/coredns`, and perhaps `coredns-custom`.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use fleet::dns::{self, DnsAnswer};
+use hint::Hint;
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
+use kube::api::{Api, ListParams, Patch, PatchParams};
+use kube::{Client, ResourceExt as _};
+use mesh::model::CLUSTERSET_ZONE;
+use serde_json::json;
+
+use super::corefile::{self, CorefileError};
+use crate::kubernetes::apply::FIELD_MANAGER;
+use crate::kubernetes::client::explain;
+
+const NAMESPACE: &str = "kube-system";
+const CONFIG_MAP: &str = "coredns";
+const COREFILE: &str = "Corefile";
+/// Where providers that overwrite the Corefile let their users add to it.
+const CUSTOM_CONFIG_MAP: &str = "coredns-custom";
+const CUSTOM_KEY: &str = "isthmus.server";
+/// The pods of CoreDNS, as every distribution labels them.
+const PODS: &str = "k8s-app=kube-dns";
+const QUERY_TIMEOUT: Duration = Duration::from_secs(3);
+/// Others may write the ConfigMap in the same moment.
+const ATTEMPTS: usize = 5;
+
+/// The Corefile, if the cluster has one there.
+pub(super) async fn corefile(client: &Client) -> Result<Option<String>> {
+    Ok(read(client).await?.as_ref().map(corefile_of).map(str::to_owned))
+}
+
+/// Points the zone at the shim.
+pub(super) async fn forward(client: &Client, shim: &str) -> Result<()> {
+    for _ in 0..ATTEMPTS {
+        let config_map = read(client).await?.context("the ConfigMap coredns in kube-system was deleted")?;
+        let text = corefile_of(&config_map);
+        if corefile::imports_servers(text) {
+            write_custom(client, Some(&corefile::server_block(shim))).await?;
+            return hasten(client).await;
+        }
+        let edited = corefile::with_zone(text, shim).map_err(|error| explain_corefile(error, shim))?;
+        if edited == text || write(client, &config_map, &edited).await? {
+            return hasten(client).await;
+        }
+    }
+    Err(Hint::error("another client keeps changing the ConfigMap coredns", "run this command again"))
+}
+
+/// Lets the nodes look at the pods of CoreDNS, and so at their configuration, which they do once a minute otherwise.
+async fn hasten(client: &Client) -> Result<()> {
+    annotate_pods(client, Some(humantime::format_rfc3339_seconds(std::time::SystemTime::now()).to_string())).await
+}
+
+/// `None` removes the annotation.
+async fn annotate_pods(client: &Client, now: Option<String>) -> Result<()> {
+    let pods: Api<Pod> = Api::namespaced(client.clone(), NAMESPACE);
+    let patch = json!({"metadata": {"annotations": {"isthmus.dev/corefile-changed": now}}});
+    for pod in pods.list(&ListParams::default().labels(PODS)).await.map_err(explain)? {
+        // A pod that has just ended needs no haste.
+        let _ = pods.patch(&pod.name_any(), &PatchParams::default(), &Patch::Merge(&patch)).await;
+    }
+    Ok(())
+}
+
+/// A sentence for each pod of CoreDNS that does not answer for the zone yet.
+pub(super) async fn pods_without_zone(client: &Client) -> Result<Vec<String>> {
+    let pods: Api<Pod> = Api::namespaced(client.clone(), NAMESPACE);
+    let mut without = Vec::new();
+    for pod in pods.list(&ListParams::default().labels(PODS)).await.map_err(explain)? {
+        let name = pod.name_any();
+        match tokio::time::timeout(QUERY_TIMEOUT, query(&pods, &name)).await {
+            Ok(Ok(answer)) if answer.code == 0 => {}
+            Ok(Ok(_)) => without.push(format!("{name} does not serve {CLUSTERSET_ZONE}")),
+            Ok(Err(error)) => without.push(format!("{name}: {error:#}")),
+            Err(_) => without.push(format!("{name} does not answer")),
+        }
+    }
+    Ok(without)
+}
+
+async fn query(pods: &Api<Pod>, name: &str) -> Result<DnsAnswer> {
+    let mut forwarded = pods.portforward(name, &[53]).await.map_err(explain)?;
+    let stream = forwarded.take_stream(53).context("the port is not forwarded")?;
+    dns::query_over(stream, CLUSTERSET_ZONE, dns::RecordType::A).await
+}
+
+/// Removes the Isthmus block from the Corefile. Returns whether there was one.
+pub(super) async fn restore(client: &Client) -> Result<bool> {
+    let restored = remove_zone(client).await?;
+    if restored {
+        annotate_pods(client, None).await?;
+    }
+    Ok(restored)
+}
+
+async fn remove_zone(client: &Client) -> Result<bool> {
+    for _ in 0..ATTEMPTS {
+        let Some(config_map) = read(client).await? else { return Ok(false) };
+        let text = corefile_of(&config_map);
+        if corefile::imports_servers(text) {
+            return write_custom(client, None).await;
+        }
+        let edited = corefile::without_zone(text).context("the ConfigMap coredns in kube-system was not changed")?;
+        if edited == text {
+            return Ok(false);
+        }
+        if write(client, &config_map, &edited).await? {
+            return Ok(true);
+        }
+    }
+    Err(Hint::error("another client keeps changing the ConfigMap coredns", "run this command again"))
+}
+
+fn api(client: &Client) -> Api<ConfigMap> {
+    Api::namespaced(client.clone(), NAMESPACE)
+}
+
+async fn read(client: &Client) -> Result<Option<ConfigMap>> {
+    let config_map = api(client).get_opt(CONFIG_MAP).await.map_err(explain)?;
+    Ok(config_map.filter(|config_map| config_map.data.as_ref().is_some_and(|data| data.contains_key(COREFILE))))
+}
+
+fn corefile_of(config_map: &ConfigMap) -> &str {
+    config_map.data.as_ref().and_then(|data| data.get(COREFILE)).map_or("", String::as_str)
+}
+
+/// False if the ConfigMap has changed since it was read.
+async fn write(client: &Client, read: &ConfigMap, corefile: &str) -> Result<bool> {
+    let patch = json!({
+        "metadata": {"resourceVersion": read.metadata.resource_version},
+        "data": {COREFILE: corefile},
+    });
+    match api(client).patch(CONFIG_MAP, &PatchParams::default(), &Patch::Merge(patch)).await {
+        Err(kube::Error::Api(status)) if status.code == 409 => Ok(false),
+        patched => patched.map_err(explain).map(|_| true),
+    }
+}
+
+/// Writes our key of the providers' ConfigMap, or removes it.
+async fn write_custom(client: &Client, block: Option<&str>) -> Result<bool> {
+    let api = api(client);
+    let before = api.get_opt(CUSTOM_CONFIG_MAP).await.map_err(explain)?.and_then(|found| found.data);
+    let before = before.as_ref().and_then(|data| data.get(CUSTOM_KEY)).map(String::as_str);
+    if before == block {
+        return Ok(false);
+    }
+    // A field that its manager no longer applies is removed.
+    let data = block.map(|block| json!({CUSTOM_KEY: block}));
+    let object = json!({
+        "apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": CUSTOM_CONFIG_MAP}, "data": data,
+    });
+    let parameters = PatchParams::apply(FIELD_MANAGER).force();
+    api.patch(CUSTOM_CONFIG_MAP, &parameters, &Patch::Apply(object)).await.map_err(explain)?;
+    Ok(true)
+}
+
+pub(super) fn explain_corefile(error: CorefileError, shim: &str) -> anyhow::Error {
+    let hint = match error {
+        CorefileError::ZoneTaken { .. } => {
+            format!("remove that block if nothing else needs it, or make it forward to {shim} and use --no-dns")
+        }
+        CorefileError::Unterminated => {
+            "remove the remaining Isthmus lines with `kubectl -n kube-system edit configmap coredns`".to_owned()
+        }
+    };
+    Hint::error(error.to_string(), hint)
+}

@@ -1,0 +1,98 @@
+//! `stubDomains` in the ConfigMap `kube-system/kube-dns`, which kube-dns and NodeLocal DNSCache read.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use hint::Hint;
+use k8s_openapi::api::apps::v1::{DaemonSet, Deployment};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Api, PostParams};
+use kube::{Client, ResourceExt as _};
+use mesh::model::CLUSTERSET_ZONE;
+
+use crate::kubernetes::client::explain;
+
+const NAMESPACE: &str = "kube-system";
+const NAME: &str = "kube-dns";
+const KEY: &str = "stubDomains";
+/// Marks the entry for the zone as ours, because JSON has no comments.
+const OWNED: &str = "isthmus.dev/stub-domain";
+
+/// Whether something in the cluster reads the ConfigMap.
+pub(super) async fn is_used(client: &Client) -> Result<bool> {
+    let kube_dns = Api::<Deployment>::namespaced(client.clone(), NAMESPACE).get_metadata_opt(NAME).await;
+    let cache = Api::<DaemonSet>::namespaced(client.clone(), NAMESPACE).get_metadata_opt("node-local-dns").await;
+    Ok(kube_dns.map_err(explain)?.is_some() || cache.map_err(explain)?.is_some())
+}
+
+/// Points the zone at the shim, or with `None` removes our entry. Returns whether anything changed.
+pub(super) async fn set(client: &Client, shim: Option<&str>) -> Result<bool> {
+    let api = Api::<ConfigMap>::namespaced(client.clone(), NAMESPACE);
+    let present = api.get_opt(NAME).await.map_err(explain)?;
+    let before = present.clone().unwrap_or_default();
+    let mut after = edited(before.clone(), shim)?;
+    if after == before {
+        return Ok(false);
+    }
+    after.metadata.name = Some(NAME.to_owned());
+    let written = match present {
+        Some(_) => api.replace(NAME, &PostParams::default(), &after).await,
+        None => api.create(&PostParams::default(), &after).await,
+    };
+    written.map(|_| true).map_err(explain)
+}
+
+fn edited(mut map: ConfigMap, shim: Option<&str>) -> Result<ConfigMap> {
+    let is_ours = map.annotations().contains_key(OWNED);
+    if shim.is_none() && !is_ours {
+        return Ok(map);
+    }
+    let field = format!("{KEY} of the ConfigMap {NAMESPACE}/{NAME}");
+    let text = map.data.as_ref().and_then(|data| data.get(KEY)).filter(|text| !text.trim().is_empty());
+    let zones = text.map(|text| serde_json::from_str::<BTreeMap<String, Vec<String>>>(text)).transpose();
+    let invalid =
+        |error| Hint::error(format!("{field} is invalid: {error}"), "it must be JSON from zones to addresses");
+    let mut zones = zones.map_err(invalid)?.unwrap_or_default();
+    let earlier = zones.remove(CLUSTERSET_ZONE);
+    if let Some(shim) = shim {
+        if !is_ours && earlier.is_some_and(|servers| servers != [shim]) {
+            let hint = format!("remove that entry if nothing else needs it, or point it at {shim}");
+            return Err(Hint::error(format!("{field} already has {CLUSTERSET_ZONE}"), hint));
+        }
+        zones.insert(CLUSTERSET_ZONE.to_owned(), vec![shim.to_owned()]);
+        map.annotations_mut().insert(OWNED.to_owned(), CLUSTERSET_ZONE.to_owned());
+    } else {
+        map.annotations_mut().remove(OWNED);
+    }
+    let data = map.data.get_or_insert_default();
+    data.remove(KEY);
+    if !zones.is_empty() {
+        data.insert(KEY.to_owned(), serde_json::to_string(&zones)?);
+    }
+    Ok(map)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn with(text: &str) -> ConfigMap {
+        ConfigMap { data: Some([(KEY.to_owned(), text.to_owned())].into()), ..ConfigMap::default() }
+    }
+
+    #[test]
+    fn the_zone_is_added_beside_others_and_removed_again() {
+        let others = with(r#"{"corp.example":["192.0.2.1"]}"#);
+        let added = edited(edited(others.clone(), Some("10.0.0.1")).unwrap(), Some("10.0.0.2")).unwrap();
+        assert_eq!(added.data, with(r#"{"clusterset.local":["10.0.0.2"],"corp.example":["192.0.2.1"]}"#).data);
+        assert_eq!(edited(added, None).unwrap().data, others.data);
+    }
+
+    #[test]
+    fn what_others_wrote_is_neither_replaced_nor_removed() {
+        for text in [r#"{"clusterset.local": ["192.0.2.1"]}"#, "{broken"] {
+            assert!(edited(with(text), Some("10.0.0.1")).is_err(), "{text}");
+            assert_eq!(edited(with(text), None).unwrap(), with(text));
+        }
+    }
+}

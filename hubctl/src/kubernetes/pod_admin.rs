@@ -1,0 +1,42 @@
+//! The admin pages of single pods, through the API server.
+
+use std::net::{Ipv4Addr, SocketAddr};
+use std::time::Duration;
+
+use anyhow::{Context as _, Result};
+use k8s_openapi::api::core::v1::Pod;
+use kube::api::{Api, ListParams};
+use kube::{Client, ResourceExt as _};
+use serde_json::Value;
+
+use super::client::explain;
+
+const ADMIN_PORT: u16 = 15020;
+const TIMEOUT: Duration = Duration::from_secs(15);
+
+/// The ready pods with these labels, of one namespace or of all.
+pub(crate) async fn ready_pods(client: &Client, namespace: Option<&str>, labels: &str) -> Result<Vec<Pod>> {
+    let api = namespace.map_or_else(|| Api::<Pod>::all(client.clone()), |name| Api::namespaced(client.clone(), name));
+    let mut pods = api.list(&ListParams::default().labels(labels)).await.map_err(explain)?.items;
+    pods.retain(|pod| {
+        let mut conditions = pod.status.iter().flat_map(|status| status.conditions.iter().flatten());
+        pod.metadata.deletion_timestamp.is_none() && conditions.any(|it| it.type_ == "Ready" && it.status == "True")
+    });
+    Ok(pods)
+}
+
+/// A JSON page; `None` if the pod does not have it.
+pub(crate) async fn get(client: &Client, pod: &Pod, path: &str) -> Result<Option<Value>> {
+    let (name, address) = (pod.name_any(), SocketAddr::from((Ipv4Addr::LOCALHOST, ADMIN_PORT)));
+    let pods = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
+    let get = async {
+        let mut forwarded = pods.portforward(&name, &[ADMIN_PORT]).await.map_err(explain)?;
+        let stream = forwarded.take_stream(ADMIN_PORT).context("the port is not forwarded")?;
+        anyhow::Ok(fleet::http::get_over(stream, address, path).await?)
+    };
+    let response = tokio::time::timeout(TIMEOUT, get).await.unwrap_or_else(|late| Err(late.into()));
+    match response.with_context(|| format!("the pod {name} cannot be asked"))? {
+        (http::StatusCode::NOT_FOUND, _) => Ok(None),
+        response => Ok(Some(fleet::http::parse_json(address, path, response)?)),
+    }
+}

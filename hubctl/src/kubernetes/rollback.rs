@@ -1,0 +1,93 @@
+//! Takes back a first join that has failed.
+
+use std::collections::BTreeSet;
+
+use anyhow::Result;
+use k8s_openapi::api::coordination::v1::Lease;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::{Api, DeleteParams, ListParams};
+use kube::{Client, ResourceExt as _};
+use mesh::model::SYSTEM_NAMESPACE;
+
+use super::client::explain;
+use super::object::Object;
+use super::removal::{deleted, mark_exports_withdrawn, objects_of, remove_member, remove_namespace};
+use super::{apply, cluster_dns};
+
+/// The agent writes this Secret when the hub has admitted the cluster.
+const MEMBERSHIP: &str = "agent-state-data-hub";
+
+/// What a join is about to add to a cluster.
+pub(crate) struct Rollback {
+    /// In the order in which they are applied.
+    new_objects: Vec<Object>,
+    /// Such as a restored CA, and pull secrets.
+    earlier_secrets: BTreeSet<String>,
+}
+
+impl Rollback {
+    /// Looks at the cluster before these objects are applied.
+    pub(crate) async fn prepare(client: &Client, objects: impl IntoIterator<Item = &Object>) -> Result<Self> {
+        let mut new_objects = Vec::new();
+        for object in objects {
+            if apply::api(client, object).get_metadata_opt(&object.name).await.map_err(explain)?.is_none() {
+                new_objects.push(object.clone());
+            }
+        }
+        Ok(Self { new_objects, earlier_secrets: secret_names(client).await? })
+    }
+
+    /// Removes what was added, and returns a sentence about the outcome. If the hub has admitted the cluster, its CA and
+    /// membership stay: the other clusters would not accept another CA under its name.
+    pub(crate) async fn run(self, client: &Client) -> Result<String> {
+        let kind = |object: &Object, end: &str| object.resource.kind.ends_with(end);
+        // First what others wait for.
+        for webhooks in self.new_objects.iter().filter(|object| kind(object, "WebhookConfiguration")) {
+            delete(client, webhooks).await?;
+        }
+        cluster_dns::restore(client).await?;
+        Box::pin(remove_member(client)).await?;
+        let secrets = secret_names(client).await?;
+        let has_joined = secrets.contains(MEMBERSHIP);
+        for object in self.new_objects.iter().rev().filter(|object| !kind(object, "Namespace")) {
+            // Somebody may have applied objects of the kind meanwhile, which would go with their CRD.
+            let is_crd = kind(object, "CustomResourceDefinition");
+            let stored =
+                if is_crd { objects_of(client, &object.name, &ListParams::default().limit(1)).await? } else { None };
+            if stored.is_none_or(|(_, objects)| objects.is_empty()) {
+                delete(client, object).await?;
+            }
+        }
+        deleted(
+            Api::<Lease>::namespaced(client.clone(), SYSTEM_NAMESPACE).delete("agent", &DeleteParams::default()).await,
+        )?;
+        if has_joined {
+            mark_exports_withdrawn(client).await?;
+            return Ok(format!(
+                "everything was removed except the cluster's CA and membership, which are Secrets in {SYSTEM_NAMESPACE}. \
+                 Run the same command again to finish, or `hubctl cluster leave` and `hubctl uninstall` to give up"
+            ));
+        }
+        let of_agent = |name: &&String| *name == "ca" || name.starts_with("agent-state-");
+        for name in secrets.difference(&self.earlier_secrets).filter(of_agent) {
+            deleted(secret_api(client).delete(name, &DeleteParams::default()).await)?;
+        }
+        for namespace in self.new_objects.iter().filter(|object| kind(object, "Namespace")) {
+            remove_namespace(client, &namespace.name).await?;
+        }
+        Ok("everything that this command installed was removed".to_owned())
+    }
+}
+
+async fn delete(client: &Client, object: &Object) -> Result<()> {
+    deleted(apply::api(client, object).delete(&object.name, &DeleteParams::default()).await)
+}
+
+fn secret_api(client: &Client) -> Api<Secret> {
+    Api::namespaced(client.clone(), SYSTEM_NAMESPACE)
+}
+
+async fn secret_names(client: &Client) -> Result<BTreeSet<String>> {
+    let secrets = secret_api(client).list_metadata(&ListParams::default()).await.map_err(explain)?;
+    Ok(secrets.iter().map(|secret| secret.name_any()).collect())
+}

@@ -1,0 +1,263 @@
+//! How an installation is fitted to its cluster: pull secrets, placement, load balancers. The files of `--values` and
+//! the Helm charts have the same keys for it. Pure.
+
+use std::collections::BTreeMap;
+
+use anyhow::Result;
+use hint::Hint;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::profile::PodOptions;
+
+/// The port of the webhooks in the agent's pod. The firewalls of private GKE and EKS clusters let the API server reach it.
+pub(crate) const WEBHOOK_PORT: u16 = 10250;
+/// The agent's other ports.
+const AGENT_PORTS: [u16; 3] = [15010, 15012, 15020];
+const OBJECT_NAME: &str = r"^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$";
+
+/// What every workload of an installation gets.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct Workloads {
+    /// Names of image pull secrets. Each must exist in every namespace that runs the image, including those with sidecars.
+    #[schemars(inner(pattern(OBJECT_NAME)))]
+    pub(crate) image_pull_secrets: Vec<String>,
+    /// Settings for all pods: `resources`, `nodeSelector`, `tolerations`, `affinity`, `priorityClassName`, `annotations`
+    /// and `labels`.
+    pub(crate) pods: PodOptions,
+    /// Whether OpenShift assigns the user and group IDs of the pods.
+    pub(crate) openshift: bool,
+}
+
+/// The Services through which other clusters reach the hub nodes or the gateways.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct ServiceOptions {
+    /// Annotations of every Service.
+    pub(crate) annotations: BTreeMap<String, String>,
+    /// Labels of every Service.
+    pub(crate) labels: BTreeMap<String, String>,
+    /// `loadBalancerClass`. Kubernetes does not allow changing it later.
+    pub(crate) load_balancer_class: Option<String>,
+    /// The CIDR ranges that may connect to a load balancer.
+    pub(crate) load_balancer_source_ranges: Vec<String>,
+    /// `Cluster` or `Local`.
+    #[schemars(pattern("^(Cluster|Local)$"))]
+    pub(crate) external_traffic_policy: Option<String>,
+    /// `SingleStack`, `PreferDualStack` or `RequireDualStack`. Node ports default to `PreferDualStack`.
+    #[schemars(pattern("^(SingleStack|PreferDualStack|RequireDualStack)$"))]
+    pub(crate) ip_family_policy: Option<String>,
+    /// Settings for the Service of the first pod, the second pod, and so on, such as reserved addresses.
+    pub(crate) per_pod: Vec<PodService>,
+}
+
+/// Settings for the Service of one pod.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub(crate) struct PodService {
+    /// Additional annotations.
+    pub(crate) annotations: BTreeMap<String, String>,
+    /// `loadBalancerIP`.
+    #[serde(rename = "loadBalancerIP")]
+    pub(crate) load_balancer_ip: Option<String>,
+}
+
+/// The settings of a member cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct MemberSettings {
+    #[serde(flatten)]
+    pub(crate) workloads: Workloads,
+    /// Settings for the DNS shim's pods, with the same keys as `agent`. The shim has two replicas by default.
+    pub(crate) dns_pods: PodOptions,
+    /// Settings for the east-west gateways' pods, with the same keys as `pods`.
+    pub(crate) gateway_pods: PodOptions,
+    /// Settings for the east-west gateways' Services.
+    pub(crate) gateway_service: ServiceOptions,
+    /// Whether each gateway has one load balancer for UDP and another for TCP. It has no effect on node ports.
+    pub(crate) separate_tcp_service: Option<bool>,
+    /// The port of the webhooks in the agent's pod. The default is 10250.
+    #[schemars(range(min = 1024))]
+    pub(crate) webhook_port: Option<u16>,
+    /// URL of an HTTP proxy through which the agent reaches the hub.
+    #[schemars(pattern(r"^http://[^\s$]+$"))]
+    pub(crate) hub_proxy: Option<String>,
+    /// Name of a Secret in `isthmus-system` whose key `url` has that URL, for a proxy with a password.
+    #[schemars(pattern(OBJECT_NAME))]
+    pub(crate) hub_proxy_secret: Option<String>,
+    /// `host:port` of the hub's API, for an agent that cannot reach the hub at the addresses that it knows.
+    #[schemars(inner(pattern(r"^[\w.:\[\]-]+:[0-9]+$")))]
+    pub(crate) hub_addresses: Vec<String>,
+}
+
+/// The settings of the hub.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct HubSettings {
+    #[serde(flatten)]
+    pub(crate) workloads: Workloads,
+    /// Settings for the hub nodes' Services.
+    pub(crate) service: ServiceOptions,
+}
+
+/// What a platform needs unless the operator chooses otherwise. It is recorded at the first installation and never
+/// detected again, because a change could replace a load balancer or the owner of a volume.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(crate) struct PlatformDefaults {
+    pub(crate) openshift: bool,
+    /// For all load balancers.
+    pub(crate) annotations: BTreeMap<String, String>,
+    pub(crate) load_balancer_class: Option<String>,
+    /// For those with UDP and TCP.
+    pub(crate) mixed_annotations: BTreeMap<String, String>,
+    /// The class of those, if only public ones have it.
+    pub(crate) public_mixed_class: Option<String>,
+    pub(crate) separate_tcp_service: bool,
+}
+
+/// Whether an annotation decides if a load balancer is public.
+fn chooses_scheme(annotation: &str) -> bool {
+    ["-internal", "-scheme", "/load-balancer-type"].iter().any(|end| annotation.ends_with(end))
+}
+
+impl ServiceOptions {
+    /// A default never makes a load balancer public against the operator's annotation.
+    fn add_defaults(&mut self, defaults: &BTreeMap<String, String>, has_scheme: bool) {
+        for (key, value) in defaults.iter().filter(|(key, _)| !(has_scheme && chooses_scheme(key))) {
+            self.annotations.entry(key.clone()).or_insert_with(|| value.clone());
+        }
+    }
+
+    fn has_scheme(&self) -> bool {
+        let of_pods = self.per_pod.iter().flat_map(|pod| pod.annotations.keys());
+        self.annotations.keys().chain(of_pods).any(|key| chooses_scheme(key))
+    }
+
+    fn check(&self, path: &str) -> Result<()> {
+        let choices = [
+            ("externalTrafficPolicy", &self.external_traffic_policy, ["Cluster", "Local"].as_slice()),
+            ("ipFamilyPolicy", &self.ip_family_policy, &["SingleStack", "PreferDualStack", "RequireDualStack"]),
+        ];
+        for (key, value, known) in choices {
+            if let Some(value) = value.as_deref().filter(|value| !known.contains(value)) {
+                return Err(Hint::error(
+                    format!("{path}.{key}: invalid value {value:?}"),
+                    format!("use {}", known.join(" or ")),
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl Workloads {
+    fn check(&self) -> Result<()> {
+        let is_name =
+            |name: &String| name.len() <= 253 && name.split('.').all(|it| mesh::model::Namespace::new(it).is_ok());
+        if let Some(name) = self.image_pull_secrets.iter().find(|name| !is_name(name)) {
+            return Err(Hint::error(format!("imagePullSecrets: invalid name {name:?}"), "list the names of Secrets"));
+        }
+        refuse_replicas("pods", &self.pods)
+    }
+}
+
+fn refuse_replicas(path: &str, pods: &PodOptions) -> Result<()> {
+    let hint = "use --gateways for the gateways, --voters for the hub, and dnsPods.replicas for the DNS shim";
+    pods.replicas.map_or(Ok(()), |_| Err(Hint::error(format!("{path}.replicas: it cannot be set here"), hint)))
+}
+
+impl MemberSettings {
+    /// Rejects what the API server would accept, or would reject only after other objects have changed.
+    pub(crate) fn check(&self) -> Result<()> {
+        self.workloads.check()?;
+        self.gateway_service.check("gatewayService")?;
+        refuse_replicas("gatewayPods", &self.gateway_pods)?;
+        let invalid = |what: String, hint: &str| Err(Hint::error(what, hint));
+        if self.dns_pods.replicas == Some(0) {
+            return invalid("dnsPods.replicas: a cluster needs a DNS shim".to_owned(), "use 1 or more");
+        }
+        if let Some(port) = self.webhook_port.filter(|port| *port < 1024 || AGENT_PORTS.contains(port)) {
+            return invalid(format!("webhookPort: the agent cannot use port {port} for it"), "use a port such as 9443");
+        }
+        let is_url =
+            |url: &String| url.starts_with("http://") && !url.contains('$') && url.parse::<http::Uri>().is_ok();
+        if self.hub_proxy.as_ref().is_some_and(|url| !is_url(url)) {
+            return invalid("hubProxy: invalid URL".to_owned(), "use a URL such as http://proxy.example.com:3128");
+        }
+        match self.hub_addresses.iter().find(|address| !hub_client::is_host_port(address)) {
+            Some(address) => invalid(format!("hubAddresses: invalid address {address:?}"), "use the form host:port"),
+            None => Ok(()),
+        }
+    }
+
+    /// With the defaults of a platform. `annotations` are those of `--gateway-annotation`; `None` for node ports.
+    pub(crate) fn with(mut self, defaults: &PlatformDefaults, annotations: Option<&BTreeMap<String, String>>) -> Self {
+        self.workloads.openshift |= defaults.openshift;
+        let Some(annotations) = annotations else { return self };
+        let service = &mut self.gateway_service;
+        let has_scheme = service.has_scheme() || annotations.keys().any(|key| chooses_scheme(key));
+        let lacks_class = defaults.public_mixed_class.is_some() && has_scheme && service.load_balancer_class.is_none();
+        let is_separate = self.separate_tcp_service.unwrap_or(defaults.separate_tcp_service || lacks_class);
+        service.add_defaults(&defaults.annotations, has_scheme);
+        if !is_separate {
+            service.add_defaults(&defaults.mixed_annotations, has_scheme);
+        }
+        let mixed_class = defaults.public_mixed_class.clone().filter(|_| !is_separate && !has_scheme);
+        service.load_balancer_class =
+            service.load_balancer_class.take().or(mixed_class).or(defaults.load_balancer_class.clone());
+        self.separate_tcp_service = is_separate.then_some(true);
+        self
+    }
+}
+
+impl HubSettings {
+    /// Like [`MemberSettings::check`].
+    pub(crate) fn check(&self) -> Result<()> {
+        self.workloads.check()?;
+        self.service.check("service")
+    }
+
+    /// With the defaults of a platform.
+    pub(crate) fn with(mut self, defaults: &PlatformDefaults, has_load_balancers: bool) -> Self {
+        self.workloads.openshift |= defaults.openshift;
+        if has_load_balancers {
+            let service = &mut self.service;
+            service.add_defaults(&defaults.annotations, service.has_scheme());
+            service.load_balancer_class = service.load_balancer_class.take().or(defaults.load_balancer_class.clone());
+        }
+        self
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::kubernetes::profile::read_values;
+    use crate::manifests::SourceText;
+
+    fn read(text: &str) -> Result<MemberSettings> {
+        let settings: MemberSettings = read_values(&SourceText { source: "file".to_owned(), text: text.to_owned() })?;
+        settings.check().map(|()| settings)
+    }
+
+    #[test]
+    fn a_mistake_in_the_values_is_rejected_with_its_key() {
+        assert_eq!(read("").unwrap(), MemberSettings::default());
+        assert!(read("pods: {resources: {limits: {cpu: 1}}}").unwrap().workloads.pods.resources.is_some());
+        for (text, expected) in [
+            ("pods: {toleration: [{operator: Exists}]}", "values.pods.toleration[0].operator: unknown field"),
+            ("gatewayPods: {tolerations: [{operater: Exists}]}", "operater: unknown field"),
+            ("pods: {replicas: 3}", "pods.replicas"),
+            ("imagePullSecrets: ['a b']", "imagePullSecrets"),
+            ("gatewayService: {externalTrafficPolicy: local}", "gatewayService.externalTrafficPolicy"),
+            ("webhookPort: 15020", "webhookPort"),
+            ("hubProxy: proxy:3128", "hubProxy"),
+            ("hubAddresses: [hub]", "hubAddresses"),
+        ] {
+            let error = format!("{:#}", read(text).expect_err(text));
+            assert!(error.contains(expected), "{text}: {error}");
+        }
+    }
+}
