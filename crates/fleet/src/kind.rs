@@ -1,4 +1,4 @@
-//! The ground `kind`: each cluster of a fleet is a Kubernetes cluster of one node, and each workload a Deployment.
+//! The ground `kind`: each cluster of a fleet is a Kubernetes cluster, and each workload a Deployment.
 //!
 //! Everything is done with the commands that an operator would type: `kind`, `kubectl`, `docker` and `hubctl`. The names of
 //! the plan's processes stand for containers; its addresses are not used. The hub runs on the first cluster.

@@ -33,8 +33,16 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let renamed = scenario.try_sh(&typed(&format!("{upgrade} --set cluster=north"))).await.expect_err("another name");
     assert!(renamed.contains("a member under another name"), "{renamed}");
 
-    step("a stored mistake keeps its CRD lenient");
+    step("AKS has added to the selector of a webhook");
     let keep = format!("{upgrade} --reuse-values");
+    let expression = r#"{"key": "control-plane", "operator": "NotIn", "values": ["true"]}"#;
+    let path = "/webhooks/0/namespaceSelector/matchExpressions/-";
+    let patch = format!(r#"--type json -p '[{{"op": "add", "path": "{path}", "value": {expression}}}]'"#);
+    let webhooks = "mutatingwebhookconfiguration/isthmus-sidecar-injector";
+    scenario.sh(&format!("west patch {webhooks} --field-manager admissionsenforcer {patch}")).await;
+    scenario.sh(&typed(&keep)).await;
+
+    step("a stored mistake keeps its CRD lenient");
     let schema = "west get crd authorizationpolicies.security.istio.io \
         -o 'jsonpath=[{.spec.versions[0].schema.openAPIV3Schema.properties.spec.type}]'";
     assert_eq!(scenario.sh(schema).await, "[object]");

@@ -46,18 +46,28 @@ impl KindCluster {
         run(self.kubectl().args(arguments).args(["-f", "-"]), &list.to_string()).await
     }
 
-    /// Runs a shell script on the node, and returns what it printed.
+    /// Runs a shell script on the first node, and returns what it printed.
     pub async fn on_node(&self, script: &str) -> Result<String> {
-        run(Command::new("docker").args(["exec", &self.node(), "sh", "-ec", script]), "").await
+        run_on(&self.node(), script).await
     }
 
-    /// The node's address in docker's network, and the pid of its first process. Blocking.
+    /// Runs a shell script on each node in turn, and returns all that they printed.
+    pub async fn on_all_nodes(&self, script: &str) -> Result<String> {
+        let mut printed = String::new();
+        for node in self.nodes().await? {
+            printed += &run_on(&node, script).await?;
+        }
+        Ok(printed)
+    }
+
+    /// The names of the nodes.
+    pub async fn nodes(&self) -> Result<Vec<String>> {
+        Ok(run(&mut self.kind(&["get", "nodes"]), "").await?.lines().map(str::to_owned).collect())
+    }
+
+    /// The first node's address in docker's network, and the pid of its first process. Blocking.
     pub fn node_address_and_pid(&self) -> Result<(Ipv4Addr, u32)> {
-        let format = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}} {{.State.Pid}}";
-        let output = std::process::Command::new("docker").args(["inspect", "--format", format, &self.node()]).output();
-        let text = String::from_utf8(output.context("cannot run docker")?.stdout)?;
-        let parsed = text.trim().split_once(' ').and_then(|(ip, pid)| Some((ip.parse().ok()?, pid.parse().ok()?)));
-        parsed.with_context(|| format!("the node {} is not running", self.node()))
+        address_and_pid(&self.node())
     }
 
     /// Writes the journal and the logs of all containers into a directory of its own below `directory`.
@@ -65,7 +75,7 @@ impl KindCluster {
         run(self.kind(&["export", "logs"]).arg(directory.join(&self.name)), "").await.map(drop)
     }
 
-    /// Copies images from docker to the node.
+    /// Copies images from docker to the nodes.
     pub async fn load_images(&self, images: &[&str]) -> Result<()> {
         run(self.kind(&["load", "docker-image"]).args(images), "").await.map(drop)
     }
@@ -76,13 +86,8 @@ impl KindCluster {
     }
 
     /// Recreates the cluster and loads the image.
-    pub(super) async fn create(&self, node_image: Option<&str>, networking: Value) -> Result<()> {
+    pub(super) async fn create(&self, node_image: Option<&str>, config: &Value) -> Result<()> {
         self.delete().await?;
-        let config = json!({
-            "kind": "Cluster",
-            "apiVersion": "kind.x-k8s.io/v1alpha4",
-            "networking": networking,
-        });
         let mut create = self.kind(&["create", "cluster", "--config", "-"]);
         run(create.args(node_image.map(|image| format!("--image={image}"))), &config.to_string()).await?;
         self.load_images(&[IMAGE]).await?;
@@ -112,4 +117,18 @@ impl KindCluster {
     fn node(&self) -> String {
         format!("{}-control-plane", self.name)
     }
+}
+
+/// Runs a shell script on a node, and returns what it printed.
+pub(super) async fn run_on(node: &str, script: &str) -> Result<String> {
+    run(Command::new("docker").args(["exec", node, "sh", "-ec", script]), "").await
+}
+
+/// A node's address in docker's network, and the pid of its first process. Blocking.
+pub(super) fn address_and_pid(node: &str) -> Result<(Ipv4Addr, u32)> {
+    let format = "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}} {{.State.Pid}}";
+    let output = std::process::Command::new("docker").args(["inspect", "--format", format, node]).output();
+    let text = String::from_utf8(output.context("cannot run docker")?.stdout)?;
+    let parsed = text.trim().split_once(' ').and_then(|(ip, pid)| Some((ip.parse().ok()?, pid.parse().ok()?)));
+    parsed.with_context(|| format!("the node {node} is not running"))
 }

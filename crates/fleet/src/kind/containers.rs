@@ -64,12 +64,11 @@ pub async fn status(fleet: &Fleet) -> Result<Vec<Status>> {
 /// Sends a signal from the node, as the kernel would when memory is short. The kubelet starts a container again that ends.
 pub async fn signal(fleet: &Fleet, process: &ProcessPlan, signal: Signal) -> Result<()> {
     let (cluster, containers) = find(fleet, process).await?;
-    let pids = running_pids(&cluster, &containers).await?;
-    if pids.is_empty() {
+    if signal_running(&cluster, &containers, signal.as_raw()).await? == 0 {
         let hint = format!("`hubctl fleet start {}` waits until the kubelet has started it", process.name);
         return Err(Hint::error(format!("{} is not running", process.name), hint));
     }
-    cluster.on_node(&format!("kill -{} {}", signal.as_raw(), pids.join(" "))).await.map(drop)
+    Ok(())
 }
 
 /// Waits until all containers of a process are ready.
@@ -80,7 +79,7 @@ pub async fn until_ready(fleet: &Fleet, process: &ProcessPlan, within: Duration)
         let containers = select(process, &pods(&cluster).await?);
         let lacks = match row(process, &containers).lacks {
             // The kubelet reports the end of a container a moment later.
-            None if running_pids(&cluster, &containers).await?.len() == containers.len() => return Ok(()),
+            None if signal_running(&cluster, &containers, 0).await? == containers.len() => return Ok(()),
             None => "it has exited".to_owned(),
             Some(lacks) => lacks,
         };
@@ -92,13 +91,12 @@ pub async fn until_ready(fleet: &Fleet, process: &ProcessPlan, within: Duration)
     }
 }
 
-/// The first processes of the containers that still have one, as the node numbers them.
-async fn running_pids(cluster: &KindCluster, containers: &[Container]) -> Result<Vec<String>> {
+/// Signals the first processes of the containers that still have one, and returns how many do. Signal 0 only counts.
+async fn signal_running(cluster: &KindCluster, containers: &[Container], signal: i32) -> Result<usize> {
     let ids: Vec<&str> = containers.iter().filter_map(|container| container.id.as_deref()).collect();
     let inspect = "crictl inspect -o go-template --template '{{.info.pid}}' $id || true";
-    let script =
-        format!("for id in {}; do pid=$({inspect}); [ ! -e /proc/$pid/exe ] || echo $pid; done", ids.join(" "));
-    Ok(cluster.on_node(&script).await?.lines().map(str::to_owned).collect())
+    let each = format!("pid=$({inspect}); if [ -e /proc/$pid/exe ] && kill -{signal} $pid; then echo $pid; fi");
+    Ok(cluster.on_all_nodes(&format!("for id in {}; do {each}; done", ids.join(" "))).await?.lines().count())
 }
 
 fn cluster_of<'a>(fleet: &'a Fleet, process: &'a ProcessPlan) -> &'a str {

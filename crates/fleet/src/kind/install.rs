@@ -10,6 +10,7 @@ use tokio::time::Instant;
 
 use super::cluster::KindCluster;
 use super::containers::{POLL_INTERVAL, until_ready};
+use super::objects::CONTROL_PLANE;
 use super::options::{IMAGE, IpFamily, KindOptions};
 use super::tool::run;
 use super::{network, objects};
@@ -21,7 +22,7 @@ use crate::process::{make_parent, write_atomic};
 const STEP_TIMEOUT: Duration = Duration::from_secs(300);
 /// Environment variable with the base of the programs' image.
 const ENV_BASE_IMAGE: &str = "ISTHMUS_BASE_IMAGE";
-/// Volumes on each node: for the nodes of a hub, and for those that replace them. None is used twice.
+/// Volumes in each cluster: for the nodes of a hub, and for those that replace them. None is used twice.
 const VOLUMES: usize = 12;
 
 /// Makes the clusters and waits until `hubctl check` finds every export usable.
@@ -81,7 +82,11 @@ pub async fn create_cluster(fleet: &Fleet, plan: &ClusterPlan, options: &KindOpt
     let position = fleet.plan().clusters.iter().position(|other| other.name == plan.name);
     let range = 1 + position.filter(|_| !options.equal_cidrs).unwrap_or(0);
     let family = options.ip_families.get(plan.name.as_str()).copied().unwrap_or_default();
-    cluster.create(options.node_image.as_deref(), family.networking(range)).await?;
+    cluster.create(options.node_image.as_deref(), &options.cluster_config(family, range)).await?;
+    if options.workers > 0 {
+        let untaint = ["taint", "nodes", "--selector", CONTROL_PLANE, &format!("{CONTROL_PLANE}-")];
+        run(cluster.kubectl().args(untaint), "").await?;
+    }
     if family != IpFamily::Ipv4 && is_local_node_image(options) {
         network::give_pods_ipv6(&cluster).await?;
     }

@@ -6,7 +6,7 @@ use anyhow::Result;
 use serde_json::json;
 use wan::WanSpec;
 
-use super::cluster::KindCluster;
+use super::cluster::{KindCluster, address_and_pid, run_on};
 use super::tool::run;
 use crate::handle::Fleet;
 
@@ -17,10 +17,17 @@ const GATEWAY_PORTS: &str = "31443-31449";
 
 /// Lets the other clusters reach nothing of a node but its gateways and the hub. To be repeated when a node was replaced.
 pub async fn isolate(fleet: &Fleet) -> Result<()> {
-    let addresses = KindCluster::all(fleet).map(|cluster| Ok(cluster.node_address_and_pid()?.0));
-    let rules = ruleset(&addresses.collect::<Result<Vec<_>>>()?);
+    let mut nodes = Vec::new();
     for cluster in KindCluster::all(fleet) {
-        cluster.on_node(&format!("echo '{rules}' | nft -f -")).await?;
+        for node in cluster.nodes().await? {
+            nodes.push((cluster.context.clone(), address_and_pid(&node)?.0, node));
+        }
+    }
+    for (own_cluster, _, node) in &nodes {
+        // Its own address keeps the set from being empty.
+        let others = nodes.iter().filter(|(cluster, _, name)| cluster != own_cluster || name == node);
+        let rules = ruleset(&others.map(|(_, address, _)| *address).collect::<Vec<_>>());
+        run_on(node, &format!("echo '{rules}' | nft -f -")).await?;
     }
     Ok(())
 }

@@ -15,6 +15,8 @@ use crate::plan::{ClusterPlan, PodPlan};
 pub(super) const WORKLOAD_LABEL: &str = "fleet.isthmus.dev/workload";
 /// Label of pods: their Service. The user's labels need not tell Services apart.
 const SERVICE_LABEL: &str = "fleet.isthmus.dev/service";
+/// Label and taint of a cluster's first node.
+pub(super) const CONTROL_PLANE: &str = "node-role.kubernetes.io/control-plane";
 /// The container of the application.
 pub(super) const APP: &str = "app";
 
@@ -45,7 +47,7 @@ pub(super) fn workloads(cluster: &ClusterPlan) -> Vec<Value> {
     objects
 }
 
-/// A volume in a directory of the node, for node images without a provisioner.
+/// A volume in a directory of the first node, for node images without a provisioner.
 pub(super) fn volume(name: &str, path: &str) -> Value {
     json!({
         "apiVersion": "v1",
@@ -56,6 +58,7 @@ pub(super) fn volume(name: &str, path: &str) -> Value {
             "capacity": {"storage": "20Gi"},
             "accessModes": ["ReadWriteOnce"],
             "hostPath": {"path": path, "type": "Directory"},
+            "nodeAffinity": {"required": {"nodeSelectorTerms": [{"matchExpressions": [{"key": CONTROL_PLANE, "operator": "Exists"}]}]}},
         },
     })
 }

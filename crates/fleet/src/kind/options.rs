@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use hint::Hint;
+use serde_json::{Value, json};
 
 use crate::file::{FleetFile, HUB};
 
@@ -25,6 +26,25 @@ pub struct KindOptions {
     pub no_install: bool,
     /// By the name of a cluster; the others have IPv4.
     pub ip_families: BTreeMap<String, IpFamily>,
+    /// Nodes of each cluster besides the first. Emulated links and IPv6 need clusters without them.
+    pub workers: usize,
+    /// The DNS domain of all clusters; `None` is `cluster.local`.
+    pub cluster_domain: Option<String>,
+}
+
+impl KindOptions {
+    /// The configuration of kind for the cluster with this number.
+    pub(super) fn cluster_config(&self, family: IpFamily, number: usize) -> Value {
+        let roles = std::iter::once("control-plane").chain(std::iter::repeat_n("worker", self.workers));
+        let patch = |domain| format!("kind: ClusterConfiguration\nnetworking: {{dnsDomain: {domain}}}");
+        json!({
+            "kind": "Cluster",
+            "apiVersion": "kind.x-k8s.io/v1alpha4",
+            "networking": family.networking(number),
+            "nodes": roles.map(|role| json!({"role": role})).collect::<Value>(),
+            "kubeadmConfigPatches": self.cluster_domain.iter().map(patch).collect::<Value>(),
+        })
+    }
 }
 
 /// The addresses of a cluster's pods and Services.
@@ -41,7 +61,7 @@ pub enum IpFamily {
 
 impl IpFamily {
     /// `networking` of kind's configuration, for the cluster with this number.
-    pub(super) fn networking(self, number: usize) -> serde_json::Value {
+    fn networking(self, number: usize) -> Value {
         let pods = [format!("10.{number}.0.0/17"), format!("fd00:{number}::/56")];
         let services = [format!("10.{number}.128.0/17"), format!("fd00:{number}:1::/112")];
         let (name, used) = match self {
@@ -50,7 +70,7 @@ impl IpFamily {
             Self::Dual => ("dual", 0..2),
         };
         let (pods, services) = (pods[used.clone()].join(","), services[used].join(","));
-        serde_json::json!({"ipFamily": name, "podSubnet": pods, "serviceSubnet": services})
+        json!({"ipFamily": name, "podSubnet": pods, "serviceSubnet": services})
     }
 }
 
