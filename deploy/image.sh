@@ -3,10 +3,19 @@
 #
 # DIRECTORY contains the binaries that cargo built, target/release by default. Debug information stays out of the image.
 # BASE overrides the Dockerfile's base image, for example on a machine that cannot pull images.
+# ARCHITECTURE, amd64 or arm64, is that of the binaries if it is not this machine's. Docker then needs QEMU to install
+# packages into the base, unless BASE_IS_COMPLETE says that the base has them.
 set -euo pipefail
 tag=${1:?"usage: deploy/image.sh TAG [DIRECTORY]"}
 here=$(cd "$(dirname "$0")" && pwd)
 built=${2:-${CARGO_TARGET_DIR:-$here/../target}/release}
+
+case ${ARCHITECTURE:-} in
+  '') strip='strip' ;;
+  amd64) strip=x86_64-linux-gnu-strip ;;
+  arm64) strip=aarch64-linux-gnu-strip ;;
+  *) printf 'error: unknown ARCHITECTURE %s\nhint: use amd64 or arm64\n' "$ARCHITECTURE" >&2 && exit 1 ;;
+esac
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
@@ -17,7 +26,14 @@ for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus
     echo "hint: cargo build --workspace --release, or pass the directory of another build" >&2
     exit 1
   fi
-  strip -o "$context/programs/$program" "$built/$program"
+  "$strip" -o "$context/programs/$program" "$built/$program"
 done
 
-docker build --quiet --tag "$tag" ${BASE:+--build-arg "BASE=$BASE"} --file "$here/Dockerfile" "$context"
+sed "${BASE_IS_COMPLETE:+/^RUN /d}" "$here/Dockerfile" >"$context/Dockerfile"
+docker build --quiet --tag "$tag" ${BASE:+--build-arg "BASE=$BASE"} ${ARCHITECTURE:+--platform "linux/$ARCHITECTURE"} "$context"
+# The image has the architecture of its base, whatever was asked for.
+if [[ -n ${ARCHITECTURE:-} && $(docker inspect --format '{{.Architecture}}' "$tag") != "$ARCHITECTURE" ]]; then
+  docker rmi "$tag" >/dev/null
+  printf 'error: the base image is not for %s\nhint: use a base of that architecture\n' "$ARCHITECTURE" >&2
+  exit 1
+fi

@@ -8,14 +8,16 @@ here=$root/deploy/release
 
 usage() {
   cat <<'END'
-usage: deploy/release.sh [--programs DIR] [--image NAME] [--output DIR] [--fast]
+usage: deploy/release.sh [--programs DIR] [--cross-programs DIR] [--image NAME] [--output DIR] [--fast]
 
   --programs DIR  use the binaries in DIR; they must be built from this commit [default: cargo build --release]
+  --cross-programs DIR
+                  the same for the other of amd64 and arm64 [default: without --programs, build them if the tools are there]
   --image NAME    the image's name and tag [default: isthmus:<version>]
   --output DIR    a new or empty directory [default: target/dist]
   --fast          compress as little as possible, for tests
 
-Set BASE to use a different base image (see deploy/image.sh), and SOURCE_DATE_EPOCH to override the commit time.
+Set BASE and CROSS_BASE to use different base images (see deploy/image.sh), and SOURCE_DATE_EPOCH to override the commit time.
 END
 }
 
@@ -36,13 +38,14 @@ archive() {
     gzip --no-name "-$gzip_level"
 }
 
-built='' image='' output=$root/target/dist gzip_level=9 deb_compression=xz
+built='' cross_built='' image='' output=$root/target/dist gzip_level=9 deb_compression=xz
 while [ $# -gt 0 ]; do
   case $1 in
-    --programs | --image | --output)
+    --programs | --cross-programs | --image | --output)
       [[ -n ${2:-} && $2 != --* ]] || fail "$1 needs a value" "see deploy/release.sh --help"
       case $1 in
         --programs) built=$(realpath -m -- "$2") ;;
+        --cross-programs) cross_built=$(realpath -m -- "$2") ;;
         --image) image=$2 ;;
         --output) output=$(realpath -m -- "$2") ;;
       esac
@@ -75,6 +78,20 @@ fi
 [[ $SOURCE_DATE_EPOCH =~ ^[0-9]+$ ]] || fail "SOURCE_DATE_EPOCH is not a number" "use seconds since 1970, or unset it"
 export SOURCE_DATE_EPOCH
 [ -z "$(git status --porcelain 2>/dev/null)" ] || echo "warning: the working tree has uncommitted changes" >&2
+
+native=$(dpkg --print-architecture)
+if [ "$native" = arm64 ]; then cross=amd64 machine=x86_64; else cross=arm64 machine=aarch64; fi
+cross_target=$machine-unknown-linux-gnu cross_tools=$machine-linux-gnu- builds_cross=''
+cross_hint="install crossbuild-essential-$cross and qemu-user-static, and run \`rustup target add $cross_target\`"
+if [ -n "$cross_built" ]; then
+  command -v "${cross_tools}strip" >/dev/null || fail "${cross_tools}strip is not on the PATH" "$cross_hint"
+elif [ -z "$built" ]; then
+  if command -v "${cross_tools}gcc" >/dev/null && [ -d "$(rustc --print target-libdir --target "$cross_target")" ]; then
+    builds_cross=yes
+  else
+    printf 'warning: the release will have nothing for %s\nhint: %s\n' "$cross" "$cross_hint" >&2
+  fi
+fi
 
 # Beside the output, so that the last step is a rename.
 { mkdir -p "$(dirname "$output")" && work=$(mktemp -d "$output.partial-XXXXXX"); } 2>/dev/null ||
@@ -121,31 +138,49 @@ if [ -z "$built" ]; then
   built=$(<"$work/inventory/target-directory")/release
 fi
 
-step "packing the programs"
-for program in "${programs[@]}"; do
-  [[ -f $built/$program && -x $built/$program ]] || fail "$built has no $program" "build all binaries, or omit --programs"
-done
+if [ -n "$builds_cross" ]; then
+  step "building the programs for $cross"
+  cargo build --release --locked --bins "${packages[@]/#/--package=}" --target "$cross_target" \
+    --config "target.$cross_target.linker='${cross_tools}gcc'"
+  cross_built=$(<"$work/inventory/target-directory")/$cross_target/release
+fi
+
+# pack_programs ARCHITECTURE DIRECTORY STRIP
+pack_programs() {
+  local name=isthmus-$version-linux-$1 program
+  step "packing the programs for $1"
+  mkdir "$work/$name"
+  for program in "${programs[@]}"; do
+    [[ -f $2/$program && -x $2/$program ]] || fail "$2 has no $program" "build all binaries, or omit --programs"
+    "$3" -o "$work/$name/$program" "$2/$program" || fail "$2/$program is not a program for $1" "pass the directory of that build"
+  done
+  cp "$work/legal"/* "$work/$name"
+  archive "$work" "$name" >"$dist/$name.tar.gz"
+}
+
+# make_image ARCHITECTURE TAG
+make_image() {
+  step "making the image $2"
+  deploy/image.sh "$bare_image" "$work/isthmus-$version-linux-$1" >/dev/null
+  printf 'FROM %s\nCOPY . /usr/share/doc/isthmus/\nLABEL %s\n' "$bare_image" \
+    "org.opencontainers.image.title=Isthmus org.opencontainers.image.version=$version org.opencontainers.image.licenses=Apache-2.0" >"$work/Dockerfile"
+  chmod a+r "$work/legal"/*
+  docker build --quiet --platform "linux/$1" --tag "$2" --file - "$work/legal" <"$work/Dockerfile" >/dev/null
+  docker save "$2" | gzip --no-name "-$gzip_level" >"$dist/isthmus-image-$version-linux-$1.tar.gz"
+}
+
+pack_programs "$native" "$built" strip
 [ "$("$built/hubctl" --version)" = "hubctl $version" ] ||
   fail "$built/hubctl is not of version $version" "build the binaries from this commit, or omit --programs"
-platform=linux-$(dpkg --print-architecture)
-name=isthmus-$version-$platform
-mkdir "$work/$name"
-for program in "${programs[@]}"; do
-  strip -o "$work/$name/$program" "$built/$program"
-done
-cp "$work/legal"/* "$work/$name"
-archive "$work" "$name" >"$dist/$name.tar.gz"
 
 step "making the Debian packages"
-"$here/debs.sh" "$version" "$work/$name" "$deb_compression" "$work/debs" "$dist"
+"$here/debs.sh" "$version" "$work/isthmus-$version-linux-$native" "$deb_compression" "$work/debs" "$dist"
 
-step "making the image $image"
-deploy/image.sh "$bare_image" "$work/$name" >/dev/null
-printf 'FROM %s\nCOPY . /usr/share/doc/isthmus/\nLABEL %s\n' "$bare_image" \
-  "org.opencontainers.image.title=Isthmus org.opencontainers.image.version=$version org.opencontainers.image.licenses=Apache-2.0" >"$work/Dockerfile"
-chmod a+r "$work/legal"/*
-docker build --quiet --tag "$image" --file - "$work/legal" <"$work/Dockerfile" >/dev/null
-docker save "$image" | gzip --no-name "-$gzip_level" >"$dist/isthmus-image-$version-$platform.tar.gz"
+make_image "$native" "$image"
+if [ -n "$cross_built" ]; then
+  pack_programs "$cross" "$cross_built" "${cross_tools}strip"
+  ARCHITECTURE=$cross BASE=${CROSS_BASE:-} make_image "$cross" "$image-$cross"
+fi
 
 step "writing the checksums"
 (cd "$dist" && sha256sum -- *) >"$work/SHA256SUMS"
