@@ -164,9 +164,17 @@ pub(super) mod tests {
             ("v1.34.1-gke.100", &[], "gce", "GKE with Kubernetes 1.34"),
             ("v1.32.2", &["security.openshift.io"], "aws", "OpenShift with Kubernetes 1.32"),
             ("v1.31.1+rke2r1", &[], "rke2", "RKE2 with Kubernetes 1.31"),
+            ("v1.33.2+k3s1", &[], "k3s", "k3s with Kubernetes 1.33"),
             ("", &[], "kind", "Kubernetes 0.0"),
         ] {
             assert_eq!(detect(version, groups, provider).to_string(), expected);
+        }
+        for (metadata, expected) in [
+            (json!({"labels": {"kubernetes.azure.com/cluster": "one"}}), Distribution::Aks),
+            (json!({"name": "gk3-one-pool-1"}), Distribution::GkeAutopilot),
+        ] {
+            let node = serde_json::from_value(json!({"metadata": metadata})).unwrap();
+            assert_eq!(Platform::detect("v1.34.1", &BTreeSet::new(), &[node]).distribution, expected);
         }
     }
 }

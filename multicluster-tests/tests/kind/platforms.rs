@@ -1,4 +1,4 @@
-//! Installation on clusters that imitate OpenShift and GKE, a join that fails, and a hub that moves.
+//! Installation on clusters that imitate OpenShift, GKE and AKS, a join that fails, and a hub that moves.
 
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
@@ -18,6 +18,8 @@ async fn isthmus_fits_itself_to_the_platform_and_leaves_it_as_it_was() {
     let dns = "{apiVersion: operator.openshift.io/v1, kind: DNS, metadata: {name: default}}";
     scenario.until(&format!("printf -- '---\\n{dns}' | west apply -f -"), "default").await;
 
+    import_custom_servers(scenario).await;
+
     scenario.sh("hubctl install hub --context kind-east").await;
     let join = scenario.sh("hubctl token create --cluster east").await;
     a_join_that_fails_leaves_nothing(scenario, join.trim()).await;
@@ -27,6 +29,8 @@ async fn isthmus_fits_itself_to_the_platform_and_leaves_it_as_it_was() {
     scenario.sh("hubctl token create --cluster west | sh").await;
     assert!(scenario.sh(STUB_DOMAINS).await.contains("clusterset.local"));
     assert!(scenario.sh(DNS_SERVERS).await.contains("clusterset.local"));
+    assert!(!scenario.sh("east -n kube-system get configmap coredns -o yaml").await.contains("clusterset.local"));
+    scenario.until("hubctl verify-install --context kind-east", "resolves through a pod's own name server").await;
     deploy_samples(scenario).await;
 
     sidecars_have_a_user_of_their_namespace(scenario).await;
@@ -44,6 +48,17 @@ async fn isthmus_fits_itself_to_the_platform_and_leaves_it_as_it_was() {
     for cluster in ["east", "west"] {
         assert_nothing_is_left(scenario, cluster).await;
     }
+}
+
+/// Gives CoreDNS of east the ConfigMap `coredns-custom`, as on AKS.
+async fn import_custom_servers(scenario: &KindScenario) {
+    let corefile = r".:53 {\n health\n ready\n reload 2s\n kubernetes cluster.local\n}\nimport /custom/*.server\n";
+    let pod = "{volumes: [{name: custom, configMap: {name: coredns-custom, optional: true}}], \
+        containers: [{name: coredns, volumeMounts: [{name: custom, mountPath: /custom}]}]}";
+    let patch = "east -n kube-system patch";
+    scenario.sh(&format!(r#"{patch} configmap coredns -p '{{"data": {{"Corefile": "{corefile}"}}}}'"#)).await;
+    scenario.sh(&format!("{patch} deployment coredns -p 'spec: {{template: {{spec: {pod}}}}}'")).await;
+    until_rolled_out(scenario, "east", "kube-system").await;
 }
 
 async fn a_join_that_fails_leaves_nothing(scenario: &KindScenario, join: &str) {
