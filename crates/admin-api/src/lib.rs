@@ -1,0 +1,1 @@
+//! The documents and queries of the admin listeners, shared by the servers, `hubctl` and the console.
