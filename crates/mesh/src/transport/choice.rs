@@ -1,7 +1,7 @@
 //! `TransportChoice`: QUIC or, while UDP does not get through, TCP.
 //!
 //! QUIC goes first. When it is not connected after [`TCP_DELAY`], or all its connections become unresponsive, TCP is
-//! tried as well. New flows take whichever is usable; after a fallback to TCP, they return to QUIC when it has been
+//! tried as well. New flows take whichever is usable; after QUIC has failed, they return to it when it has been
 //! usable for [`RETURN_AFTER`], or longer if it failed soon after the last return. The caller keeps trying QUIC all the
 //! time.
 
@@ -90,7 +90,10 @@ impl TransportChoice {
                 self.hold = if flapped { (self.hold * 2).min(RETURN_AFTER_MAX) } else { RETURN_AFTER };
             }
         }
-        self.quic_was_usable |= observation.quic_usable;
+        // Which transport connects first to a starting gateway is chance, and says nothing about UDP.
+        if observation.quic_usable && !self.quic_was_usable {
+            (self.preferred, self.quic_was_usable) = (Transport::Quic, true);
+        }
         self.observation = observation;
         let steady = now.saturating_duration_since(self.since);
         match self.preferred {
@@ -174,6 +177,12 @@ mod tests {
                 true,
                 outage,
                 &[(0, Quic, false), (1_000, Quic, true), (1_200, Tcp, true), (10_000, Quic, false)],
+            ),
+            (
+                "TCP wins the race at the start",
+                true,
+                |ms| ms >= 900,
+                &[(0, Quic, false), (300, Quic, true), (500, Tcp, true), (900, Quic, false)],
             ),
             (
                 "the gateway is gone for a while",
