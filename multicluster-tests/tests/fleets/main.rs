@@ -21,6 +21,7 @@ mod hub_operations;
 mod istio;
 mod lifecycle;
 mod listeners;
+mod observability;
 mod refusals;
 mod released_data;
 mod released_surface;

@@ -1,0 +1,1 @@
+//! What the mesh reports about itself: metrics, access logs, traces and live traffic.
