@@ -25,6 +25,7 @@ mod retry;
 mod route;
 mod source_connection_cap;
 mod spillover;
+mod telemetry;
 mod upstream_wait;
 
 pub use address_family::{in_other_family, order_addresses};
@@ -70,4 +71,5 @@ pub use route::{
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
+pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};
 pub use upstream_wait::{NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};

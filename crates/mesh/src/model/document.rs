@@ -17,10 +17,24 @@ use serde_path_to_error::Track;
 use step::{Step, child, get, steps, text};
 
 /// Lists and maps of which every element stands alone.
-const ELEMENTS: [&str; 11] =
-    ["routes", "clusterset_routes", "http", "tls", "tcp", "mirrors", "on", "limits", "listeners", "servers", "hosts"];
+const ELEMENTS: [&str; 14] = [
+    "routes",
+    "clusterset_routes",
+    "http",
+    "tls",
+    "tcp",
+    "mirrors",
+    "on",
+    "limits",
+    "listeners",
+    "servers",
+    "hosts",
+    "access_logs",
+    "metrics",
+    "upsert",
+];
 /// Settings that can be left out of what contains them.
-const SETTINGS: [(&str, &str); 10] = [
+const SETTINGS: [(&str, &str); 16] = [
     ("http", "cors"),
     ("http", "fault"),
     ("http", "retry"),
@@ -31,6 +45,12 @@ const SETTINGS: [(&str, &str); 10] = [
     ("ports", "locality"),
     ("ports", "outlier"),
     ("inbound", "pool"),
+    ("telemetry", "client"),
+    ("telemetry", "server"),
+    ("client", "tracing"),
+    ("server", "tracing"),
+    ("access_logs", "filter"),
+    ("access_logs", "format"),
 ];
 /// A document with more unknown parts is rejected.
 const LEFT_OUT_MAX: usize = 100;

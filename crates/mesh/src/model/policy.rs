@@ -17,8 +17,10 @@
 //! Defaults and precedence follow Istio (<https://istio.io/latest/docs/reference/config/networking/>,
 //! <https://istio.io/latest/docs/reference/config/security/>).
 
+mod attribute;
 mod clusters;
 mod destination;
+mod expression;
 mod gateway;
 mod http;
 mod inbound;
@@ -26,9 +28,13 @@ pub(crate) mod limit;
 mod listener;
 mod matching;
 mod opaque;
+mod operator;
 mod path_normalization;
 mod pool;
 mod retry;
+mod telemetry;
+mod template;
+mod tracing;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -38,8 +44,11 @@ use serde::{Deserialize, Serialize};
 
 use crate::model::{Host, Labels, Namespace};
 
+pub use attribute::{AddressPart, Attribute, WorkloadField};
 pub use clusters::*;
 pub use destination::*;
+pub(crate) use expression::{Arithmetic, Comparison, Function, Node};
+pub use expression::{Expression, ExpressionError};
 pub use gateway::*;
 pub use http::*;
 pub use inbound::*;
@@ -48,9 +57,14 @@ pub use limit::{BodyLimit, Descriptor, RateLimit};
 pub use listener::*;
 pub use matching::*;
 pub use opaque::*;
+pub(crate) use operator::{FormatSegment, Operator, format_segments};
 pub use path_normalization::*;
 pub use pool::*;
 pub use retry::*;
+pub use telemetry::*;
+pub use template::Template;
+pub(crate) use template::{Field, FieldSource, TemplatePart};
+pub use tracing::*;
 
 /// An object of a user: `VirtualService default/reviews`.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -229,6 +243,9 @@ pub struct WorkloadConfig {
     /// Whether its access log has Istio's keys (MeshConfig).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub istio_access_log: bool,
+    /// Tracing, access logs and metric overrides (Telemetry and MeshConfig).
+    #[serde(default, skip_serializing_if = "Telemetry::is_default")]
+    pub telemetry: Telemetry,
     /// The DNS domain of the cluster, unless it is `cluster.local`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cluster_domain: Option<String>,

@@ -100,6 +100,11 @@ impl View {
         self.workload.as_deref().map(|workload| workload.config.paths).unwrap_or_default()
     }
 
+    /// The telemetry settings of the proxy's workload.
+    pub fn telemetry(&self) -> Option<&super::Telemetry> {
+        self.workload.as_deref().map(|workload| &workload.config.telemetry)
+    }
+
     /// Whether an identity is of a federated trust domain.
     pub fn is_federated(&self, id: &SpiffeId) -> bool {
         self.federated.contains_key(id.trust_domain())

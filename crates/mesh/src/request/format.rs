@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use http::HeaderMap;
 
-use crate::model::HeaderEdits;
+use crate::model::{FormatSegment, HeaderEdits, Operator, format_segments};
 use crate::request::HttpRequest;
 
 /// The values of operators.
@@ -38,25 +38,9 @@ pub struct FormatFacts<'a> {
     pub route: &'a str,
 }
 
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-enum FormatSegment<'a> {
-    Text(&'a str),
-    Operator(Operator<'a>),
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-struct Operator<'a> {
-    /// As it is written, with its `%`.
-    raw: &'a str,
-    name: &'a str,
-    argument: Option<&'a str>,
-    /// Maximum length of its value in characters.
-    max_length: Option<usize>,
-}
-
 /// The operators of a value that are not supported here.
 pub fn unsupported_operators(text: &str) -> Vec<String> {
-    let operators = parts(text).into_iter().filter_map(|part| match part {
+    let operators = format_segments(text).into_iter().filter_map(|part| match part {
         FormatSegment::Operator(operator) if !operator.is_supported() => Some(operator.raw.to_owned()),
         _ => None,
     });
@@ -94,7 +78,7 @@ impl HeaderEdits {
 /// The text with operators replaced by values; a missing value is empty.
 pub fn render_format(text: &str, facts: &FormatFacts<'_>) -> String {
     let mut rendered = String::with_capacity(text.len());
-    for part in parts(text) {
+    for part in format_segments(text) {
         match part {
             FormatSegment::Text(text) => rendered.push_str(text),
             FormatSegment::Operator(operator) => match operator.value(facts) {
@@ -106,49 +90,7 @@ pub fn render_format(text: &str, facts: &FormatFacts<'_>) -> String {
     rendered
 }
 
-fn parts(text: &str) -> Vec<FormatSegment<'_>> {
-    let mut parts = Vec::new();
-    let mut rest = text;
-    while let Some(at) = rest.find('%') {
-        let (before, from) = rest.split_at(at);
-        parts.push(FormatSegment::Text(before));
-        let (part, length) = match Operator::read(from) {
-            Some(operator) => (FormatSegment::Operator(operator), operator.raw.len()),
-            // Envoy's escape for `%`.
-            None if from.starts_with("%%") => (FormatSegment::Text("%"), 2),
-            None => (FormatSegment::Text("%"), 1),
-        };
-        parts.push(part);
-        rest = &from[length..];
-    }
-    parts.push(FormatSegment::Text(rest));
-    parts
-}
-
-impl<'a> Operator<'a> {
-    /// `%NAME%`, `%NAME(argument)%`, `%NAME(argument):length%` at the beginning of the text.
-    fn read(text: &'a str) -> Option<Self> {
-        let inside = text.strip_prefix('%')?;
-        let length = inside.find(|c: char| !(c.is_ascii_uppercase() || c.is_ascii_digit() || c == '_'))?;
-        let (name, mut rest) = inside.split_at(length);
-        if !name.starts_with(|c: char| c.is_ascii_uppercase()) {
-            return None;
-        }
-        let mut argument = None;
-        if let Some(open) = rest.strip_prefix('(') {
-            let (inner, after) = open.split_once(')')?;
-            (argument, rest) = (Some(inner), after);
-        }
-        let mut max_length = None;
-        if let Some(limited) = rest.strip_prefix(':') {
-            let (digits, _) = limited.split_once('%')?;
-            max_length = Some(digits.parse().ok()?);
-            rest = &limited[digits.len()..];
-        }
-        let after = rest.strip_prefix('%')?;
-        Some(Self { raw: &text[..text.len() - after.len()], name, argument, max_length })
-    }
-
+impl Operator<'_> {
     fn is_supported(&self) -> bool {
         let nothing = HeaderMap::new();
         let request = HttpRequest { method: "", scheme: "", authority: "", path_and_query: "", headers: &nothing };

@@ -87,6 +87,23 @@ fn a_server_whose_tls_is_not_understood_does_not_serve() {
 }
 
 #[test]
+fn telemetry_that_is_not_understood_is_left_out_and_requests_are_still_logged() {
+    let client = |settings: Value| json!({"telemetry": {"client": settings}});
+    let label = |value: &str| json!({"name": "a", "value": value});
+    let newer = client(json!({
+        "access_logs": [{"output": "stdout", "filter": "moon.phase == 1", "format": "xml"}, {"output": "pigeon"}],
+        "metrics": [{"metric": "moon-size"}, {"metric": "request-count", "upsert": [label("moon()"), label("1")]}],
+        "tracing": {"provider": "moon"},
+    }));
+    let plain = client(json!({
+        "access_logs": [{"output": "stdout"}],
+        "metrics": [{"metric": "request-count", "upsert": [label("1")]}],
+    }));
+    check::<WorkloadConfig>(newer, plain, &["without telemetry.client."; 6]);
+    assert!(!serde_json::to_string(&WorkloadConfig::default()).unwrap().contains("telemetry"));
+}
+
+#[test]
 fn rules_about_access_become_stricter() {
     let inbound = |fields: Value| json!({"inbound": fields});
     let mode = |mode: &str| json!({"origin": origin(), "mode": mode});
