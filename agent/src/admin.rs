@@ -1,19 +1,25 @@
 //! The agent's output under `/debug`.
 
+mod facts;
+
 use std::collections::BTreeMap;
+use std::future::ready;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use config::{Finding, LocalCluster};
+use admin_api::agent::{
+    Addresses, Client, Clients, GetAddresses, GetClients, GetExports, GetFederation, GetImports, GetMesh,
+    GetRevocations, GetSnapshot, GetSource, LocalService, LostObject, Progress, Source,
+};
+use admin_api::view::MeshIdentity;
+use config::{Finding, LocalCluster, Severity};
 use discovery::Kind;
 use discovery::server::{ConnectedClients, Snapshot};
 use mesh::model::{LocalGateway, Service, virtual_ports};
 use prost::Message;
-use serde_json::{Value, json};
 use telemetry::{Admin, Readiness, Registry};
 use tokio::sync::watch;
 
-use crate::exports::conditions::{conditions, invalid};
 use crate::exports::signed_exports::SignedExports;
 use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
@@ -53,70 +59,57 @@ pub(crate) fn admin(
     let (source, exports, imports, clients, addresses, snapshot) =
         (state.clone(), state.clone(), state.clone(), state.clone(), state.clone(), state.clone());
     Admin::new(registry, readiness)
-        .route("/debug/mesh", move |_| ready(state.mesh()))
-        .route("/debug/source", move |_| ready(source.source()))
-        .route("/debug/exports", move |_| ready(exports.exports()))
-        .route("/debug/imports", move |_| ready(imports.imports()))
-        .route("/debug/clients", move |_| ready(clients.clients()))
-        .route("/debug/addresses", move |_| ready(addresses.addresses()))
-        .route("/debug/snapshot", move |_| ready(snapshot.snapshot()))
-        .route("/debug/revocations", move |_| ready(revocations::describe(&trust.borrow(), served.borrow().as_deref())))
-        .route("/debug/federation", move |_| ready(federation.describe()))
-}
-
-fn ready(value: Value) -> std::future::Ready<Value> {
-    std::future::ready(value)
+        .document(move |GetMesh| ready(state.mesh()))
+        .document(move |GetSource| ready(source.source()))
+        .document(move |GetExports| ready(exports.exports()))
+        .document(move |GetImports| ready(facts::imports(&imports.facts.borrow())))
+        .document(move |GetClients| ready(clients.clients()))
+        .document(move |GetAddresses| ready(addresses.addresses()))
+        .document(move |GetSnapshot| ready(snapshot.snapshot()))
+        .document(move |GetRevocations| ready(revocations::describe(&trust.borrow(), served.borrow().as_deref())))
+        .document(move |GetFederation| ready(federation.describe()))
 }
 
 impl DebugState {
-    /// Which cluster of which mesh this is; null before the first snapshot.
-    fn mesh(&self) -> Value {
-        let snapshot = self.snapshots.borrow().clone();
-        let entry = snapshot.iter().flat_map(|snapshot| snapshot.of_kind(Kind::Mesh)).next();
-        let mesh = entry.and_then(|(_, entry)| api::discovery::Mesh::decode(entry.bytes.as_slice()).ok());
-        mesh.map_or(
-            Value::Null,
-            |mesh| json!({"mesh_id": mesh.mesh_id, "cluster": mesh.cluster, "trust_domain": mesh.trust_domain}),
-        )
+    /// Which cluster of which mesh this is; `None` before the first snapshot.
+    fn mesh(&self) -> Option<MeshIdentity> {
+        let snapshot = self.snapshots.borrow().clone()?;
+        let (_, entry) = snapshot.of_kind(Kind::Mesh).next()?;
+        let mesh = api::discovery::Mesh::decode(entry.bytes.as_slice()).ok()?;
+        Some(MeshIdentity { mesh_id: mesh.mesh_id, cluster: mesh.cluster, trust_domain: mesh.trust_domain })
     }
 
-    fn source(&self) -> Value {
+    fn source(&self) -> Source {
         let (files, local) = (self.files.borrow(), self.local.borrow());
-        let services: Vec<Value> = local
-            .services
-            .iter()
-            .map(|(name, service)| {
-                let ready = service.endpoints.iter().filter(|endpoint| endpoint.ready).count();
-                json!({
-                    "service": name.to_string(),
-                    "endpoints": service.endpoints.len(),
-                    "ready": ready,
-                    "exported": service.export.is_some(),
-                })
-            })
-            .collect();
+        let services = local.services.iter().map(|(name, service)| LocalService {
+            service: name.to_string(),
+            endpoints: service.endpoints.len(),
+            ready: service.endpoints.iter().filter(|endpoint| endpoint.ready).count(),
+            exported: service.export.is_some(),
+        });
         let objects = self.objects.as_ref().map(|objects| Arc::clone(&objects.borrow()));
         let status = objects.as_ref().map_or_else(|| files.status(), |objects| objects.status.clone());
         let lost_since = objects.and_then(|objects| objects.lost_since?.duration_since(SystemTime::UNIX_EPOCH).ok());
-        json!({
-            "files": status,
-            "leader": self.leadership.leads(),
-            "lost_since_ms": lost_since.map(|since| since.as_millis() as u64),
-            "duplicates": files.duplicates(),
-            "lost": self.lost(),
-            "problems": local.problems,
-            "in_force": &**self.in_force.borrow(),
-            "generations": self.generations(),
-            "findings": self.findings.borrow().as_slice(),
-            "services": services,
-            "workloads": local.workloads.keys().collect::<Vec<_>>(),
-        })
+        Source {
+            files: status,
+            leader: self.leadership.leads(),
+            lost_since_ms: lost_since.map(|since| since.as_millis() as u64),
+            duplicates: files.duplicates(),
+            lost: self.lost(),
+            problems: local.problems.clone(),
+            in_force: BTreeMap::clone(&self.in_force.borrow()),
+            generations: self.generations(),
+            findings: self.findings.borrow().iter().map(finding).collect(),
+            services: services.collect(),
+            workloads: local.workloads.keys().cloned().collect(),
+        }
     }
 
-    fn lost(&self) -> Vec<Value> {
+    fn lost(&self) -> Vec<LostObject> {
         let compiled = self.compiled.borrow().clone().unwrap_or_default();
         let lost = compiled.inventory.lost.iter();
-        lost.map(|lost| json!({"object": lost.object.as_ref().map(ToString::to_string), "error": lost.error})).collect()
+        lost.map(|lost| LostObject { object: lost.object.as_ref().map(ToString::to_string), error: lost.error.clone() })
+            .collect()
     }
 
     /// On Kubernetes, `metadata.generation` of each object that the newest snapshot was compiled from; 0 if its kind has none.
@@ -126,117 +119,17 @@ impl DebugState {
         manifests.map(|manifest| (manifest.key().to_string(), manifest.metadata().generation.unwrap_or(0))).collect()
     }
 
-    fn exports(&self) -> Value {
-        let signed_exports = self.signed_exports.borrow();
-        let facts = self.facts.borrow();
-        let export = |(name, export): (&mesh::model::ServiceName, &api::trust::Export)| {
-            let groups = export.groups.iter().map(group);
-            json!({
-                "service": format!("{}/{}", export.namespace, export.name),
-                "serial": export.serial,
-                "to_clusters": export.to_clusters,
-                "ports": export.ports.iter().map(|port| port.number).collect::<Vec<_>>(),
-                "protocols": protocols(&export.ports),
-                "groups": groups.collect::<Vec<_>>(),
-                "headless": export.headless,
-                "session_affinity_seconds": export.session_affinity_seconds,
-                "labels": export.labels,
-                "annotations": export.annotations,
-                "conditions": conditions(&signed_exports, name, export, &facts.accepted),
-            })
-        };
-        let gateways =
-            signed_exports.gateways().map(|set| json!({"serial": set.serial, "gateways": gateways(&set.gateways)}));
-        let local = self.local.borrow();
-        let refused = local.invalid_exports.iter();
-        let refused = refused.map(|(name, why)| json!({"service": name.to_string(), "conditions": invalid(*why)}));
-        let exports: Vec<Value> = signed_exports.exports().iter().map(export).chain(refused).collect();
-        json!({"exports": exports, "gateways": gateways})
+    fn exports(&self) -> admin_api::agent::Exports {
+        facts::exports(&self.signed_exports.borrow(), &self.facts.borrow(), &self.local.borrow())
     }
 
-    fn imports(&self) -> Value {
-        let facts = self.facts.borrow();
-        let members: Vec<Value> = facts
-            .accepted
-            .members
-            .iter()
-            .map(|(cluster, member)| {
-                let exports = member.exports.iter().map(|(name, fact)| {
-                    json!({
-                        "service": name.to_string(),
-                        "serial": fact.value.serial,
-                        "present": fact.present,
-                        "protocols": protocols(&fact.value.ports),
-                        "groups": fact.value.groups.iter().map(group).collect::<Vec<_>>(),
-                    })
-                });
-                let roots = member.trust.roots().iter().map(|root| identity::root_hash(root));
-                json!({
-                    "cluster": cluster.to_string(),
-                    "trust_domain": member.trust.trust_domain().to_string(),
-                    "bundle": {
-                        "serial": member.bundle.value.serial,
-                        "present": member.bundle.present,
-                        "roots": roots.collect::<Vec<_>>(),
-                    },
-                    "gateways": member.gateways.as_ref().map(|fact| json!({
-                        "serial": fact.value.serial,
-                        "present": fact.present,
-                        "gateways": gateways(&fact.value.gateways),
-                    })),
-                    "exports": exports.collect::<Vec<_>>(),
-                    "stale_since_ms": facts.hub_facts.stale.get(cluster),
-                    "share_percent": facts.hub_facts.draining.get(cluster).map_or(100, |drain| drain.share_percent),
-                })
-            })
-            .collect();
-        let refused = facts.refused.iter().map(|refused| {
-            json!({
-                "kind": refused.refusal.kind.as_str(),
-                "cluster": refused.refusal.cluster,
-                "name": refused.refusal.name,
-                "reason": refused.refusal.reason.as_str(),
-                "message": refused.refusal.to_string(),
-                "revision": refused.revision,
-            })
-        });
-        let addresses = &facts.hub_facts.addresses;
-        json!({
-            "hub_revision": facts.hub_revision,
-            "clusters": members,
-            "refused": refused.collect::<Vec<_>>(),
-            "addresses": addresses,
-            "awaited": facts.history.awaited,
-        })
-    }
-
-    fn clients(&self) -> Value {
-        let clients = self.clients.list();
-        let client = |client: &discovery::server::ClientState| {
-            let progress = client.progress.iter().map(|(kind, progress)| {
-                let value = json!({
-                    "acked_revision": progress.acked_revision,
-                    "resources": progress.resources,
-                    "refused": progress.refused,
-                    "not_understood": progress.not_understood,
-                });
-                (kind.to_string(), value)
-            });
-            let acked = client.progress.values().map(|progress| progress.acked_revision).min();
-            json!({
-                "node": client.node,
-                "identity": client.identity,
-                "level": client.level,
-                "acked_revision": acked,
-                "kinds": progress.collect::<serde_json::Map<_, _>>(),
-            })
-        };
-        json!({"level": discovery::types::LEVEL, "clients": clients.iter().map(client).collect::<Vec<_>>()})
+    fn clients(&self) -> Clients {
+        Clients { level: Some(discovery::types::LEVEL), clients: self.clients.list().iter().map(client).collect() }
     }
 
     /// What kube-proxy would have: the endpoints behind service addresses, for unmeshed pods.
-    fn addresses(&self) -> Value {
-        let Some(snapshot) = self.snapshots.borrow().clone() else { return json!({"revision": null, "ports": []}) };
+    fn addresses(&self) -> Addresses {
+        let Some(snapshot) = self.snapshots.borrow().clone() else { return Addresses::default() };
         let gateways = snapshot.of_kind(Kind::LocalGateway).filter_map(|(_, entry)| {
             let gateway = api::discovery::LocalGateway::decode(entry.bytes.as_slice()).ok()?;
             Some(LocalGateway::try_from(&gateway).ok()?.hbone_address.ip())
@@ -246,39 +139,48 @@ impl DebugState {
             let service = api::discovery::Service::decode(entry.bytes.as_slice()).ok()?;
             Service::try_from(&service).ok()
         });
-        let ports: Vec<_> = services.flat_map(|service| virtual_ports(&service, &gateways)).collect();
-        json!({"revision": snapshot.revision, "ports": ports})
+        let ports = services.flat_map(|service| virtual_ports(&service, &gateways)).map(Into::into).collect();
+        Addresses { revision: Some(snapshot.revision), ports }
     }
 
-    fn snapshot(&self) -> Value {
-        let Some(snapshot) = self.snapshots.borrow().clone() else { return json!({"revision": null}) };
+    fn snapshot(&self) -> admin_api::agent::Snapshot {
+        let Some(snapshot) = self.snapshots.borrow().clone() else { return admin_api::agent::Snapshot::default() };
         let kinds = Kind::ALL.map(|kind| {
-            let versions = snapshot.of_kind(kind).map(|(name, entry)| (name.clone(), json!(entry.version)));
-            (kind.to_string(), Value::Object(versions.collect()))
+            (kind, snapshot.of_kind(kind).map(|(name, entry)| (name.clone(), entry.version.clone())).collect())
         });
-        json!({
-            "revision": snapshot.revision,
-            "resources": kinds.into_iter().collect::<serde_json::Map<_, _>>(),
-            "shared": snapshot.shared_services,
-        })
+        admin_api::agent::Snapshot {
+            revision: Some(snapshot.revision),
+            resources: Some(kinds.into_iter().collect()),
+            shared: Some(snapshot.shared_services.clone()),
+        }
     }
 }
 
-/// `<port>/<protocol>` of each port: TCP and UDP can have the same number.
-fn protocols(ports: &[api::trust::Port]) -> Vec<String> {
-    ports.iter().map(|port| format!("{}/{}", port.number, port.protocol)).collect()
+fn finding(finding: &Finding) -> admin_api::agent::Finding {
+    let Finding { object, path, code, severity, message, hint } = finding.clone();
+    let severity = match severity {
+        Severity::Info => "info",
+        Severity::Warning => "warning",
+        Severity::Error => "error",
+    };
+    admin_api::agent::Finding { object, path, code: code.to_string(), severity: severity.to_owned(), message, hint }
 }
 
-fn group(group: &api::trust::Group) -> Value {
-    json!({
-        "service_account": group.service_account,
-        "labels": group.labels,
-        "locality": group.locality,
-        "meshed": group.meshed,
-        "healthy": group.healthy,
-    })
-}
-
-fn gateways(gateways: &[api::trust::Gateway]) -> Vec<Value> {
-    gateways.iter().map(|gateway| json!({"name": gateway.name, "quic": gateway.quic_address})).collect()
+fn client(client: &discovery::server::ClientState) -> Client {
+    let kinds = client.progress.iter().map(|(kind, progress)| {
+        let progress = Progress {
+            acked_revision: progress.acked_revision,
+            resources: progress.resources,
+            refused: progress.refused.clone(),
+            not_understood: progress.not_understood.clone(),
+        };
+        (kind, progress)
+    });
+    Client {
+        node: client.node.clone(),
+        identity: client.identity.clone(),
+        level: Some(client.level),
+        acked_revision: client.progress.values().map(|progress| progress.acked_revision).min(),
+        kinds: kinds.collect(),
+    }
 }

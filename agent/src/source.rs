@@ -20,8 +20,8 @@ use tokio_util::sync::CancellationToken;
 
 use crate::config::GatewayConfig;
 use crate::state::{self, StateError};
+pub use files::Files;
 use files::TOO_LARGE;
-pub use files::{FileStatus, Files};
 
 /// How often the directory is read.
 pub const POLL_INTERVAL: Duration = Duration::from_millis(250);

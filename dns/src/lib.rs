@@ -12,6 +12,7 @@
 //!
 //! Start reading at [`Shim::handle`], then [`run()`].
 
+mod admin;
 mod config;
 mod forward;
 mod metrics;

@@ -4,10 +4,10 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use admin_api::dns::PodResolver;
 use hickory_proto::op::Query;
 use hickory_proto::rr::{Name, RecordType};
 use mesh::model::CLUSTERSET_ZONE;
-use serde_json::{Value, json};
 
 use crate::forward::Flags;
 use crate::forward::exchange::exchange;
@@ -15,9 +15,11 @@ use crate::forward::exchange::exchange;
 const TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The admin page: the name server, and why it does not resolve the zone, if so.
-pub(crate) async fn check(name_servers: Vec<SocketAddr>) -> Value {
-    let Some(server) = name_servers.first() else { return json!({"error": "the pod has no name server"}) };
-    json!({"name_server": server.ip(), "error": resolve(*server).await.err()})
+pub(crate) async fn check(name_servers: Vec<SocketAddr>) -> PodResolver {
+    let Some(server) = name_servers.first() else {
+        return PodResolver { name_server: None, error: Some("the pod has no name server".to_owned()) };
+    };
+    PodResolver { name_server: Some(server.ip()), error: resolve(*server).await.err() }
 }
 
 async fn resolve(server: SocketAddr) -> Result<(), String> {

@@ -5,13 +5,14 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_api::dns::GetPodResolver;
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
-use mesh::request::{Question, QuestionKind, Zones};
-use serde_json::json;
+use mesh::request::Zones;
 use telemetry::{Admin, Readiness, Registry, Shutdown};
 use tokio::net::UdpSocket;
 
+use crate::admin;
 use crate::config::{Config, Upstream};
 use crate::forward::Forwarder;
 use crate::metrics::Metrics;
@@ -79,7 +80,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         watched.ready().await;
         drop(waiting);
     });
-    let (admin_shutdown, admin_api) = (shutdown.clone(), admin_api(&client, zones, kept, registry, readiness));
+    let admin_api = admin::routes(Admin::new(registry, readiness), &client, zones, kept);
+    let admin_api = admin_api.document(|GetPodResolver| pod_resolver::check(system_name_servers()));
+    let admin_shutdown = shutdown.clone();
     tokio::spawn(async move {
         if let Err(error) = admin_api.serve(admin, admin_shutdown).await {
             tracing::error!(%error, "the admin listener failed");
@@ -88,50 +91,6 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     shutdown.spawn(serve(Arc::new(shim), udp, tcp, config.tcp, shutdown.draining()));
     shutdown.finish(DRAIN).await;
     Ok(())
-}
-
-fn admin_api(client: &Client, zones: Zones, forwarder: Forwarder, registry: Registry, readiness: Readiness) -> Admin {
-    let (client, shown) = (client.clone(), client.clone());
-    let admin = Admin::new(registry, readiness).route("/debug/view", move |_| {
-        let client = client.clone();
-        async move {
-            let view = Arc::clone(&client.view().borrow());
-            json!({
-                "revision": view.revision,
-                "cluster": view.cluster(),
-                "age_ms": client.age().map(|age| age.as_millis() as u64),
-                "hosts": view.hosts,
-            })
-        }
-    });
-    let view = shown.view();
-    let admin = admin.route("/debug/explain", move |query| {
-        let view = Arc::clone(&view.borrow());
-        std::future::ready(explain(&view, zones, &query))
-    });
-    let admin = admin.route("/debug/pod-resolver", |_| pod_resolver::check(system_name_servers()));
-    admin.route("/debug/cache", move |_| {
-        let (entries, bytes) = forwarder.cache_size();
-        std::future::ready(json!({"entries": entries, "bytes": bytes}))
-    })
-}
-
-/// The current response to `name=` and `type=`, and the reasons for it.
-fn explain(view: &mesh::model::View, zones: Zones, query: &telemetry::Query) -> serde_json::Value {
-    let Some(name) = query.get("name") else {
-        return json!({"error": "name: the parameter is required", "hint": "/debug/explain?name=reviews.default.svc.clusterset.local&type=A"});
-    };
-    let query_type = query.get("type").unwrap_or("A").to_ascii_uppercase();
-    let Some(kind) = QuestionKind::from_text(&query_type) else {
-        return json!({"error": format!("type: unsupported query type {query_type:?}"), "hint": "use A, AAAA, SRV, TXT, CNAME, PTR, SOA or ANY"});
-    };
-    let name = name.trim_end_matches('.').to_ascii_lowercase();
-    let decision = mesh::request::resolve(view, zones, &Question { name: &name, kind });
-    let because: Vec<String> = decision.reasons.iter().map(ToString::to_string).collect();
-    json!({
-        "name": name, "type": query_type, "revision": view.revision, "cluster": view.cluster(), "decision": decision,
-        "because": because,
-    })
 }
 
 /// The servers to forward to, without the shim itself: where the shim is the system's resolver, `resolv.conf` names it.

@@ -4,32 +4,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use admin_api::Open;
+use admin_api::gateway::{ClusterRow, PathRow};
 use mesh::model::{ClusterState, View, cluster_state};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
-use serde::Serialize;
 use telemetry::Registry;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::paths::{PathRow, Paths};
+use crate::paths::Paths;
 
 /// How often the gauges are set.
 const PERIOD: Duration = Duration::from_secs(1);
-
-/// One row of `/debug/clusters`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct ClusterRow {
-    pub(crate) cluster: String,
-    pub(crate) state: ClusterState,
-    /// Whether any path takes streams; absent when nothing is imported from it.
-    pub(crate) reachable: Option<bool>,
-    /// For how long its announcements have been stale.
-    pub(crate) stale_ms: Option<u64>,
-    /// What is left of its share, in percent, while it drains.
-    pub(crate) share_percent: u32,
-}
 
 /// The state of every cluster of the view. `now_ms` is in Unix milliseconds.
 pub(crate) fn rows(view: &View, paths: &[PathRow], now_ms: u64) -> Vec<ClusterRow> {
@@ -38,7 +26,7 @@ pub(crate) fn rows(view: &View, paths: &[PathRow], now_ms: u64) -> Vec<ClusterRo
         let reachable = cluster.imported.then_some(usable);
         ClusterRow {
             cluster: cluster.name.to_string(),
-            state: cluster_state(cluster.stale_since_ms.is_none(), reachable),
+            state: cluster_state(cluster.stale_since_ms.is_none(), reachable).into(),
             reachable,
             stale_ms: cluster.stale_since_ms.map(|since| now_ms.saturating_sub(since)),
             share_percent: cluster.share_percent,
@@ -88,7 +76,7 @@ impl Gauges {
         }
     }
 
-    fn set(&self, rows: &[ClusterRow], known: &mut BTreeMap<String, ClusterState>) {
+    fn set(&self, rows: &[ClusterRow], known: &mut BTreeMap<String, Open<ClusterState>>) {
         let gone: Vec<String> =
             known.keys().filter(|name| !rows.iter().any(|row| row.cluster == **name)).cloned().collect();
         for cluster in gone {
@@ -102,13 +90,13 @@ impl Gauges {
         for row in rows {
             for state in ClusterState::ALL {
                 let labels = StateLabels { cluster: row.cluster.clone(), state: state.as_str() };
-                self.state.get_or_create(&labels).set(i64::from(state == row.state));
+                self.state.get_or_create(&labels).set(i64::from(row.state == state));
             }
             let labels = ClusterLabels { cluster: row.cluster.clone() };
             let seconds = i64::try_from(row.stale_ms.unwrap_or(0) / 1000).unwrap_or(i64::MAX);
             self.stale.get_or_create(&labels).set(seconds);
             self.share.get_or_create(&labels).set(row.share_percent.into());
-            if known.insert(row.cluster.clone(), row.state) != Some(row.state) {
+            if known.insert(row.cluster.clone(), row.state.clone()).as_ref() != Some(&row.state) {
                 tracing::info!(cluster = row.cluster, state = %row.state, "cluster state changed");
             }
         }

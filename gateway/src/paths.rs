@@ -18,11 +18,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use admin_api::gateway::PathRow;
 use identity::Credentials;
 use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, TrustDomain, View};
-use mesh::transport::{FlowClass, Transport, pick_connection};
+use mesh::transport::{FlowClass, pick_connection};
 use quinn::Endpoint;
-use serde::Serialize;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
@@ -30,7 +30,6 @@ use crate::metrics::Metrics;
 use crate::transport::{SharedMinRtt, TunnelSettings};
 use crate::unready_pods::PodInUse;
 pub(crate) use connection::{Connection, FlowGuard};
-pub(crate) use connection_slot::ConnectionRow;
 use peer::Peer;
 
 /// How often connections are checked.
@@ -102,23 +101,6 @@ pub(crate) struct Paths {
     peers: Mutex<BTreeMap<Target, (Arc<Peer>, DropGuard)>>,
     states: watch::Sender<Arc<PathStates>>,
     unready_pods: broadcast::Sender<Arc<PodInUse>>,
-}
-
-/// One row of `/debug/paths`.
-#[derive(Debug, Serialize)]
-pub(crate) struct PathRow {
-    pub(crate) path: String,
-    pub(crate) cluster: String,
-    pub(crate) remote_gateway: String,
-    pub(crate) address: String,
-    pub(crate) usable: bool,
-    /// The transport of new flows.
-    pub(crate) transport: Transport,
-    pub(crate) rtt_ms: Option<f64>,
-    pub(crate) streams: usize,
-    pub(crate) last_error: Option<String>,
-    pub(crate) silent_ms: u64,
-    pub(crate) connections: Vec<ConnectionRow>,
 }
 
 impl Paths {

@@ -1,11 +1,13 @@
 //! Starts and stops a gateway.
 
+use std::future::ready;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetView};
 use discovery::{Client, ClientConfig, Role};
 use identity::Credentials;
 use identity::bootstrap::Credential;
@@ -15,7 +17,6 @@ use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::records::access::Recorder;
 use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
-use serde_json::json;
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -217,22 +218,12 @@ impl RunningGateway {
         let listeners = Arc::clone(&self.listeners);
         let (paths, view, context) = (Arc::clone(&self.context), Arc::clone(&self.context), Arc::clone(&self.context));
         admin
-            .route("/debug/paths", move |_| {
-                let rows = paths.paths.rows();
-                async move { serde_json::to_value(rows).unwrap_or_else(|error| json!({"error": error.to_string()})) }
+            .document(move |GetPaths| ready(paths.paths.rows()))
+            .document(move |GetListeners| ready(listeners.rows()))
+            .document(move |GetClusters| {
+                ready(clusters::rows(&context.current_view(), &context.paths.rows(), clusters::now_ms()))
             })
-            .route("/debug/listeners", move |_| {
-                let rows = listeners.rows();
-                async move { serde_json::to_value(rows).unwrap_or_else(|error| json!({"error": error.to_string()})) }
-            })
-            .route("/debug/clusters", move |_| {
-                let rows = clusters::rows(&context.current_view(), &context.paths.rows(), clusters::now_ms());
-                async move { serde_json::to_value(rows).unwrap_or_else(|error| json!({"error": error.to_string()})) }
-            })
-            .route("/debug/view", move |_| {
-                let view = view.current_view();
-                async move { serde_json::to_value(&*view).unwrap_or_else(|error| json!({"error": error.to_string()})) }
-            })
+            .document(move |GetView| ready(view.current_view().as_ref().into()))
     }
 }
 

@@ -8,11 +8,11 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use admin_api::gateway::ListenerRow;
 use mesh::model::{Denial, ServiceName, View};
 use proxy::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::policy::open_flow::UntilDenied;
-use serde::Serialize;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -55,21 +55,6 @@ struct Key {
 enum State {
     Open { address: SocketAddr, life: Lifecycle },
     Failed { error: String },
-}
-
-/// One row of `/debug/listeners`.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(crate) struct Row {
-    /// `<namespace>/<name>`.
-    pub(crate) service: String,
-    /// The port of the service.
-    pub(crate) port: u16,
-    /// Where unmeshed clients reach it.
-    pub(crate) address: String,
-    /// `open` or `failed`.
-    pub(crate) state: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) error: Option<String>,
 }
 
 impl UnmeshedClientListeners {
@@ -176,7 +161,7 @@ impl UnmeshedClientListeners {
     }
 
     /// Every listener with its service.
-    pub(crate) fn rows(&self) -> Vec<Row> {
+    pub(crate) fn rows(&self) -> Vec<ListenerRow> {
         let row = |(key, state): (&Key, &State)| {
             let (address, state, error) = match state {
                 State::Open { address, .. } => (*address, "open", None),
@@ -185,7 +170,7 @@ impl UnmeshedClientListeners {
                 }
             };
             let (service, port) = (key.service.to_string(), key.service_port);
-            Row { service, port, address: address.to_string(), state, error }
+            ListenerRow { service, port, address: address.to_string(), state: state.to_owned(), error }
         };
         self.open().iter().map(row).collect()
     }

@@ -71,9 +71,9 @@ impl Installation {
     pub(crate) async fn of_file(path: &Path) -> Result<Self> {
         let (mut clusters, directories) = hosts::clusters(path).await?;
         for cluster in &mut clusters {
-            let identity = kubernetes::identity(cluster).await;
-            cluster.mesh_id = identity["mesh_id"].as_str().unwrap_or_default().to_owned();
-            cluster.trust_domain = identity["trust_domain"].as_str().unwrap_or_default().to_owned();
+            let identity = kubernetes::identity(cluster).await.unwrap_or_default();
+            cluster.mesh_id = identity.mesh_id;
+            cluster.trust_domain = identity.trust_domain;
         }
         Ok(Self { clusters, backend: Backend::Hosts(directories) })
     }

@@ -1,12 +1,16 @@
 //! The sidecar's admin API: readiness, metrics, and its decisions.
 
+use std::future::ready;
+
+use admin_api::Failure;
+use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
+use admin_api::sidecar::{Authorize, GetPlainText};
 use discovery::Client;
 use mesh::request::PortScope;
 use proxy::inbound::Inbound;
 use proxy::outbound::Outbound;
-use proxy::outbound::debug::{self, DebugRequest, to_json};
-use serde_json::{Value, json};
-use telemetry::{Admin, Query, Readiness, Registry};
+use proxy::outbound::debug::{self, DebugRequest};
+use telemetry::{Admin, Readiness, Registry};
 
 const EXPLAIN_HINT: &str = "/debug/explain?host=reviews.default&port=9080; more: method=, path=, headers= (one `name: value` a line), sni=, transport=udp";
 const AUTHORIZE_HINT: &str = "/debug/authorize?port=9080&peer=spiffe://…; more: host=, method=, path=, headers=, transport=udp, claims= (a JSON object)";
@@ -24,54 +28,45 @@ pub(crate) fn admin_api(
     let (pooled, endpoints) = (outbound.clone(), outbound.clone());
     let inbound = inbound.clone();
     Admin::new(registry, readiness)
-        .route("/debug/plain-text", move |_| std::future::ready(to_json(&inbound.plain_text_clients())))
-        .route("/debug/explain", move |query| {
+        .document(move |GetPlainText| ready(inbound.plain_text_clients()))
+        .document(move |Explain(query)| {
             let (client, outbound) = (explained.clone(), explaining.clone());
-            async move { explain(&client, &outbound, scope, &query).await }
+            async move { explain(&client, &outbound, scope, &query).await.into() }
         })
-        .route("/debug/authorize", move |query| {
-            let client = authorized.clone();
-            async move {
-                let view = client.view().borrow().clone();
-                match DebugRequest::from_query(&query, view.paths()) {
-                    Ok(debug_request) => debug::describe_authorization(&view, &debug_request, scope),
-                    Err(error) => debug::error_response(error, AUTHORIZE_HINT),
-                }
-            }
+        .document(move |Authorize(query)| {
+            let view = authorized.view().borrow().clone();
+            let request = DebugRequest::from_query(&query, view.paths());
+            let request = request.map_err(|error| Failure::new(error, AUTHORIZE_HINT));
+            ready(request.and_then(|request| debug::describe_authorization(&view, &request, scope)).into())
         })
-        .route("/debug/view", move |_| {
-            let client = viewed.clone();
-            async move {
-                let view = client.view().borrow().clone();
-                json!({"age_ms": age(&client), "view": to_json(&*view)})
-            }
+        .document(move |GetView| {
+            let view = viewed.view().borrow().clone();
+            ready(ProxyView { age_ms: Some(age(&viewed)), view: view.as_ref().into() })
         })
-        .route("/debug/endpoints", move |_| {
-            let outbound = endpoints.clone();
-            async move { to_json(&outbound.endpoints()) }
-        })
-        .route("/debug/pools", move |_| {
-            let outbound = pooled.clone();
-            async move { to_json(&outbound.pools()) }
-        })
+        .document(move |GetEndpoints| ready(endpoints.endpoints()))
+        .document(move |GetPools| ready(pooled.pools()))
 }
 
 /// The route of the workload's next request to a host. A request without method and path is a connection, unless the
 /// port's protocol is HTTP: then it is `GET /`. With an SNI it is a TLS connection.
-async fn explain(client: &Client, outbound: &Outbound, scope: PortScope, query: &Query) -> Value {
-    let mut debug_request = match DebugRequest::from_query(query, client.view().borrow().paths()) {
-        Ok(debug_request) => debug_request,
-        Err(error) => return debug::error_response(error, EXPLAIN_HINT),
-    };
+async fn explain(
+    client: &Client,
+    outbound: &Outbound,
+    scope: PortScope,
+    query: &RequestQuery,
+) -> Result<Explanation, Failure> {
+    let paths = client.view().borrow().paths();
+    let mut debug_request =
+        DebugRequest::from_query(query, paths).map_err(|error| Failure::new(error, EXPLAIN_HINT))?;
     // Without capture clients send an absolute target, which takes precedence (RFC 9112, section 3.2.2).
     let host_ignored = matches!(scope, PortScope::Declared) && debug_request.request.headers.remove("host").is_some();
     let request = &debug_request.request;
     if request.host.is_empty() {
-        return debug::error_response("host is required", EXPLAIN_HINT);
+        return Err(Failure::new("host is required", EXPLAIN_HINT));
     }
     if debug_request.udp {
         let decision = outbound.explain_datagrams(request).await;
-        return debug::describe_route(&debug_request, &decision, false, age(client));
+        return Ok(debug::describe_route(&debug_request, &decision, false, age(client)));
     }
     let plain = outbound.decide(&request.host, request.port).await;
     let tls = request.sni.is_some() && !debug_request.http;
@@ -82,11 +77,11 @@ async fn explain(client: &Client, outbound: &Outbound, scope: PortScope, query: 
         (false, false) => plain,
     };
     let mut answer = debug::describe_route(&debug_request, &decision, http, age(client));
-    if let Some(because) = answer["because"].as_array_mut().filter(|_| host_ignored) {
-        because.push(json!("this sidecar is an explicit proxy, which routes by the URL and ignores the Host header"));
+    if host_ignored {
+        let why = "this sidecar is an explicit proxy, which routes by the URL and ignores the Host header";
+        answer.because.push(why.to_owned());
     }
-    answer["division"] = to_json(&outbound.division(&decision));
-    answer
+    Ok(Explanation { division: Some(outbound.division(&decision)), ..answer })
 }
 
 fn age(client: &Client) -> Option<u64> {

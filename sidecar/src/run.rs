@@ -5,6 +5,7 @@ use std::net::{Ipv6Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_api::sidecar::{DnsCapture, GetDnsCapture};
 use dial::Dialer;
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
@@ -184,9 +185,9 @@ async fn serve_pod(config: &Config, admin: Admin, dialer: Dialer, shutdown: &Shu
     let Some(dns) = &config.dns_capture else { return Ok(admin) };
     let relay = DnsRelay::start(dns, dialer).await;
     let relay = relay.map_err(|(address, source)| RunError::Bind { what: "DNS capture", address, source })?;
-    Ok(admin.route("/debug/dns", move |_| {
+    Ok(admin.document(move |GetDnsCapture| {
         let relay = relay.clone();
-        async move { serde_json::json!({"reaches_shim": relay.reaches_shim().await}) }
+        async move { DnsCapture { reaches_shim: relay.reaches_shim().await } }
     }))
 }
 

@@ -3,19 +3,16 @@
 use api::trust::Export;
 use config::InvalidExport;
 use mesh::model::{ClusterExport, ServiceName, merge_exports};
-use serde::{Serialize, Serializer};
 
 use super::signed_exports::SignedExports;
 use crate::imports::AcceptedFacts;
 
 /// What a condition says, without its times.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct ConditionState {
     /// Its type, such as `Ready`.
-    #[serde(rename = "type")]
     pub(crate) kind: &'static str,
     /// The condition's status.
-    #[serde(rename = "status", serialize_with = "as_status")]
     pub(crate) holds: bool,
     /// The condition's one-word reason.
     pub(crate) reason: String,
@@ -30,16 +27,8 @@ impl ConditionState {
 
     /// `True` or `False`, as the API has it.
     pub(crate) fn status(&self) -> &'static str {
-        status(self.holds)
+        if self.holds { "True" } else { "False" }
     }
-}
-
-fn status(holds: bool) -> &'static str {
-    if holds { "True" } else { "False" }
-}
-
-fn as_status<S: Serializer>(holds: &bool, serializer: S) -> Result<S::Ok, S::Error> {
-    serializer.serialize_str(status(*holds))
 }
 
 /// The conditions of one export of this cluster. Conflicts are shown on all exports of a service (KEP-1645). Exports

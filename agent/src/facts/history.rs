@@ -55,6 +55,23 @@ enum Lag {
     Outdated,
 }
 
+impl AwaitedCluster {
+    /// Its entry in `/debug/imports`.
+    pub(crate) fn describe(&self) -> admin_api::agent::AwaitedCluster {
+        let standing = match self.standing {
+            Standing::Unlisted => "unlisted",
+            Standing::Live => "live",
+            Standing::Stale => "stale",
+        };
+        let lag = |lag: &Lag| match lag {
+            Lag::Missing => "missing",
+            Lag::Outdated => "outdated",
+        };
+        let facts = self.facts.iter().map(|(name, behind)| (name.clone(), lag(behind).to_owned())).collect();
+        admin_api::agent::AwaitedCluster { standing: standing.to_owned(), since_ms: self.since_ms, facts }
+    }
+}
+
 impl History {
     /// Continues with a mirror. `seen` is the last revision: at feature level 1 only that shows a restore.
     pub(super) fn follow(&self, accepted: &AcceptedFacts, mirror: &HubMirror, seen: u64, now_ms: u64) -> Self {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use admin_api::agent::FileStatus;
 use config::{Inventory, LostObject};
 use federation_crds::{Manifest, ManifestError, Purpose, decode, read_manifests, too_large};
 use mesh::model::ObjectRef;
@@ -36,17 +37,6 @@ pub struct Files {
     directory_error: Option<String>,
     /// The record of the last good texts is damaged, and a file that cannot be read may have had one.
     pub(super) is_record_damaged: bool,
-}
-
-/// The state of one file, for `/debug/source`.
-#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize)]
-pub struct FileStatus {
-    /// File name.
-    pub file: String,
-    /// Objects in effect.
-    pub objects: usize,
-    /// Why the newest content is not in effect; the previous one is.
-    pub error: Option<String>,
 }
 
 impl Files {

@@ -8,8 +8,9 @@ mod store;
 
 use std::net::IpAddr;
 
+use admin_api::Raw;
+use admin_api::agent::{BundleEndpoint, FederatedDomain};
 use identity::Credentials;
-use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -22,8 +23,8 @@ use refresher::Refresher;
 #[derive(Clone)]
 pub(crate) struct Federation {
     credentials: Credentials,
-    endpoint: watch::Receiver<Value>,
-    trust_domains: watch::Receiver<Value>,
+    endpoint: watch::Receiver<Option<BundleEndpoint>>,
+    trust_domains: watch::Receiver<Vec<FederatedDomain>>,
 }
 
 impl Federation {
@@ -37,7 +38,7 @@ impl Federation {
         let content = context.content.clone();
         let refresher = Refresher::load(context)?;
         let trust_domains = refresher.status.subscribe();
-        let (status, endpoint) = watch::channel(Value::Null);
+        let (status, endpoint) = watch::channel(None);
         let serving = Endpoint { ip, credentials: credentials.clone(), status }.run(content);
         tokio::spawn(stop.clone().run_until_cancelled_owned(serving));
         tokio::spawn(stop.clone().run_until_cancelled_owned(refresher.run()));
@@ -45,8 +46,11 @@ impl Federation {
     }
 
     /// Returns the content of `/debug/federation`.
-    pub(crate) fn describe(&self) -> Value {
-        let (endpoint, trust_domains) = (self.endpoint.borrow(), self.trust_domains.borrow());
-        json!({"bundle": own_bundle(&self.credentials), "endpoint": *endpoint, "trust_domains": *trust_domains})
+    pub(crate) fn describe(&self) -> admin_api::agent::Federation {
+        admin_api::agent::Federation {
+            bundle: own_bundle(&self.credentials).map(Raw::from_json),
+            endpoint: self.endpoint.borrow().as_ref().map(Raw::new),
+            trust_domains: self.trust_domains.borrow().iter().map(Raw::new).collect(),
+        }
     }
 }

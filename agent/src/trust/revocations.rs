@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_api::agent::ServedRevocations;
 use discovery::Kind;
 use discovery::server::Snapshot;
 use discovery::types::REVOCATIONS_NAME;
@@ -12,7 +13,6 @@ use identity::revocation_list::{DIRECTORY, RevocationList};
 use identity::{Credentials, TrustBundles};
 use mesh::model::Revocations;
 use prost::Message;
-use serde_json::{Value, json};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
@@ -100,18 +100,18 @@ pub(crate) fn enforcing(credentials: &Credentials, mut trust: watch::Receiver<Ar
 }
 
 /// `/debug/revocations`: what the agent has read, and what proxies get.
-pub(crate) fn describe(trust: &PeerTrust, snapshot: Option<&Snapshot>) -> Value {
-    let Some(snapshot) = snapshot else { return json!({"revision": null}) };
+pub(crate) fn describe(trust: &PeerTrust, snapshot: Option<&Snapshot>) -> admin_api::agent::Revocations {
+    let Some(snapshot) = snapshot else { return admin_api::agent::Revocations::default() };
     let served = snapshot.get(Kind::Revocations, REVOCATIONS_NAME);
     let served =
         served.and_then(|it| api::discovery::Revocations::decode(it.bytes.as_slice()).ok()).unwrap_or_default();
-    json!({
-        "revision": snapshot.revision,
-        "subjects": trust.revoked.entries.values().map(|entry| entry.subject.to_string()).collect::<Vec<_>>(),
-        "refused_ids": served.ids,
-        "refused_trust_domains": served.trust_domains,
-        "trusted_clusters": snapshot.of_kind(Kind::Cluster).map(|(name, _)| name).collect::<Vec<_>>(),
-    })
+    let served = ServedRevocations {
+        subjects: trust.revoked.entries.values().map(|entry| entry.subject.to_string()).collect(),
+        refused_ids: served.ids,
+        refused_trust_domains: served.trust_domains,
+        trusted_clusters: snapshot.of_kind(Kind::Cluster).map(|(name, _)| name.clone()).collect(),
+    };
+    admin_api::agent::Revocations { revision: Some(snapshot.revision), served: Some(served) }
 }
 
 #[cfg(test)]

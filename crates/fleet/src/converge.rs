@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use admin_api::gateway::GetPaths;
 use anyhow::Result;
 use hint::Hint;
-use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::handle::Fleet;
-use crate::http::get_json;
+use crate::http::get_document;
 use crate::plan::{ClusterPlan, Plan, ServicePlan, at};
 use crate::wait::POLL_INTERVAL;
 use crate::{dns, plan};
@@ -69,16 +69,10 @@ pub async fn is_visible(import: Import<'_>) -> Result<(), String> {
     }
     for gateway in &import.to.gateways {
         let admin = at(gateway.ip, plan::port::ADMIN);
-        let paths = get_json(admin, "/debug/paths", REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
-        if !has_usable_path(&paths, import.from.name.as_str()) {
+        let paths = get_document(admin, &GetPaths, REQUEST_TIMEOUT).await.map_err(|error| error.to_string())?;
+        if !paths.iter().any(|path| path.usable && path.cluster == import.from.name.as_str()) {
             return Err(format!("{}/{} has no usable path to {}", import.to.name, gateway.name, import.from.name));
         }
     }
     Ok(())
-}
-
-/// Whether a gateway's `/debug/paths` lists a usable path to a cluster.
-pub fn has_usable_path(paths: &Value, cluster: &str) -> bool {
-    let entries = paths.as_array().into_iter().flatten();
-    entries.into_iter().any(|path| path["cluster"] == cluster && path["usable"] == true)
 }

@@ -3,6 +3,7 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use admin_api::{Raw, Route};
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt, Empty, Limited};
@@ -53,6 +54,16 @@ pub enum GetError {
         /// The beginning of the body.
         body: String,
     },
+    /// The JSON is not the document of the route.
+    #[error("{address}{path} returned an unexpected document: {why}")]
+    Unexpected {
+        /// The address of the HTTP listener.
+        address: SocketAddr,
+        /// The path of the route.
+        path: &'static str,
+        /// What does not match.
+        why: String,
+    },
 }
 
 /// `GET http://<address><path>`.
@@ -66,6 +77,16 @@ pub async fn get(address: SocketAddr, path: &str, within: Duration) -> Result<(S
 /// Like `get`, but requires a success status and parses the body as JSON.
 pub async fn get_json(address: SocketAddr, path: &str, within: Duration) -> Result<serde_json::Value, GetError> {
     parse_json(address, path, get(address, path, within).await?)
+}
+
+/// Requests the document of a route.
+pub async fn get_document<R: Route>(address: SocketAddr, route: &R, within: Duration) -> Result<R::Document, GetError> {
+    read_document::<R>(address, &Raw::from_json(get_json(address, &route.target(), within).await?))
+}
+
+/// Parses the response to a route.
+pub fn read_document<R: Route>(address: SocketAddr, response: &Raw<R::Document>) -> Result<R::Document, GetError> {
+    response.read().map_err(|error| GetError::Unexpected { address, path: R::PATH, why: error.to_string() })
 }
 
 /// The JSON of a response with a success status.

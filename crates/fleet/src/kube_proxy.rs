@@ -5,18 +5,17 @@
 //! transaction; open connections keep their backend. Without the agent the last rules stay in effect. Like bridges and
 //! links, this belongs to the emulated network, not to the mesh.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use admin_api::agent::{GetAddresses, VirtualPort};
 use anyhow::{Context, Result, ensure};
-use serde::Deserialize;
 use tokio::io::AsyncWriteExt;
 use tokio::net::UnixListener;
 
 use crate::handle::Fleet;
-use crate::http::get_json;
+use crate::http::get_document;
 use crate::network::pause_process;
 use crate::plan::{ClusterPlan, at, port};
 
@@ -24,23 +23,6 @@ use crate::plan::{ClusterPlan, at, port};
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Timeout of a request to the agent.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
-
-/// The response of the agent.
-#[derive(Debug, Deserialize)]
-struct Addresses {
-    ports: Vec<VirtualPort>,
-}
-
-/// One address and port of a service, and its backends.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize)]
-pub struct VirtualPort {
-    /// The address that clients connect to.
-    pub address: IpAddr,
-    /// The port that clients connect to.
-    pub port: u16,
-    /// Where connections are forwarded; without any they are refused.
-    pub backends: BTreeSet<SocketAddr>,
-}
 
 /// The ruleset of a pod; loading it replaces the previous one in one transaction.
 pub fn ruleset(ports: &[VirtualPort]) -> String {
@@ -125,10 +107,8 @@ struct PodRules<'a> {
 
 impl PodRules<'_> {
     async fn sync(&mut self) -> Result<()> {
-        let response = get_json(at(self.cluster.agent, port::ADMIN), "/debug/addresses", REQUEST_TIMEOUT).await?;
-        ensure!(!response["revision"].is_null(), "the agent has no snapshot yet");
-        let addresses: Addresses =
-            serde_json::from_value(response).context("the response of the agent is malformed")?;
+        let addresses = get_document(at(self.cluster.agent, port::ADMIN), &GetAddresses, REQUEST_TIMEOUT).await?;
+        ensure!(addresses.revision.is_some(), "the agent has no snapshot yet");
         let rules = ruleset(&addresses.ports);
         for pod in self.cluster.pods.iter().filter(|pod| !pod.mesh) {
             let namespace = format!("{}/{}", self.cluster.name, pod.name);

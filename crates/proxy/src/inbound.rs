@@ -35,7 +35,6 @@ use crate::records::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Repor
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
-pub use plain_text::{PlainTextClient, PlainTextReport};
 
 /// A port of the workload and where its application listens.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -236,7 +235,7 @@ impl Inbound {
     }
 
     /// Who was let in without mutual TLS.
-    pub fn plain_text_clients(&self) -> PlainTextReport {
+    pub fn plain_text_clients(&self) -> admin_api::sidecar::PlainTextReport {
         self.0.plain_text_clients.report()
     }
 

@@ -30,11 +30,11 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
 use identity::{Credentials, KeyedSemaphore};
 use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
-use serde::Serialize;
 use tokio::sync::watch;
 
 use crate::io::listen::{Lifecycle, ListenerLimits};
@@ -51,8 +51,7 @@ use crate::transport::pool::origin::OriginConnector;
 use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
-pub use context::{EndpointRow, ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
-pub use spillover::Division;
+pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
 pub(crate) use stream::note_copy;
 
 use context::IngressKind;
@@ -260,13 +259,19 @@ impl Outbound {
         let destination = self.0.destinations.of(decision);
         let local = destination.spillover.local_health(decision, &self.0.is_healthy(decision, &destination));
         let (local, local_share) = local.unzip();
-        Some(Division { local_share, local, remote_under_way: destination.spillover.in_flight() })
+        Some(Division {
+            local_share,
+            local: local.map(Into::into),
+            remote_under_way: destination.spillover.in_flight(),
+        })
     }
 
     /// The connections that are open, for the debug pages.
     pub fn pools(&self) -> Vec<PoolEntry> {
         let mut entries = Vec::new();
-        let mut add = |kind, to: String, path: String, active| entries.push(PoolEntry { kind, to, path, active });
+        let mut add = |kind: &str, to: String, path: String, active| {
+            entries.push(PoolEntry { kind: kind.to_owned(), to, path, active });
+        };
         let path = |connection: &HttpConnection| {
             connection.via.as_ref().map(|via| format!("{}:{}", via.source_gateway, via.path)).unwrap_or_default()
         };
@@ -282,20 +287,6 @@ impl Outbound {
         self.0.direct.for_each(|address, active| add("direct", address.to_string(), String::new(), active));
         entries
     }
-}
-
-/// One open connection.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct PoolEntry {
-    /// `local`, `opaque`, `remote`, `gateway` or `direct` (HTTP/2 to a server without a sidecar).
-    pub kind: &'static str,
-    /// The destination of the connection.
-    pub to: String,
-    /// The path between gateways.
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub path: String,
-    /// What is in flight on it.
-    pub active: usize,
 }
 
 impl Engine {

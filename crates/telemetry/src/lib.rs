@@ -17,6 +17,7 @@ mod access_log;
 mod admin;
 mod bind_retry;
 mod descriptors;
+mod documents;
 mod exit;
 mod exposition;
 mod listen;

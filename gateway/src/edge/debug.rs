@@ -1,13 +1,16 @@
 //! The debug pages of an edge gateway.
 
+use std::future::ready;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 
+use admin_api::edge::GetListeners;
+use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
+use admin_api::{Failure, Raw};
 use mesh::model::{Listener, ServerProtocol, ServerTlsMode};
-use proxy::outbound::debug::{self, DebugRequest, to_json};
+use proxy::outbound::debug::{self, DebugRequest};
 use proxy::outbound::{PolicyVerdict, RequestContext};
-use serde_json::{Value, json};
-use telemetry::{Admin, Query};
+use telemetry::Admin;
 
 use super::Edge;
 use super::servers::{listener, select_server};
@@ -21,50 +24,31 @@ impl Edge {
         let [listed, viewed, ranked, pooled] = [self.clone(), self.clone(), self.clone(), self.clone()];
         let explaining = self.clone();
         admin
-            .route("/debug/explain", move |query| {
+            .document(move |Explain(query)| {
                 let edge = explaining.clone();
-                async move { edge.explain(&query).await }
+                async move { edge.explain(&query).await.into() }
             })
-            .route("/debug/listeners", move |_| {
-                let rows = listed.rows();
-                async move { to_json(&rows) }
-            })
-            .route("/debug/view", move |_| {
-                let view = viewed.view();
-                async move { json!({"view": to_json(&*view)}) }
-            })
-            .route("/debug/endpoints", move |_| {
-                let rows = ranked.outbound.endpoints();
-                async move { to_json(&rows) }
-            })
-            .route("/debug/pools", move |_| {
-                let rows = pooled.outbound.pools();
-                async move { to_json(&rows) }
-            })
+            .document(move |GetListeners| ready(listed.rows()))
+            .document(move |GetView| ready(ProxyView { age_ms: None, view: viewed.view().as_ref().into() }))
+            .document(move |GetEndpoints| ready(ranked.outbound.endpoints()))
+            .document(move |GetPools| ready(pooled.outbound.pools()))
     }
 
     /// Explains a request of a client at a port: the gateway's own policies, then the routes. The client's address is
     /// unknown, so rules about addresses do not match.
-    async fn explain(&self, query: &Query) -> Value {
+    async fn explain(&self, query: &RequestQuery) -> Result<Explanation, Failure> {
         let view = self.view();
-        let described = match DebugRequest::from_query(query, view.paths()) {
-            Ok(described) => described,
-            Err(error) => return debug::error_response(error, EXPLAIN_HINT),
-        };
+        let described =
+            DebugRequest::from_query(query, view.paths()).map_err(|error| Failure::new(error, EXPLAIN_HINT))?;
         let port = described.request.port;
         let Some(workload) = view.workload.clone() else {
-            return debug::error_response("the gateway has not received its configuration yet", "");
+            return Err(Failure::new("the gateway has not received its configuration yet", ""));
         };
         let Some(listener) = listener(&view, port) else {
-            return debug::error_response(
-                format!("no Gateway opens port {port}"),
-                "use a port of a Gateway, such as 443",
-            );
+            return Err(Failure::new(format!("no Gateway opens port {port}"), "use a port of a Gateway, such as 443"));
         };
-        let protocol = match ClientProtocol::for_host(listener, &described.request.host) {
-            Ok(protocol) => protocol,
-            Err(error) => return debug::error_response(error, "add the host to a server of a Gateway"),
-        };
+        let protocol = ClientProtocol::for_host(listener, &described.request.host)
+            .map_err(|error| Failure::new(error, "add the host to a server of a Gateway"))?;
         let request_context = RequestContext {
             port,
             source: SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
@@ -78,9 +62,8 @@ impl Edge {
         };
         let http = protocol.scheme.is_some();
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;
-        let mut answer = debug::describe_route(&described, &decision, http, None);
-        answer["admission"] = debug::describe_policy(&view, &workload, &described, port, protocol.scheme);
-        answer
+        let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, protocol.scheme));
+        Ok(Explanation { admission: Some(admission), ..debug::describe_route(&described, &decision, http, None) })
     }
 }
 

@@ -5,9 +5,9 @@ use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
+use admin_api::edge::{ListenerRow, ServerRow};
 use mesh::model::{Listener, View};
 use proxy::io::listen::{Lifecycle, accept};
-use serde::Serialize;
 use telemetry::ReadyBlock;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
@@ -36,27 +36,6 @@ pub(super) enum State {
         /// Blocks readiness until it is bound.
         _unready: ReadyBlock,
     },
-}
-
-/// One row of `/debug/listeners`.
-#[derive(Debug, Serialize)]
-pub(super) struct Row {
-    port: u16,
-    address: String,
-    state: &'static str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    error: Option<String>,
-    servers: Vec<ServerRow>,
-}
-
-/// One server of a listener.
-#[derive(Debug, Serialize)]
-struct ServerRow {
-    gateway: String,
-    hosts: Vec<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    tls: Option<mesh::model::ServerTlsMode>,
-    routes: Vec<String>,
 }
 
 impl Edge {
@@ -137,7 +116,7 @@ impl Edge {
     }
 
     /// Every listener with what it serves.
-    pub(super) fn rows(&self) -> Vec<Row> {
+    pub(super) fn rows(&self) -> Vec<ListenerRow> {
         let view = self.view();
         let config = view.workload.as_ref().and_then(|workload| workload.config.gateway.clone()).unwrap_or_default();
         let listeners = self.listeners.lock().unwrap_or_else(PoisonError::into_inner);
@@ -147,7 +126,7 @@ impl Edge {
                 State::Failed { error, .. } => (desired, "failed", Some(error.clone())),
             };
             let servers = config.listener(*port).map(servers).unwrap_or_default();
-            Row { port: *port, address: address.to_string(), state, error, servers }
+            ListenerRow { port: *port, address: address.to_string(), state: state.to_owned(), error, servers }
         };
         listeners.iter().map(row).collect()
     }

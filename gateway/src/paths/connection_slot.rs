@@ -3,8 +3,8 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use admin_api::gateway::ConnectionRow;
 use mesh::transport::{PathAction, Transport};
-use serde::Serialize;
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
@@ -50,25 +50,6 @@ struct State {
     last_error: Option<String>,
 }
 
-/// One connection in a row of `/debug/paths`.
-#[derive(Debug, Serialize)]
-pub(crate) struct ConnectionRow {
-    pub(crate) id: String,
-    pub(crate) transport: Transport,
-    pub(crate) usable: bool,
-    pub(crate) rtt_ms: Option<f64>,
-    pub(crate) streams: usize,
-    pub(crate) bulk: usize,
-    pub(crate) silent_ms: u64,
-    /// Bytes that may be in flight; QUIC only.
-    pub(crate) congestion_window: Option<u64>,
-    pub(crate) lost_packets: Option<u64>,
-    /// How often the peer's window for the whole connection was used up; QUIC only.
-    pub(crate) blocked: Option<u64>,
-    pub(crate) mtu: Option<u16>,
-    pub(crate) last_error: Option<String>,
-}
-
 impl ConnectionSlot {
     pub(super) fn new(path: &str, transport: Transport, index: usize) -> Arc<Self> {
         let id = format!("{path}#{}-{}", transport.as_str(), index + 1);
@@ -105,7 +86,7 @@ impl ConnectionSlot {
         let stats = current.and_then(|it| it.quic_stats());
         ConnectionRow {
             id: self.id.clone(),
-            transport: self.transport,
+            transport: self.transport.into(),
             usable: current.is_some_and(|it| it.is_usable()),
             rtt_ms: current.map(|it| it.rtt().as_secs_f64() * 1000.0),
             streams: current.map_or(0, |it| it.streams()),

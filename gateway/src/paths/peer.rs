@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use admin_api::gateway::PathRow;
 use mesh::transport::{ConnectionLoad, Transport, TransportChoice, TransportObservation};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
@@ -11,7 +12,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::connection_slot::{ConnectionSlot, Supervisor};
 use super::drain::drain_connection;
-use super::{Connection, PathRow, Paths, TICK, Target};
+use super::{Connection, Paths, TICK, Target};
 use crate::metrics::PathLabels;
 
 /// How long the flows to a cluster that nothing is imported from any more may continue.
@@ -87,7 +88,7 @@ impl Peer {
             remote_gateway: self.target.gateway.name.clone(),
             address: self.target.gateway.quic_address.clone(),
             usable,
-            transport: preferred,
+            transport: preferred.into(),
             rtt_ms: best.and_then(|row| row.rtt_ms),
             streams: rows.iter().map(|row| row.streams).sum(),
             last_error: self.quic.iter().find_map(|slot| slot.last_error()),

@@ -63,7 +63,7 @@ pub(super) async fn assert_echoes(io: &mut H2Io, word: &[u8]) {
 }
 
 fn transport(gateway: &Gateway) -> Transport {
-    gateway.running.context.paths.rows()[0].transport
+    gateway.running.context.paths.rows()[0].transport.known().expect("a known transport")
 }
 
 async fn until_transport(gateway: &Gateway, wanted: Transport, limit: Duration) {

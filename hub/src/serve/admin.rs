@@ -1,8 +1,8 @@
 //! Gauges and debug state of a node.
 
-use std::collections::BTreeMap;
+use std::future::ready;
 
-use serde_json::json;
+use admin_api::hub::{GetRaft, GetState, Raft, State};
 use telemetry::{Admin, Readiness, Registry};
 use tokio_util::sync::CancellationToken;
 
@@ -28,36 +28,30 @@ pub(super) async fn update_gauges(node: Node, ended: CancellationToken) {
 
 /// The admin interface of a node.
 pub(super) fn admin(node: &Node, registry: Registry, readiness: Readiness) -> Admin {
-    let raft = node.clone();
-    let state = node.clone();
+    let (of_raft, of_state) = (node.clone(), node.clone());
     Admin::new(registry, readiness)
-        .route("/debug/raft", move |_| {
-            let node = raft.clone();
-            async move {
-                let metrics = node.raft().metrics().borrow().clone();
-                let members: BTreeMap<String, String> =
-                    node.replica().nodes().into_iter().map(|(id, node)| (id.to_string(), node.api)).collect();
-                json!({
-                    "node": node.id(),
-                    "leader": metrics.current_leader,
-                    "term": metrics.current_term,
-                    "state": format!("{:?}", metrics.state),
-                    "last_log_index": metrics.last_log_index,
-                    "applied_index": metrics.last_applied.map(|id| id.index),
-                    "snapshot_index": metrics.snapshot.map(|id| id.index),
-                    "purged_index": metrics.purged.map(|id| id.index),
-                    "members": members,
-                })
-            }
-        })
-        .route("/debug/state", move |_| {
-            let node = state.clone();
-            async move {
-                node.replica().read(|state| {
-                    let resources: BTreeMap<String, u64> =
-                        state.resources().iter().map(|(key, resource)| (key.to_string(), resource.revision)).collect();
-                    json!({"revision": state.revision(), "resources": resources})
-                })
-            }
-        })
+        .document(move |GetRaft| ready(raft(&of_raft)))
+        .document(move |GetState| ready(state(&of_state)))
+}
+
+fn raft(node: &Node) -> Raft {
+    let metrics = node.raft().metrics().borrow().clone();
+    Raft {
+        node: node.id(),
+        leader: metrics.current_leader,
+        term: metrics.current_term,
+        state: format!("{:?}", metrics.state),
+        last_log_index: metrics.last_log_index,
+        applied_index: metrics.last_applied.map(|id| id.index),
+        snapshot_index: metrics.snapshot.map(|id| id.index),
+        purged_index: metrics.purged.map(|id| id.index),
+        members: node.replica().nodes().into_iter().map(|(id, node)| (id.to_string(), node.api)).collect(),
+    }
+}
+
+fn state(node: &Node) -> State {
+    node.replica().read(|state| State {
+        revision: state.revision(),
+        resources: state.resources().iter().map(|(key, resource)| (key.to_string(), resource.revision)).collect(),
+    })
 }

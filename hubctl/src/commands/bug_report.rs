@@ -7,6 +7,8 @@ use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
+use admin_api::Route as _;
+use admin_api::agent::{GetClients, GetExports, GetImports, GetSource};
 use anyhow::{Context as _, Result};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -26,8 +28,8 @@ use crate::output::note;
 /// Number of lines collected from the end of each log.
 const LOG_LINES: i64 = 20_000;
 /// Pages of every program, and those of the agent. Its snapshot has keys of gateways and is not among them.
-const PAGES: [&str; 2] = ["readyz", "metrics"];
-const AGENT_PAGES: [&str; 4] = ["debug/source", "debug/exports", "debug/imports", "debug/clients"];
+const PAGES: [&str; 2] = ["/readyz", "/metrics"];
+const AGENT_PAGES: [&str; 4] = [GetSource::PATH, GetExports::PATH, GetImports::PATH, GetClients::PATH];
 
 pub(super) async fn run(options: BugReport) -> Result<u8> {
     let client = connect(&options.context).await?;
@@ -146,10 +148,10 @@ async fn add_pods(client: &Client, namespace: &str, report: &mut Report) -> Resu
         }
         let agent_pages = if name.starts_with("agent-") { AGENT_PAGES.as_slice() } else { &[] };
         for page in PAGES.iter().chain(agent_pages) {
-            let path = format!("/api/v1/namespaces/{namespace}/pods/{name}:15020/proxy/{page}");
+            let path = format!("/api/v1/namespaces/{namespace}/pods/{name}:15020/proxy{page}");
             let request = http::Request::get(path).body(Vec::new())?;
             let text = client.request_text(request).await.unwrap_or_else(|error| format!("{:#}\n", explain(error)));
-            report.add(format!("pages/{name}/{}", page.replace('/', "-")), text);
+            report.add(format!("pages/{name}/{}", page.trim_start_matches('/').replace('/', "-")), text);
         }
     }
     Ok(())

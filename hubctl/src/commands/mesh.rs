@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, SystemTime};
 
 use ::mesh::model::{ClusterExport, MergedExport, merge_exports};
+use admin_api::agent::{Condition, GetExports};
+use admin_api::gateway::GetListeners;
 use anyhow::{Context as _, Result};
 use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
@@ -183,7 +185,7 @@ pub(super) async fn exports(context: &Context) -> Result<u8> {
         }));
         let (groups, serial) = (export.groups.len().to_string(), export.serial.to_string());
         let conflict = if message.is_empty() { String::new() } else { reason };
-        let conflict = refused.as_ref().and_then(why_unready).unwrap_or(conflict);
+        let conflict = refused.as_deref().and_then(why_unready).unwrap_or(conflict);
         let (ports, unmeshed) = (ports(&export.ports), unmeshed(export));
         table.row([cluster.clone(), service, ports, healthy.to_string(), groups, unmeshed, to, serial, conflict]);
     }
@@ -198,32 +200,32 @@ pub(super) async fn exports(context: &Context) -> Result<u8> {
 }
 
 /// The conditions of an export that the hub has: its cluster found it valid, and it is published.
-fn conditions(conflict: &str, message: &str) -> Value {
+fn conditions(conflict: &str, message: &str) -> Vec<Condition> {
     let status = if message.is_empty() { "False" } else { "True" };
-    json!([
-        {"type": "Valid", "status": "True", "reason": "Valid", "message": ""},
-        {"type": "Ready", "status": "True", "reason": "Exported", "message": ""},
-        {"type": "Conflict", "status": status, "reason": conflict, "message": message},
-    ])
+    let all =
+        [["Valid", "True", "Valid", ""], ["Ready", "True", "Exported", ""], ["Conflict", status, conflict, message]];
+    let condition = |texts: [&str; 4]| {
+        let [kind, status, reason, message] = texts.map(str::to_owned);
+        Condition { kind, status, reason, message }
+    };
+    all.map(condition).into()
 }
 
 /// The reason of the first of `Valid` and `Ready` that does not hold.
-fn why_unready(conditions: &Value) -> Option<String> {
-    let failed = conditions.as_array()?.iter().find(|it| it["type"] != "Conflict" && it["status"] == "False")?;
-    failed["reason"].as_str().map(str::to_owned)
+fn why_unready(conditions: &[Condition]) -> Option<String> {
+    conditions.iter().find(|it| it.kind != "Conflict" && it.is_false()).map(|failed| failed.reason.clone())
 }
 
 /// The conditions of invalid and rejected ServiceExports, by cluster and service. Only the clusters' agents know them, and
 /// are queried if they can be reached.
-async fn unready_exports(context: &Context) -> BTreeMap<(String, String), Value> {
+async fn unready_exports(context: &Context) -> BTreeMap<(String, String), Vec<Condition>> {
     let Ok(installation) = context.installation().await else { return BTreeMap::new() };
     let mut found = BTreeMap::new();
     for cluster in &installation.clusters {
-        let answer = cluster.agent.get_json("/debug/exports", Duration::from_secs(2)).await;
-        let exports = answer.ok().and_then(|answer| answer["exports"].as_array().cloned()).unwrap_or_default();
-        for export in exports {
-            if let (Some(_), Some(service)) = (why_unready(&export["conditions"]), export["service"].as_str()) {
-                found.insert((cluster.name.clone(), service.to_owned()), export["conditions"].clone());
+        let answer = cluster.agent.get_document(&GetExports, Duration::from_secs(2)).await;
+        for export in answer.unwrap_or_default().exports {
+            if why_unready(&export.conditions).is_some() {
+                found.insert((cluster.name.clone(), export.service), export.conditions);
             }
         }
     }
@@ -264,16 +266,15 @@ pub(super) async fn listeners(context: &Context) -> Result<u8> {
     let mut rows: Vec<Value> = Vec::new();
     for cluster in &installation.clusters {
         for gateway in &cluster.gateways {
-            let found = gateway.admin.get_json("/debug/listeners", Duration::from_secs(2)).await;
+            let found = gateway.admin.get_document(&GetListeners, Duration::from_secs(2)).await;
             let found = found.with_context(|| format!("{}/{} does not respond", cluster.name, gateway.name))?;
-            for row in found.as_array().into_iter().flatten() {
-                let text = |field: &str| row[field].as_str().unwrap_or_default().to_owned();
+            for row in found {
                 rows.push(json!({
-                    "cluster": cluster.name, "gateway": gateway.name, "service": row["service"],
-                    "port": row["port"], "listener": row["address"], "state": row["state"], "error": row["error"],
+                    "cluster": cluster.name, "gateway": gateway.name, "service": row.service,
+                    "port": row.port, "listener": row.address, "state": row.state, "error": row.error,
                 }));
                 let own = [cluster.name.clone(), gateway.name.clone()].into_iter();
-                table.row(own.chain([text("service"), row["port"].to_string(), text("address"), text("state")]));
+                table.row(own.chain([row.service, row.port.to_string(), row.address, row.state]));
             }
         }
     }

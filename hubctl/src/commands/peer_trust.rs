@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
-use serde_json::{Value, json};
+use admin_api::agent::{FederatedDomain, Federation, GetFederation};
+use anyhow::{Context as _, Result};
+use serde_json::json;
 
 use super::revocation;
 use crate::cli::PeerTrustCommand;
@@ -25,11 +26,8 @@ pub(super) async fn run(context: &Context, command: PeerTrustCommand) -> Result<
 
 async fn bundle(context: &Context, cluster: &str) -> Result<u8> {
     let status = ask(context.installation().await?.cluster(cluster)?).await?;
-    ensure!(
-        status["bundle"].is_object(),
-        "a root certificate of {cluster} has a key type that SPIFFE bundles do not support"
-    );
-    output::document(context.output, &status["bundle"])?;
+    let unsupported = || format!("a root certificate of {cluster} has a key type that SPIFFE bundles do not support");
+    output::document(context.output, &status.bundle.with_context(unsupported)?)?;
     Ok(0)
 }
 
@@ -39,35 +37,55 @@ async fn federation(context: &Context) -> Result<u8> {
     let (mut clusters, mut has_problem) = (Vec::new(), false);
     for cluster in &context.installation().await?.clusters {
         let status = ask(cluster).await?;
-        let (endpoint, imported) = (&status["endpoint"], &status["trust_domains"]);
-        let own = endpoint.is_object().then(|| own_row(cluster, &status));
-        for row in own.iter().chain(imported.as_array().into_iter().flatten()) {
-            let text = |key: &str| row[key].as_str().unwrap_or_default().to_owned();
-            let roots = row["roots"].as_array().map_or(0, Vec::len).to_string();
-            let sequence = row["sequence"].as_u64().map(|number| number.to_string()).unwrap_or_default();
-            table.row([cluster.name.clone(), text("trust_domain"), text("url"), roots, sequence, text("error")]);
-            has_problem |= row["error"].is_string();
+        let mut rows = Vec::from_iter(Row::own(cluster, &status)?);
+        for domain in &status.trust_domains {
+            rows.push(Row::imported(domain.read()?));
         }
-        clusters.push(json!({"cluster": cluster.name, "endpoint": endpoint, "trust_domains": imported}));
+        for Row { trust_domain, source, roots, sequence, error } in rows {
+            has_problem |= error.is_some();
+            let sequence = sequence.map(|number| number.to_string());
+            let [source, sequence, error] = [source, sequence, error].map(Option::unwrap_or_default);
+            table.row([cluster.name.clone(), trust_domain, source, roots.to_string(), sequence, error]);
+        }
+        clusters
+            .push(json!({"cluster": cluster.name, "endpoint": status.endpoint, "trust_domains": status.trust_domains}));
     }
     output::print(context.output, &table, &clusters)?;
     Ok(has_problem.into())
 }
 
-/// The cluster's own endpoint, in the shape of an imported trust domain.
-fn own_row(cluster: &Cluster, status: &Value) -> Value {
-    let (endpoint, bundle) = (&status["endpoint"], &status["bundle"]);
-    let served = endpoint["profile"].as_str().zip(endpoint["address"].as_str());
-    json!({
-        "trust_domain": cluster.trust_domain,
-        "url": served.map(|(profile, address)| format!("own: {profile} on {address}")),
-        "roots": bundle["keys"],
-        "sequence": bundle["spiffe_sequence"],
-        "error": endpoint["error"],
-    })
+/// A bundle that a cluster serves or imports.
+struct Row {
+    trust_domain: String,
+    source: Option<String>,
+    roots: usize,
+    sequence: Option<u64>,
+    error: Option<String>,
 }
 
-async fn ask(cluster: &Cluster) -> Result<Value> {
-    let status = cluster.agent.get_json("/debug/federation", REQUEST_TIMEOUT).await;
+impl Row {
+    /// The cluster's own endpoint, if it has one.
+    fn own(cluster: &Cluster, status: &Federation) -> Result<Option<Self>> {
+        let Some(endpoint) = &status.endpoint else { return Ok(None) };
+        let endpoint = endpoint.read()?;
+        let bundle = status.bundle.as_ref().and_then(|bundle| bundle.read().ok()).unwrap_or_default();
+        let served = endpoint.profile.zip(endpoint.address);
+        Ok(Some(Self {
+            trust_domain: cluster.trust_domain.clone(),
+            source: served.map(|(profile, address)| format!("own: {profile} on {address}")),
+            roots: bundle.keys.len(),
+            sequence: bundle.spiffe_sequence,
+            error: endpoint.error,
+        }))
+    }
+
+    fn imported(domain: FederatedDomain) -> Self {
+        let FederatedDomain { trust_domain, url, roots, sequence, error, .. } = domain;
+        Self { trust_domain, source: url.flatten(), roots: roots.len(), sequence: sequence.flatten(), error }
+    }
+}
+
+async fn ask(cluster: &Cluster) -> Result<Federation> {
+    let status = cluster.agent.get_document(&GetFederation, REQUEST_TIMEOUT).await;
     status.with_context(|| format!("the agent of {} is down, or too old to support SPIFFE federation", cluster.name))
 }

@@ -4,9 +4,10 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::time::Duration;
 
+use admin_api::sidecar::{GetPlainText, PlainTextClient, PlainTextReport};
 use anyhow::{Context as _, Result};
 use futures_util::{StreamExt as _, stream};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 
 use super::proxy::ADMIN_TIMEOUT;
 use crate::cli::PlainText;
@@ -17,21 +18,21 @@ use crate::output::{self, Table, note};
 /// Number of sidecars queried concurrently.
 const CONCURRENCY: usize = 16;
 
-/// What a sidecar says.
-#[derive(Debug, Deserialize)]
-struct Report {
-    observed_seconds: u64,
-    clients: Vec<Client>,
-}
-
-#[derive(Debug, Deserialize, Serialize)]
-#[serde(rename_all(serialize = "camelCase"))]
+/// A client, with the field names of `-o json`.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Client {
     address: IpAddr,
     port: u16,
     open: u64,
     connections: u64,
     idle_seconds: u64,
+}
+
+impl From<PlainTextClient> for Client {
+    fn from(PlainTextClient { address, port, open, connections, idle_seconds }: PlainTextClient) -> Self {
+        Self { address, port, open, connections, idle_seconds }
+    }
 }
 
 #[derive(Debug, Serialize)]
@@ -68,7 +69,7 @@ pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
                 report.clients.into_iter().filter(|seen| options.since.is_none_or(|since| seen.idle_seconds <= since))
             {
                 let client = names.get(&seen.address).cloned();
-                rows.push(Row { cluster: cluster.name.clone(), server: server.clone(), client, seen });
+                rows.push(Row { cluster: cluster.name.clone(), server: server.clone(), client, seen: seen.into() });
             }
         }
     }
@@ -89,11 +90,9 @@ pub(super) async fn run(context: &Context, options: PlainText) -> Result<u8> {
     Ok(u8::from(!rows.is_empty() || silent > 0 || observed.is_empty()))
 }
 
-async fn ask(admin: &Listener) -> Result<Report> {
-    let answer = admin.get_json("/debug/plain-text", ADMIN_TIMEOUT).await.map_err(anyhow::Error::msg);
-    Ok(serde_json::from_value(
-        answer.context("its sidecar does not report plain-text clients; it may be an older version")?,
-    )?)
+async fn ask(admin: &Listener) -> Result<PlainTextReport> {
+    let answer = admin.get_document(&GetPlainText, ADMIN_TIMEOUT).await.map_err(anyhow::Error::msg);
+    answer.context("its sidecar does not report plain-text clients; it may be an older version")
 }
 
 fn table(rows: &[Row]) -> Table {

@@ -1,8 +1,9 @@
 //! `hubctl proxy-status`: every proxy, and whether it is in sync with its agent.
 
+use admin_api::agent::{Clients, GetClients, GetSnapshot};
+use admin_api::proxy::GetView;
 use anyhow::Result;
 use serde::Serialize;
-use serde_json::Value;
 
 use super::proxy::ADMIN_TIMEOUT;
 use crate::context::Context;
@@ -75,18 +76,16 @@ impl ProxyRow {
 async fn cluster_rows(cluster: &Cluster) -> Vec<ProxyRow> {
     let mut agents = Vec::new();
     for agent in &cluster.agents {
-        let clients = agent.admin.get_json("/debug/clients", ADMIN_TIMEOUT).await.unwrap_or_default();
-        let snapshot = agent.admin.get_json("/debug/snapshot", ADMIN_TIMEOUT).await.unwrap_or_default();
-        agents.push((clients, snapshot["revision"].as_u64()));
+        let clients = agent.admin.get_document(&GetClients, ADMIN_TIMEOUT).await.unwrap_or_default();
+        let snapshot = agent.admin.get_document(&GetSnapshot, ADMIN_TIMEOUT).await.unwrap_or_default();
+        agents.push((clients, snapshot.revision));
     }
     let mut rows = Vec::new();
     for proxy in proxies(cluster) {
         let metrics = proxy.admin.get("/metrics", ADMIN_TIMEOUT).await.map(|(_, body)| body).unwrap_or_default();
         let version = version(&String::from_utf8_lossy(&metrics));
         let age_ms = match proxy.role {
-            "sidecar" => {
-                proxy.admin.get_json("/debug/view", ADMIN_TIMEOUT).await.unwrap_or_default()["age_ms"].as_u64()
-            }
+            "sidecar" => proxy.admin.get_document(&GetView, ADMIN_TIMEOUT).await.unwrap_or_default().age_ms.flatten(),
             _ => None,
         };
         // An agent lists a proxy that moved to another until it notices that the connection is gone.
@@ -105,16 +104,16 @@ async fn cluster_rows(cluster: &Cluster) -> Vec<ProxyRow> {
 }
 
 /// The state of a proxy, as reported by the agent.
-fn row(clients: &Value, node: &str, current: Option<u64>) -> ProxyRow {
-    let found = clients["clients"].as_array().into_iter().flatten().find(|client| client["node"] == node);
-    let kinds = found.and_then(|client| client["kinds"].as_object()).into_iter().flatten();
-    let refused = kinds.filter_map(|(kind, progress)| Some(format!("{kind}: {}", progress["refused"].as_str()?)));
+fn row(clients: &Clients, node: &str, current: Option<u64>) -> ProxyRow {
+    let found = clients.find(node);
+    let kinds = found.into_iter().flat_map(|client| client.kinds.iter());
+    let refused = kinds.filter_map(|(kind, progress)| Some(format!("{kind}: {}", progress.refused.as_ref()?)));
     ProxyRow {
         cluster: String::new(),
         proxy: String::new(),
         role: String::new(),
         connected: found.is_some(),
-        acked: found.and_then(|client| client["acked_revision"].as_u64()),
+        acked: found.and_then(|client| client.acked_revision),
         current,
         age_ms: None,
         version: None,
@@ -159,17 +158,18 @@ pub(super) fn version(metrics: &str) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
     #[test]
     fn a_proxy_is_synced_behind_or_not_connected() {
-        let clients = json!({"clients": [
+        let clients = from_value(json!({"clients": [
             {"node": "sidecar~default/web-1", "acked_revision": 7, "kinds": {"service": {"refused": null}}},
             {"node": "gateway~isthmus-system/gateway-1", "acked_revision": 6,
              "kinds": {"service": {"refused": "ports: 0 is no port"}, "mesh": {"refused": null}}},
-        ]});
+        ]}))
+        .unwrap();
         let status_of = |node: &str| {
             let row = row(&clients, node, Some(7));
             (row.state(), row.acked, row.refused.join("; "))

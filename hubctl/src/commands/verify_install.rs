@@ -1,6 +1,7 @@
 //! `hubctl verify-install`: whether what was installed is ready, and whether pods get sidecars and resolve names.
 //! `hubctl check` sends probes over it.
 
+use admin_api::sidecar::GetDnsCapture;
 use anyhow::Result;
 use k8s_openapi::api::admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -150,7 +151,7 @@ async fn sidecar_problem(client: &Client) -> Result<Option<String>> {
         return Ok(Some(format!("the sidecar of {} does not capture DNS; hint: recreate the pod", name(pod))));
     }
     let Some(pod) = pods.first() else { return Ok(None) };
-    let page = pod_admin::get(client, pod, "/debug/dns").await?.unwrap_or_default();
+    let page = pod_admin::get(client, pod, &GetDnsCapture).await?.unwrap_or_default();
     let hint = "NetworkPolicies must allow port 15053 of the DNS shim";
-    Ok((page["reaches_shim"] != true).then(|| format!("{} does not reach the DNS shim; hint: {hint}", name(pod))))
+    Ok((!page.reaches_shim).then(|| format!("{} does not reach the DNS shim; hint: {hint}", name(pod))))
 }

@@ -5,11 +5,12 @@ use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use admin_api::view::View;
+use admin_api::{gateway, proxy};
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde::Deserialize;
-use serde_json::Value;
 
 use super::listener::Listener;
 use super::model::{Cluster, EdgeGateway, Pod, Process, Sidecar};
@@ -82,27 +83,34 @@ async fn cluster(entry: &ClusterEntry) -> Cluster {
         pods: Vec::new(),
         namespaces: [].into(),
     };
-    let views = entry.proxies.iter().map(|proxy| async { view(&Listener::Socket(proxy.admin)).await });
+    let views = entry.proxies.iter().map(view);
     for (proxy, view) in entry.proxies.iter().zip(futures_util::future::join_all(views).await) {
         add(&mut cluster, proxy, &view);
     }
     cluster
 }
 
-/// Null if the proxy does not answer: the caller reports that if it needs the answer.
-async fn view(admin: &Listener) -> Value {
-    let mut page = admin.get_json("/debug/view", REQUEST_TIMEOUT).await.unwrap_or_default();
-    page.get_mut("view").map(Value::take).unwrap_or(page)
+/// Empty if the proxy does not answer: the caller reports that if it needs the answer.
+async fn view(entry: &ProxyEntry) -> View {
+    let admin = Listener::Socket(entry.admin);
+    let view = match entry.role {
+        Role::Gateway => admin.get_document(&gateway::GetView, REQUEST_TIMEOUT).await,
+        Role::Sidecar | Role::Ingress | Role::Egress => {
+            admin.get_document(&proxy::GetView, REQUEST_TIMEOUT).await.map(|page| page.view)
+        }
+        Role::Dns => return View::default(),
+    };
+    view.unwrap_or_default().read().unwrap_or_default()
 }
 
-fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
+fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &View) {
     let usual = if matches!(proxy.role, Role::Gateway | Role::Dns) { SYSTEM_NAMESPACE } else { "default" };
     let (namespace, name) = proxy.workload.split_once('/').unwrap_or((usual, &proxy.workload));
     let admin = Listener::Socket(proxy.admin);
     let listen = proxy.listen.map_or_else(|| Listener::Absent(format!("{name} has no `listen`")), Listener::Socket);
     let process =
         |role| Process { name: name.to_owned(), node: format!("{role}~{namespace}/{name}"), admin: admin.clone() };
-    let account = view["workload"]["service_account"].as_str().unwrap_or("default");
+    let account = view.workload.as_ref().map_or("default", |workload| &workload.service_account);
     let edge = |role| EdgeGateway {
         process: process("edge"),
         workload: name.to_owned(),
@@ -111,8 +119,7 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
         service_account: account.to_owned(),
     };
     // Gateways know all services that are exported or imported.
-    let services = view["services"].as_object().into_iter().flatten();
-    let namespaces = services.filter_map(|(service, _)| Some(service.split_once('/')?.0));
+    let namespaces = view.services.iter().filter_map(|(service, _)| Some(service.split_once('/')?.0));
     cluster.namespaces.extend(namespaces.chain([namespace]).map(str::to_owned));
     match proxy.role {
         Role::Gateway => cluster.gateways.push(process("gateway")),
@@ -127,7 +134,7 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
             workload: name.to_owned(),
             namespace: namespace.to_owned(),
             service_account: account.to_owned(),
-            labels: serde_json::from_value(view["workload"]["labels"].clone()).unwrap_or_default(),
+            labels: view.workload.as_ref().map(|workload| workload.labels.clone()).unwrap_or_default(),
             sidecar: Some(Sidecar { admin, outbound: listen, is_starting: false }),
         }),
     }
@@ -135,9 +142,10 @@ fn add(cluster: &mut Cluster, proxy: &ProxyEntry, view: &Value) {
 
 /// The names of the pods behind an exported service, as the first gateway that answers knows them.
 pub(super) async fn pods_behind(cluster: &Cluster, service: &str) -> Vec<String> {
-    for gateway in &cluster.gateways {
-        if let Some(endpoints) = view(&gateway.admin).await["services"][service]["endpoints"].as_array() {
-            return endpoints.iter().filter_map(|endpoint| endpoint["name"].as_str().map(str::to_owned)).collect();
+    for process in &cluster.gateways {
+        let view = process.admin.get_document(&gateway::GetView, REQUEST_TIMEOUT).await.unwrap_or_default();
+        if let Some(found) = view.read().unwrap_or_default().services.get(service) {
+            return found.endpoints.iter().map(|endpoint| endpoint.name.clone()).collect();
         }
     }
     Vec::new()

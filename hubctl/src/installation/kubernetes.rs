@@ -9,6 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use admin_api::agent::{GetExports, GetImports, GetMesh};
+use admin_api::gateway::GetView;
+use admin_api::view::MeshIdentity;
 use anyhow::{Context as _, Result};
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
@@ -18,7 +21,6 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use kube::api::ListParams;
 use kube::{Api, Client};
 use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, TrustDomain};
-use serde_json::Value;
 
 use super::forward;
 use super::model::{Cluster, Import};
@@ -75,36 +77,37 @@ async fn cluster(named: &NamedContext) -> Result<(Cluster, Client)> {
     let mut cluster =
         pods::cluster(&pods, &forward::Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
     cluster.namespaces = namespaces.items.into_iter().filter_map(|namespace| namespace.metadata.name).collect();
-    let identity = identity(&cluster).await;
-    let name = identity["cluster"].as_str().or(named.cluster.as_deref()).unwrap_or(&named.context);
-    cluster.name = name.to_owned();
-    cluster.mesh_id = identity["mesh_id"].as_str().unwrap_or_default().to_owned();
-    cluster.trust_domain = identity["trust_domain"].as_str().unwrap_or_default().to_owned();
+    match identity(&cluster).await {
+        Some(identity) => {
+            cluster.name = identity.cluster;
+            cluster.mesh_id = identity.mesh_id;
+            cluster.trust_domain = identity.trust_domain;
+        }
+        None => cluster.name = named.cluster.as_ref().unwrap_or(&named.context).clone(),
+    }
     Ok((cluster, client))
 }
 
 /// Which cluster of which mesh this is: its agent says so, or the gateways that once heard it from there.
-pub(super) async fn identity(cluster: &Cluster) -> Value {
-    if let Ok(mesh) = cluster.agent.get_json("/debug/mesh", REQUEST_TIMEOUT).await
-        && mesh["cluster"].is_string()
-    {
-        return mesh;
+pub(super) async fn identity(cluster: &Cluster) -> Option<MeshIdentity> {
+    if let Ok(Some(mesh)) = cluster.agent.get_document(&GetMesh, REQUEST_TIMEOUT).await {
+        return Some(mesh);
     }
     for gateway in &cluster.gateways {
-        let view = gateway.admin.get_json("/debug/view", REQUEST_TIMEOUT).await.unwrap_or_default();
-        if view["mesh"]["cluster"].is_string() {
-            return view["mesh"].clone();
+        let view = gateway.admin.get_document(&GetView, REQUEST_TIMEOUT).await.unwrap_or_default();
+        if let Some(mesh) = view.read().unwrap_or_default().mesh {
+            return Some(mesh);
         }
     }
-    Value::Null
+    None
 }
 
 /// Every import that the exports of the clusters imply, and those from clusters that no context leads to.
 pub(super) async fn imports(clusters: &[Cluster]) -> Vec<Import> {
     let agents = clusters.iter().map(|cluster| async move {
         let (exports, imports) = tokio::join!(
-            cluster.agent.get_json("/debug/exports", REQUEST_TIMEOUT),
-            cluster.agent.get_json("/debug/imports", REQUEST_TIMEOUT)
+            cluster.agent.get_document(&GetExports, REQUEST_TIMEOUT),
+            cluster.agent.get_document(&GetImports, REQUEST_TIMEOUT)
         );
         imports::Agent {
             cluster: &cluster.name,

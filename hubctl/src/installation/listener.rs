@@ -3,12 +3,12 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use admin_api::{Raw, Route};
 use anyhow::{Context as _, Result, bail};
 use fleet::dns::{self, DnsAnswer, RecordType};
 use fleet::http;
 use hyper::StatusCode;
 use hyper::body::Bytes;
-use serde_json::Value;
 use tokio::net::TcpStream;
 
 use super::forward::{Connection, ForwardedPort};
@@ -46,9 +46,15 @@ impl Listener {
         }
     }
 
-    /// Like `get`, but requires a success status and parses the body as JSON.
-    pub(crate) async fn get_json(&self, path: &str, within: Duration) -> Result<Value> {
-        Ok(http::parse_json(self.address(), path, self.get(path, within).await?)?)
+    /// Requests the document of a route of an admin listener.
+    pub(crate) async fn get_document<R: Route>(&self, route: &R, within: Duration) -> Result<R::Document> {
+        Ok(http::read_document::<R>(self.address(), &self.get_raw(route, within).await?)?)
+    }
+
+    /// Like `get_document`, for output that must keep the fields of a newer server.
+    pub(crate) async fn get_raw<R: Route>(&self, route: &R, within: Duration) -> Result<Raw<R::Document>> {
+        let target = route.target();
+        Ok(Raw::from_json(http::parse_json(self.address(), &target, self.get(&target, within).await?)?))
     }
 
     /// Queries a DNS server for the records of a name.

@@ -8,6 +8,7 @@ mod stub_domains;
 
 use std::time::Duration;
 
+use admin_api::dns::GetPodResolver;
 use anyhow::{Context as _, Result};
 use hint::Hint;
 use k8s_openapi::api::core::v1::Service;
@@ -118,9 +119,9 @@ pub(crate) enum Resolution {
 pub(crate) async fn resolution(client: &Client) -> Result<Resolution> {
     let mut found = Resolution::Unknown("no pod of the DNS shim is ready".to_owned());
     for pod in pod_admin::ready_pods(client, Some(SYSTEM_NAMESPACE), &format!("{NAME_LABEL}=isthmus-dns")).await? {
-        found = match pod_admin::get(client, &pod, "/debug/pod-resolver").await {
-            Ok(Some(page)) => match page["error"].as_str() {
-                Some(why) => return Ok(Resolution::Fails(why.to_owned())),
+        found = match pod_admin::get(client, &pod, &GetPodResolver).await {
+            Ok(Some(page)) => match page.error {
+                Some(why) => return Ok(Resolution::Fails(why)),
                 None => Resolution::Works,
             },
             Ok(None) if coredns::corefile(client).await?.is_some() => {

@@ -3,11 +3,11 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use admin_api::{Raw, Route};
 use anyhow::{Context as _, Result};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
-use serde_json::Value;
 
 use super::client::explain;
 
@@ -25,8 +25,9 @@ pub(crate) async fn ready_pods(client: &Client, namespace: Option<&str>, labels:
     Ok(pods)
 }
 
-/// A JSON page; `None` if the pod does not have it.
-pub(crate) async fn get(client: &Client, pod: &Pod, path: &str) -> Result<Option<Value>> {
+/// The document of a route; `None` if the pod does not have it.
+pub(crate) async fn get<R: Route>(client: &Client, pod: &Pod, route: &R) -> Result<Option<R::Document>> {
+    let path = &route.target();
     let (name, address) = (pod.name_any(), SocketAddr::from((Ipv4Addr::LOCALHOST, ADMIN_PORT)));
     let pods = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
     let get = async {
@@ -37,6 +38,9 @@ pub(crate) async fn get(client: &Client, pod: &Pod, path: &str) -> Result<Option
     let response = tokio::time::timeout(TIMEOUT, get).await.unwrap_or_else(|late| Err(late.into()));
     match response.with_context(|| format!("the pod {name} cannot be asked"))? {
         (http::StatusCode::NOT_FOUND, _) => Ok(None),
-        response => Ok(Some(fleet::http::parse_json(address, path, response)?)),
+        response => {
+            let json = fleet::http::parse_json(address, path, response)?;
+            Ok(Some(fleet::http::read_document::<R>(address, &Raw::from_json(json))?))
+        }
     }
 }

@@ -119,9 +119,10 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 20] = [
+    let below: [(&str, &[&str]); 21] = [
         ("isthmus-mesh", &[]),
-        ("isthmus-telemetry", &["isthmus-mesh"]),
+        ("isthmus-admin-api", &["isthmus-mesh"]),
+        ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
         ("isthmus-federation-crds", &[]),
         ("isthmus-config", &["isthmus-federation-crds", "isthmus-mesh"]),
@@ -148,7 +149,17 @@ fn libraries_point_down_only() {
                 "isthmus-telemetry",
             ],
         ),
-        ("isthmus-proxy", &["isthmus-api", "isthmus-dial", "isthmus-identity", "isthmus-mesh", "isthmus-telemetry"]),
+        (
+            "isthmus-proxy",
+            &[
+                "isthmus-admin-api",
+                "isthmus-api",
+                "isthmus-dial",
+                "isthmus-identity",
+                "isthmus-mesh",
+                "isthmus-telemetry",
+            ],
+        ),
         ("isthmus-settings", &[]),
         // Usable alone.
         ("isthmus-wan", &[]),

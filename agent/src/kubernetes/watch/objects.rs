@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use admin_api::agent::FileStatus;
 use config::{Inventory, LostObject, Outline};
 use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::model::ObjectRef;
@@ -13,7 +14,6 @@ use super::observed::{Content, Observed, Refusal, Watched};
 use super::pods::PodRecord;
 use super::target::Watch;
 use crate::config::GatewayConfig;
-use crate::source::FileStatus;
 
 /// The cluster as the API server describes it.
 #[derive(Debug, Clone, Default)]

@@ -5,6 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
+use admin_api::agent::BundleEndpoint;
 use anyhow::{Context as _, Result};
 use bytes::Bytes;
 use config::mesh_config::{MeshConfig, OwnEndpoint};
@@ -17,7 +18,7 @@ use hyper::service::service_fn;
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, HandshakeLimits, bundle_endpoint, spiffe_bundle};
 use mesh::model::Secret;
-use serde_json::{Value, json};
+use serde_json::Value;
 use tokio::sync::watch;
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
@@ -38,8 +39,8 @@ const RETRY_DELAY: Duration = Duration::from_secs(30);
 pub(super) struct Endpoint {
     pub(super) ip: IpAddr,
     pub(super) credentials: Credentials,
-    /// Status shown in `/debug/federation`; null while there is no endpoint.
-    pub(super) status: watch::Sender<Value>,
+    /// Status shown in `/debug/federation`; `None` while there is no endpoint.
+    pub(super) status: watch::Sender<Option<BundleEndpoint>>,
 }
 
 /// Listener settings. Any change reopens the listener.
@@ -71,13 +72,13 @@ impl Endpoint {
     }
 
     async fn keep_open(&self, settings: Option<&Settings>) -> Infallible {
-        self.status.send_replace(Value::Null);
+        self.status.send_replace(None);
         let Some(settings) = settings else { return std::future::pending().await };
         loop {
             if let Err(error) = self.serve(settings).await {
                 let error = format!("isthmus.bundleEndpoint.{error:#}");
                 tracing::error!(error, "the bundle endpoint is closed");
-                self.status.send_replace(json!({"error": error}));
+                self.status.send_replace(Some(BundleEndpoint { error: Some(error), ..BundleEndpoint::default() }));
             }
             tokio::time::sleep(RETRY_DELAY).await;
         }
@@ -95,7 +96,11 @@ impl Endpoint {
         let address = SocketAddr::new(self.ip, settings.own.port.get());
         let listener = telemetry::listen(address).await;
         let listener = listener.with_context(|| format!("port: cannot listen on {address}"))?;
-        self.status.send_replace(json!({"address": address, "profile": profile}));
+        self.status.send_replace(Some(BundleEndpoint {
+            address: Some(address),
+            profile: Some(profile.to_owned()),
+            error: None,
+        }));
         let shutdown = CancellationToken::new();
         let _close = shutdown.clone().drop_guard();
         let client_auth = ClientAuth::Anonymous { lifetime: CONNECTION_LIFETIME };

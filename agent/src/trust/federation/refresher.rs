@@ -7,11 +7,11 @@ use std::sync::Arc;
 use std::task::Poll;
 use std::time::Duration;
 
+use admin_api::agent::FederatedDomain;
 use config::mesh_config::MeshConfig;
 use futures_util::FutureExt as _;
 use futures_util::future::BoxFuture;
 use mesh::model::{FederatedBundle, MeshId, TrustDomain};
-use serde_json::{Value, json};
 use tokio::sync::watch;
 
 use super::domain::{ForeignDomain, is_of_mesh};
@@ -51,7 +51,7 @@ pub(super) struct Refresher {
     refused: Vec<TrustDomain>,
     pending: BTreeMap<TrustDomain, BoxFuture<'static, Event>>,
     /// Status shown in `/debug/federation`.
-    pub(super) status: watch::Sender<Value>,
+    pub(super) status: watch::Sender<Vec<FederatedDomain>>,
 }
 
 impl Refresher {
@@ -135,7 +135,11 @@ impl Refresher {
         if self.context.trust.borrow().federated != bundles {
             self.context.trust.send_modify(|trust| Arc::make_mut(trust).federated = bundles);
         }
-        let refused = self.refused.iter().map(|name| json!({"trust_domain": name, "roots": [], "error": OF_MESH}));
+        let refused = self.refused.iter().map(|name| FederatedDomain {
+            trust_domain: name.to_string(),
+            error: Some(OF_MESH.to_owned()),
+            ..FederatedDomain::default()
+        });
         self.status.send_replace(self.domains.values().map(describe).chain(refused).collect());
     }
 }
@@ -161,13 +165,13 @@ fn report(domain: &ForeignDomain) {
     }
 }
 
-fn describe(domain: &ForeignDomain) -> Value {
-    json!({
-        "trust_domain": domain.name,
-        "url": domain.source.endpoint.as_ref().map(|endpoint| &endpoint.url),
-        "roots": domain.bundle.roots.iter().map(|root| identity::root_hash(root)).collect::<Vec<_>>(),
-        "sequence": domain.bundle.sequence,
-        "fetched_at_ms": domain.fetched_at_ms,
-        "error": domain.error,
-    })
+fn describe(domain: &ForeignDomain) -> FederatedDomain {
+    FederatedDomain {
+        trust_domain: domain.name.to_string(),
+        url: Some(domain.source.endpoint.as_ref().map(|endpoint| endpoint.url.clone())),
+        roots: domain.bundle.roots.iter().map(|root| identity::root_hash(root)).collect(),
+        sequence: Some(domain.bundle.sequence),
+        fetched_at_ms: Some(domain.fetched_at_ms),
+        error: domain.error.clone(),
+    }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use serde::Serialize;
+use admin_api::sidecar::{PlainTextClient, PlainTextReport};
 use tokio::time::Instant;
 
 /// Pairs of client and port that are remembered. Beyond that the one that has been quiet longest is forgotten.
@@ -25,30 +25,6 @@ struct Seen {
     open: u64,
     connections: u64,
     last: Instant,
-}
-
-/// The answer of `/debug/plain-text`.
-#[derive(Debug, Serialize)]
-pub struct PlainTextReport {
-    /// How long the sidecar has been recording plain-text clients, in seconds.
-    pub observed_seconds: u64,
-    /// The recorded clients; at most 1,024.
-    pub clients: Vec<PlainTextClient>,
-}
-
-/// One client at one port.
-#[derive(Debug, PartialEq, Eq, Serialize)]
-pub struct PlainTextClient {
-    /// Where it connects from.
-    pub address: IpAddr,
-    /// The workload's port.
-    pub port: u16,
-    /// Number of this client's connections that are open now.
-    pub open: u64,
-    /// All that were accepted.
-    pub connections: u64,
-    /// Since the last one ended; 0 while one is open.
-    pub idle_seconds: u64,
 }
 
 /// Counts as open until it is dropped.

@@ -8,7 +8,6 @@ use http::uri::Authority;
 use identity::PeerIdentity;
 use mesh::model::{Reason, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
-use serde::Serialize;
 
 use crate::records::access::Record;
 
@@ -78,24 +77,6 @@ impl ExplainRequest {
             headers: &self.headers,
         }
     }
-}
-
-/// One endpoint (or remote group) in use, for the debug pages.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
-pub struct EndpointRow {
-    /// The service, with its subset and port: `default/reviews v1 9080`.
-    pub service: String,
-    /// The endpoint's address, or its cluster and group.
-    pub endpoint: String,
-    /// Requests and connections in flight.
-    pub active: u32,
-    /// Ejected by outlier detection right now.
-    pub ejected: bool,
-    /// How often it was ejected.
-    pub ejections: u32,
-    /// In backoff because it could not be connected to.
-    #[serde(rename = "aside")]
-    pub backing_off: bool,
 }
 
 /// The original destination of a captured connection, and who opened it.

@@ -1,11 +1,11 @@
 //! The debug pages that sidecars and gateways share: the decision on a request that is not sent. Nothing is verified or
 //! counted: identity and claims are taken as given.
 
+use admin_api::Failure;
+use admin_api::proxy::{Authorization, Explanation, RequestQuery, TokenRule};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{PathNormalization, Protocol, Reason, SpiffeId, View, Workload};
 use mesh::request::{AccessRequest, Claims, InboundPeer, PortScope, RouteDecision};
-use serde_json::{Value, json};
-use telemetry::Query;
 
 use crate::outbound::ExplainRequest;
 
@@ -25,25 +25,23 @@ pub struct DebugRequest {
 }
 
 impl DebugRequest {
-    /// Reads `host`, `port`, `method`, `path`, `headers` (one `name: value` a line), `sni`, `transport` (`udp`, else TCP),
-    /// `peer` and `claims` (a JSON object). The path is normalised as that of a request would be.
-    pub fn from_query(query: &Query, paths: PathNormalization) -> Result<Self, String> {
-        let port =
-            query.get("port").and_then(|port| port.parse().ok()).ok_or("port is required and must be a number")?;
-        let peer = query.get("peer").filter(|peer| !peer.is_empty()).map(str::parse::<SpiffeId>).transpose();
-        let claims = query.get("claims").map(serde_json::from_str).transpose();
+    /// Validates a query. The path is normalised as that of a request would be.
+    pub fn from_query(query: &RequestQuery, paths: PathNormalization) -> Result<Self, String> {
+        let port = query.port.ok_or("port is required and must be a number")?;
+        let peer = query.peer.as_deref().map(str::parse::<SpiffeId>).transpose();
+        let claims = query.claims.as_deref().map(serde_json::from_str).transpose();
         let request = ExplainRequest {
-            host: query.get("host").unwrap_or_default().to_owned(),
+            host: query.host.clone(),
             port,
-            method: query.get("method").unwrap_or("GET").to_owned(),
+            method: query.method.as_deref().unwrap_or("GET").to_owned(),
             path: path(query, paths)?,
             headers: headers(query)?,
-            sni: query.get("sni").filter(|sni| !sni.is_empty()).map(str::to_owned),
+            sni: query.sni.clone(),
         };
         Ok(Self {
             request,
-            udp: query.get("transport") == Some("udp"),
-            http: ["method", "path", "headers"].iter().any(|name| query.get(name).is_some()),
+            udp: query.udp,
+            http: query.method.is_some() || query.path.is_some() || query.headers.is_some(),
             peer: peer.map_err(|error| format!("peer: {error}"))?,
             claims: claims.map_err(|error| format!("claims: {error}"))?.map(|all| Claims { all }),
         })
@@ -55,24 +53,35 @@ impl DebugRequest {
     }
 }
 
-/// The response to a query that is invalid.
-pub fn error_response(error: impl Into<String>, hint: &str) -> Value {
-    json!({"error": error.into(), "hint": hint})
-}
-
 /// The route. `http` tells whether it was decided as a request or as a connection, `age` (ms) is the time since the
 /// last message of the agent, if it is disconnected.
-pub fn describe_route(debug_request: &DebugRequest, decision: &RouteDecision, http: bool, age: Option<u64>) -> Value {
+pub fn describe_route(
+    debug_request: &DebugRequest,
+    decision: &RouteDecision,
+    http: bool,
+    age: Option<u64>,
+) -> Explanation {
     let ExplainRequest { host, port, .. } = &debug_request.request;
-    let request = http.then(|| debug_request.request_line());
-    let because = reason_texts(&decision.reasons);
-    json!({"host": host, "port": port, "age_ms": age, "request": request, "decision": to_json(decision), "because": because})
+    Explanation {
+        host: host.clone(),
+        port: *port,
+        age_ms: age,
+        request: http.then(|| debug_request.request_line()),
+        decision: decision.into(),
+        because: reason_texts(&decision.reasons),
+        division: None,
+        admission: None,
+    }
 }
 
 /// What a sidecar would decide: the transport it requires, the verdict of the policies, the limits that apply.
-pub fn describe_authorization(view: &View, debug_request: &DebugRequest, scope: PortScope) -> Value {
+pub fn describe_authorization(
+    view: &View,
+    debug_request: &DebugRequest,
+    scope: PortScope,
+) -> Result<Authorization, Failure> {
     let Some(workload) = view.workload.as_deref() else {
-        return error_response("the proxy has not received its configuration yet", "");
+        return Err(Failure::new("the proxy has not received its configuration yet", ""));
     };
     let (peer, port) = (debug_request.peer.as_ref(), debug_request.request.port);
     let inbound_peer = peer.map_or(InboundPeer::Plain, InboundPeer::Mutual);
@@ -85,16 +94,14 @@ pub fn describe_authorization(view: &View, debug_request: &DebugRequest, scope: 
         matches!(port.protocol, Protocol::Tcp | Protocol::TcpServerFirst | Protocol::Udp)
     };
     let http = (!transport.outcome.as_ref().is_ok_and(opaque)).then_some("http");
-    let mut answer = describe_policy(view, workload, debug_request, own_port, http);
+    let answer = describe_policy(view, workload, debug_request, own_port, http);
     // That no policy forbids the transport adds nothing to the policies' reasons on the request.
     let of_transport = transport.reasons.iter().filter(|reason| **reason != Reason::AllowedByDefault).cloned();
     let mut because = reason_texts(&of_transport.collect::<Vec<_>>());
     if transport.outcome.is_ok() {
-        because.extend(answer["because"].as_array().into_iter().flatten().filter_map(Value::as_str).map(str::to_owned));
+        because.extend(answer.because);
     }
-    answer["because"] = json!(because);
-    answer["transport"] = to_json(&transport);
-    answer
+    Ok(Authorization { because, transport: Some((&transport).into()), ..answer })
 }
 
 /// The verdict of a workload's policies on a port, once the connection is open: tokens, authorization, limits. Without
@@ -105,7 +112,7 @@ pub fn describe_policy(
     debug_request: &DebugRequest,
     port: u16,
     scheme: Option<&'static str>,
-) -> Value {
+) -> Authorization {
     let http = scheme.map(|scheme| debug_request.request.http(scheme));
     let request = AccessRequest {
         peer: debug_request.peer.as_ref(),
@@ -122,28 +129,25 @@ pub fn describe_policy(
         let per = limit.per.as_millis();
         format!("{}: {} requests in {per} ms, bursts of {}", limit.origin, limit.requests, limit.burst)
     });
-    let tokens = inbound.tokens.iter().map(|rule| json!({"rule": rule.origin.to_string(), "issuer": rule.issuer}));
-    json!({
-        "workload": format!("{}/{}", workload.namespace, workload.name),
-        "revision": view.revision,
-        "because": reason_texts(&access.reasons),
-        "authorization": to_json(&access),
-        "tokens": tokens.collect::<Vec<_>>(),
-        "counted": counted.collect::<Vec<_>>(),
-    })
-}
-
-/// A value that cannot be written as JSON is replaced by the reason.
-pub fn to_json(value: &impl serde::Serialize) -> Value {
-    serde_json::to_value(value).unwrap_or_else(|error| json!({"error": error.to_string()}))
+    let tokens = inbound.tokens.iter();
+    let tokens = tokens.map(|rule| TokenRule { rule: rule.origin.to_string(), issuer: rule.issuer.clone() });
+    Authorization {
+        workload: format!("{}/{}", workload.namespace, workload.name),
+        revision: view.revision,
+        because: reason_texts(&access.reasons),
+        authorization: (&access).into(),
+        tokens: tokens.collect(),
+        counted: counted.collect(),
+        transport: None,
+    }
 }
 
 fn reason_texts(reasons: &[Reason]) -> Vec<String> {
     reasons.iter().map(ToString::to_string).collect()
 }
 
-fn path(query: &Query, paths: PathNormalization) -> Result<String, String> {
-    let path = match query.get("path") {
+fn path(query: &RequestQuery, paths: PathNormalization) -> Result<String, String> {
+    let path = match query.path.as_deref() {
         Some(path) if path.starts_with('/') || path == "*" => path.to_owned(),
         Some(path) => format!("/{path}"),
         None => "/".to_owned(),
@@ -154,9 +158,9 @@ fn path(query: &Query, paths: PathNormalization) -> Result<String, String> {
 }
 
 /// One `name: value` a line.
-fn headers(query: &Query) -> Result<HeaderMap, String> {
+fn headers(query: &RequestQuery) -> Result<HeaderMap, String> {
     let mut headers = HeaderMap::new();
-    for line in query.get("headers").unwrap_or_default().lines().filter(|line| !line.trim().is_empty()) {
+    for line in query.headers.as_deref().unwrap_or_default().lines().filter(|line| !line.trim().is_empty()) {
         let (name, value) =
             line.split_once(':').ok_or_else(|| format!("invalid header {line:?}: expected `name: value`"))?;
         let name: HeaderName = name.trim().parse().map_err(|_| format!("invalid header name {name:?}"))?;

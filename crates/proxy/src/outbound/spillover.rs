@@ -7,7 +7,6 @@ use std::time::Duration;
 use mesh::request::{
     CrossClusterRouting, LocalHealth, LocalShare, RouteDecision, RouteOutcome, SpilloverDecision, Target,
 };
-use serde::Serialize;
 use tokio::time::Instant;
 
 /// How long the health of the local endpoints is cached.
@@ -37,17 +36,6 @@ struct LocalClusterHealth {
     last_probe: Option<Instant>,
     /// The last check of the endpoints: its time, revision and results.
     cached: Option<(Instant, u64, LocalHealth, f64)>,
-}
-
-/// How requests are divided between clusters right now, for the debug pages.
-#[derive(Debug, Clone, Copy, PartialEq, Serialize)]
-pub struct Division {
-    /// The share of the local cluster, 0 to 1; `None` where the order of clusters does not depend on its health.
-    pub local_share: Option<f64>,
-    /// The health of its endpoints, as this proxy observes it.
-    pub local: Option<LocalHealth>,
-    /// Requests and connections in flight to other clusters.
-    pub remote_under_way: u32,
 }
 
 /// One request or connection in flight to another cluster, or the permit for one.

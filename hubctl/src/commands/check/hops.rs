@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ::mesh::model::ClusterState;
-use serde_json::Value;
+use ::mesh::transport::Transport;
+use admin_api::agent::GetImports;
+use admin_api::gateway::{GetPaths, PathRow};
 
 use super::super::mesh;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
@@ -96,9 +98,9 @@ fn components(cluster: &Cluster) -> Vec<Check> {
 
 /// A cluster whose facts are rejected is missing among the imports, and no other hop says why.
 async fn facts(agent: Listener) -> Result<String, String> {
-    let imports = agent.get_json("/debug/imports", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
-    match imports["refused"][0]["message"].as_str() {
-        Some(first) => Err(first.to_owned()),
+    let imports = agent.get_document(&GetImports, PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
+    match imports.refused.first() {
+        Some(first) => Err(first.message.clone()),
         None => Ok("none rejected".to_owned()),
     }
 }
@@ -119,7 +121,7 @@ fn paths(cluster: &Cluster, remote: &BTreeSet<&str>) -> Vec<Check> {
             let hop = format!("{}/{} -> {remote} (QUIC)", cluster.name, gateway.name);
             let (admin, remote) = (gateway.admin.clone(), (*remote).to_owned());
             checks.push(Check::judged(hop, async move {
-                let paths = admin.get_json("/debug/paths", PROBE_TIMEOUT).await;
+                let paths = admin.get_document(&GetPaths, PROBE_TIMEOUT).await;
                 paths.map_or_else(|error| (Verdict::Fail, error.to_string()), |paths| judge_paths(&paths, &remote))
             }));
         }
@@ -128,17 +130,17 @@ fn paths(cluster: &Cluster, remote: &BTreeSet<&str>) -> Vec<Check> {
 }
 
 /// All paths to a cluster must be usable: if one of two fails, traffic still flows, but the hop is broken.
-fn judge_paths(paths: &Value, remote: &str) -> (Verdict, String) {
-    let to_remote = paths.as_array().into_iter().flatten().filter(|path| path["cluster"] == remote);
+fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
+    let to_remote = paths.iter().filter(|path| path.cluster == remote);
     let mut usable = Vec::new();
     let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
     for path in to_remote {
-        let name = path["remote_gateway"].as_str().unwrap_or("?");
-        if path["usable"] == true {
-            let rtt = path["rtt_ms"].as_f64().map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
-            if path["transport"] == "tcp" { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
+        let name = &path.remote_gateway;
+        if path.usable {
+            let rtt = path.rtt_ms.map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
+            if path.transport == Transport::Tcp { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
         } else {
-            let why = path["last_error"].as_str().unwrap_or("probes get no response");
+            let why = path.last_error.as_deref().unwrap_or("probes get no response");
             broken.push(format!("{name}: {why}"));
         }
     }
@@ -162,18 +164,19 @@ fn first_line(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
     #[test]
     fn one_broken_path_of_two_is_named() {
-        let paths = json!([
+        let paths: Vec<PathRow> = from_value(json!([
             {"path": "a", "cluster": "west", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 0.42},
             {"path": "b", "cluster": "west", "remote_gateway": "gateway-2", "usable": false, "last_error": "timed out"},
             {"path": "c", "cluster": "north", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 1.0},
             {"path": "d", "cluster": "dark", "remote_gateway": "gateway-1", "usable": true, "transport": "tcp"},
-        ]);
+        ]))
+        .unwrap();
         assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
         assert_eq!(judge_paths(&paths, "dark").0, Verdict::Warn, "QUIC does not work there");
         assert_eq!(judge_paths(&paths, "north"), (Verdict::Ok, "gateway-1 1.0 ms".to_owned()));

@@ -1,8 +1,8 @@
 //! What a sidecar's route and a probe's response say about the hop to a service in another cluster. Pure.
 
+use admin_api::proxy::{Decision, Explanation, Target};
 use hyper::HeaderMap;
 use mesh::model::Denial;
-use serde_json::Value;
 
 use super::probe::Verdict;
 
@@ -21,11 +21,11 @@ pub(super) enum Route {
 }
 
 /// Judges `/debug/explain` of the probe's host.
-pub(super) fn probe_route(explained: &Value) -> Route {
-    let reasons = explained["decision"]["reasons"].as_array().map_or(&[][..], Vec::as_slice);
-    let has = |reason: &str| reasons.iter().any(|found| found["reason"] == reason);
-    let is_hidden = reasons.iter().any(|found| found["denial"] == Denial::UnknownHost.as_str());
-    if target_clusters(explained).next().is_some() {
+pub(super) fn probe_route(explained: &Explanation) -> Route {
+    let decision = decision(explained);
+    let has = |reason: &str| decision.reasons.iter().any(|found| found.name == reason);
+    let is_hidden = decision.reasons.iter().any(|found| found.denial() == Some(Denial::UnknownHost.as_str()));
+    if decision.targets().next().is_some() {
         Route::ToCluster
     } else if has("unknown-service") {
         Route::UnknownHost
@@ -38,8 +38,10 @@ pub(super) fn probe_route(explained: &Value) -> Route {
 }
 
 /// Judges `/debug/explain` of the service's ordinary host.
-pub(super) fn ordinary_route(explained: &Value, cluster: &str) -> Route {
-    let (there, elsewhere): (Vec<_>, Vec<_>) = target_clusters(explained).partition(|named| *named == Some(cluster));
+pub(super) fn ordinary_route(explained: &Explanation, cluster: &str) -> Route {
+    let decision = decision(explained);
+    let (there, elsewhere): (Vec<_>, Vec<_>) =
+        decision.targets().map(Target::cluster).partition(|named| *named == Some(cluster));
     match (there.is_empty(), elsewhere.is_empty()) {
         (false, true) => Route::ToCluster,
         (false, false) => {
@@ -53,15 +55,13 @@ pub(super) fn ordinary_route(explained: &Value, cluster: &str) -> Route {
     }
 }
 
-/// The cluster of each target; `None` for the local one.
-fn target_clusters(explained: &Value) -> impl Iterator<Item = Option<&str>> {
-    let tiers = explained["decision"]["outcome"]["tiers"].as_array().into_iter().flatten();
-    tiers.flat_map(|tier| tier["targets"].as_array().into_iter().flatten()).map(|target| target["cluster"].as_str())
+/// A decision that cannot be read has no targets.
+fn decision(explained: &Explanation) -> Decision {
+    explained.decision.read().unwrap_or_default()
 }
 
-fn because(explained: &Value) -> String {
-    let texts = explained["because"].as_array().into_iter().flatten().chain([&explained["error"]]);
-    texts.filter_map(Value::as_str).collect::<Vec<_>>().join("; ")
+fn because(explained: &Explanation) -> String {
+    explained.because.join("; ")
 }
 
 /// Judges the response to `GET /`. A 404 of the application proves the hop; a denial shows only that the probe is not allowed.
@@ -93,7 +93,7 @@ fn denied(seen: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, from_value, json};
 
     use super::*;
 
@@ -107,11 +107,14 @@ mod tests {
 
     #[test]
     fn a_probe_is_sent_only_if_no_other_cluster_can_answer_it() {
-        let to = |targets: Value| json!({"decision": {"outcome": {"tiers": [{"targets": targets}]}}});
+        let to = |targets: Value| {
+            from_value(json!({"decision": {"outcome": {"outcome": "forward", "tiers": [{"targets": targets}]}}}))
+                .unwrap()
+        };
         for (targets, expected) in [
-            (json!([{"cluster": "west"}]), Verdict::Ok),
-            (json!([{"target": "local"}, {"cluster": "west"}]), Verdict::Warn),
-            (json!([{"cluster": "north"}, {"cluster": "west"}]), Verdict::Warn),
+            (json!([{"target": "remote", "cluster": "west"}]), Verdict::Ok),
+            (json!([{"target": "local"}, {"target": "remote", "cluster": "west"}]), Verdict::Warn),
+            (json!([{"target": "remote", "cluster": "north"}, {"target": "remote", "cluster": "west"}]), Verdict::Warn),
             (json!([{"target": "local"}]), Verdict::Fail),
             (json!([]), Verdict::Fail),
         ] {
@@ -128,7 +131,11 @@ mod tests {
             (json!({"reason": "denied", "denial": "config-unavailable"}), Some(Verdict::Fail)),
             (json!({"reason": "unknown-service"}), None),
         ] {
-            assert_eq!(verdict(probe_route(&json!({"decision": {"reasons": [reason]}}))), expected, "{reason}");
+            assert_eq!(
+                verdict(probe_route(&from_value(json!({"decision": {"reasons": [reason]}})).unwrap())),
+                expected,
+                "{reason}"
+            );
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use admin_api::proxy::{Explain, Explanation, RequestQuery};
 use fleet::call::{Call, ConnectError, connect_over};
 use fleet::dns::RecordType;
 use fleet::file::PortProtocol;
@@ -119,10 +120,12 @@ impl Probe {
         }
     }
 
-    async fn explain(&self, host: &str) -> Result<serde_json::Value, (Verdict, String)> {
-        let transport = if self.protocol == PortProtocol::Udp { "&transport=udp" } else { "" };
-        let path = format!("/debug/explain?host={host}&port={}{transport}", self.port);
-        self.sidecar.admin.get_json(&path, PROBE_TIMEOUT).await.map_err(|error| (Verdict::Fail, error.to_string()))
+    async fn explain(&self, host: &str) -> Result<Explanation, (Verdict, String)> {
+        let udp = self.protocol == PortProtocol::Udp;
+        let query = RequestQuery { host: host.to_owned(), port: Some(self.port), udp, ..RequestQuery::default() };
+        let answer = self.sidecar.admin.get_document(&Explain(query), PROBE_TIMEOUT).await;
+        let answer = answer.map_err(|error| (Verdict::Fail, error.to_string()))?;
+        answer.into_result().map_err(|failure| (Verdict::Fail, failure.error))
     }
 
     /// The server's sidecar speaks the declared version of HTTP to the application.

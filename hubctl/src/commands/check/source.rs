@@ -1,5 +1,7 @@
 //! What of a cluster's own objects is not in effect.
 
+use admin_api::agent::{GetExports, GetSource};
+
 use super::probe::{Check, PROBE_TIMEOUT, Verdict};
 use crate::installation::{Cluster, Listener};
 
@@ -15,10 +17,9 @@ pub(super) fn checks(cluster: &Cluster) -> [Check; 2] {
 async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
     let mut found = (Verdict::Ok, "no applied manifest has become unreadable".to_owned());
     for agent in agents {
-        match agent.get_json("/debug/source", PROBE_TIMEOUT).await {
+        match agent.get_document(&GetSource, PROBE_TIMEOUT).await {
             Ok(source) => {
-                let errors = source["lost"].as_array().into_iter().flatten();
-                let errors: Vec<&str> = errors.filter_map(|lost| lost["error"].as_str()?.lines().next()).collect();
+                let errors: Vec<&str> = source.lost.iter().filter_map(|lost| lost.error.lines().next()).collect();
                 if !errors.is_empty() {
                     let hint = "fix or delete it; until then running proxies keep their configuration, and new \
                                 proxies may deny all requests";
@@ -35,10 +36,10 @@ async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
 }
 
 async fn exports(agent: Listener) -> Result<String, String> {
-    let exports = agent.get_json("/debug/exports", PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
-    let refused = exports["exports"].as_array().into_iter().flatten().find_map(|export| {
-        let ready = export["conditions"].as_array()?.iter().find(|it| it["reason"] == "Refused")?;
-        Some(format!("{}: {}", export["service"].as_str()?, ready["message"].as_str()?.replace('\n', "; ")))
+    let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
+    let refused = exports.exports.iter().find_map(|export| {
+        let ready = export.conditions.iter().find(|it| it.reason == "Refused")?;
+        Some(format!("{}: {}", export.service, ready.message.replace('\n', "; ")))
     });
     refused.map_or_else(|| Ok("none rejected".to_owned()), Err)
 }

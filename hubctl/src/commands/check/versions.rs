@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use admin_api::agent::GetClients;
 use hub_client::HubClient;
-use serde_json::Value;
 use tokio::task::JoinSet;
 
 use super::super::proxy_status::{proxies, version};
@@ -71,16 +71,15 @@ pub(super) fn of_clusters(clusters: Vec<Cluster>) -> Check {
         let mut asked = JoinSet::new();
         for cluster in &clusters {
             for agent in &cluster.agents {
-                let Ok(clients) = agent.admin.get_json("/debug/clients", PROBE_TIMEOUT).await else { continue };
-                let mut ask = |name: &str, admin: &Listener, level: &Value| {
-                    let (name, build) = (format!("{}/{name}", cluster.name), build(admin.clone(), level.as_u64()));
+                let Ok(clients) = agent.admin.get_document(&GetClients, PROBE_TIMEOUT).await else { continue };
+                let mut ask = |name: &str, admin: &Listener, level: Option<u32>| {
+                    let (name, build) = (format!("{}/{name}", cluster.name), build(admin.clone(), level));
                     asked.spawn(async move { Some((build.await?, name)) });
                 };
-                ask(&agent.name, &agent.admin, &clients["level"]);
+                ask(&agent.name, &agent.admin, clients.level);
                 for proxy in proxies(cluster) {
-                    let mut connected = clients["clients"].as_array().into_iter().flatten();
-                    if let Some(client) = connected.find(|client| client["node"] == *proxy.node) {
-                        ask(proxy.name, proxy.admin, &client["level"]);
+                    if let Some(client) = clients.find(&proxy.node) {
+                        ask(proxy.name, proxy.admin, client.level);
                     }
                 }
             }
@@ -94,7 +93,7 @@ pub(super) fn of_clusters(clusters: Vec<Cluster>) -> Check {
 }
 
 /// An agent of the first release tells no level, and speaks the first with every proxy.
-async fn build(admin: Listener, level: Option<u64>) -> Option<String> {
+async fn build(admin: Listener, level: Option<u32>) -> Option<String> {
     let (_, metrics) = admin.get("/metrics", PROBE_TIMEOUT).await.ok()?;
     Some(format!("{} (discovery level {})", version(&String::from_utf8_lossy(&metrics))?, level.unwrap_or(1)))
 }

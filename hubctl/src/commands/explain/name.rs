@@ -1,11 +1,13 @@
 //! `hubctl explain --name`: what the DNS shims answer, and why.
 
+use admin_api::dns::{self, Explanation, Outcome, Record, RecordData};
+use admin_api::{Answer, Failure, Raw};
 use anyhow::Result;
 use hint::Hint;
 use serde_json::{Value, json};
 
-use super::query::{ADMIN_TIMEOUT, escape};
 use crate::cli::Explain;
+use crate::commands::proxy::ADMIN_TIMEOUT;
 use crate::context::Context;
 use crate::installation::{Cluster, Installation};
 use crate::output;
@@ -15,23 +17,20 @@ pub(super) async fn run(context: &Context, installation: &Installation, name: &s
         Some(from) => vec![installation.proxy(from)?.cluster],
         None => installation.clusters.iter().collect(),
     };
-    let path = format!("/debug/explain?name={}&type={}", escape(name), escape(&options.kind));
+    let query = dns::Explain { name: Some(name.to_owned()), record_type: Some(options.kind.clone()) };
     let mut answers = serde_json::Map::new();
     let mut text = String::new();
     for cluster in clusters {
         // All replicas give the same answer, so one is enough.
         let Some(shim) = cluster.dns.first() else { continue };
-        let answer = match shim.admin.get_json(&path, ADMIN_TIMEOUT).await {
-            Ok(answer) => answer,
-            Err(error) => {
-                json!({"error": format!("{error:#}"), "hint": "check the DNS shim with `hubctl check`"})
-            }
-        };
-        if let (Some(error), true) = (answer["error"].as_str(), options.from.is_some()) {
-            return Err(Hint::error(error, answer["hint"].as_str().unwrap_or("see hubctl explain --help")));
+        let answer = shim.admin.get_raw(&query, ADMIN_TIMEOUT).await.unwrap_or_else(|error| {
+            Raw::new(&Answer::Failure(Failure::new(format!("{error:#}"), "check the DNS shim with `hubctl check`")))
+        });
+        if let (Ok(Answer::Failure(Failure { error, hint })), true) = (answer.read(), options.from.is_some()) {
+            return Err(Hint::error(error, hint.as_deref().unwrap_or("see hubctl explain --help")));
         }
         text.push_str(&render(&cluster.name, &answer));
-        answers.insert(cluster.name.clone(), answer);
+        answers.insert(cluster.name.clone(), answer.into_json());
     }
     match context.output.is_document() {
         true => output::document(context.output, &json!({"name": name, "type": options.kind, "answers": answers}))?,
@@ -41,69 +40,49 @@ pub(super) async fn run(context: &Context, installation: &Installation, name: &s
 }
 
 /// One shim's answer, a line for each record and reason.
-fn render(cluster: &str, answer: &Value) -> String {
-    if let Some(error) = answer["error"].as_str() {
-        return format!("{cluster}: {error}\n");
-    }
-    let text = |value: &Value| value.as_str().unwrap_or("?").to_owned();
-    let outcome = &answer["decision"]["outcome"];
-    let (what, records) = match outcome {
-        Value::String(kind) => (describe_outcome(kind).to_owned(), Vec::new()),
-        outcome if outcome["follow"].is_object() => {
-            let to = text(&outcome["follow"]["to"]);
-            (format!("aliases, then the upstream answer for {to}"), list(&outcome["follow"]["aliases"]))
-        }
-        outcome if outcome["dangling"].is_object() => {
-            let end = describe_outcome(if outcome["dangling"]["exists"] == true { "no-data" } else { "nx-domain" });
-            (format!("aliases, then {end}"), list(&outcome["dangling"]["aliases"]))
-        }
-        outcome => ("these records".to_owned(), list(&outcome["records"])),
+fn render(cluster: &str, answer: &Raw<Answer<Explanation>>) -> String {
+    let unreadable = || format!("{cluster}: cannot parse the DNS shim's response; view it with -o json\n");
+    let explained = match answer.read() {
+        Ok(Answer::Document(explained)) => explained,
+        Ok(Answer::Failure(failure)) => return format!("{cluster}: {}\n", failure.error),
+        Err(_) => return unreadable(),
     };
-    let mut rendered = format!("{cluster}: {} {}: {what}\n", text(&answer["name"]), text(&answer["type"]));
-    for record in records {
-        rendered.push_str(&format!(
-            "  {} {} {}\n",
-            text(&record["name"]),
-            record["ttl"],
-            describe_data(&record["data"])
-        ));
-    }
-    for reason in answer["because"].as_array().into_iter().flatten() {
-        rendered.push_str(&format!("  because: {}\n", text(reason)));
-    }
+    let Ok(decision) = explained.decision.read() else { return unreadable() };
+    let (what, records) = describe_outcome(&decision.outcome);
+    let mut rendered = format!("{cluster}: {} {}: {what}\n", explained.name, explained.record_type);
+    rendered.extend(records.iter().map(|it| format!("  {} {} {}\n", it.name, it.ttl, describe_data(&it.data))));
+    rendered.extend(explained.because.iter().map(|reason| format!("  because: {reason}\n")));
     rendered
 }
 
-fn list(value: &Value) -> Vec<Value> {
-    value.as_array().cloned().unwrap_or_default()
-}
-
-fn describe_outcome(outcome: &str) -> &str {
+fn describe_outcome(outcome: &Outcome) -> (String, &[Record]) {
+    const NO_DATA: &str = "no data (NOERROR with the SOA)";
+    const NX_DOMAIN: &str = "NXDOMAIN";
     match outcome {
-        "nx-domain" => "NXDOMAIN",
-        "no-data" => "no data (NOERROR with the SOA)",
-        "start" => "the zone's SOA",
-        "forward" => "the upstream answer",
-        other => other,
+        Outcome::Records(records) => ("these records".to_owned(), records),
+        Outcome::Follow { aliases, to } => (format!("aliases, then the upstream answer for {to}"), aliases),
+        Outcome::Dangling { aliases, exists } => {
+            (format!("aliases, then {}", if *exists { NO_DATA } else { NX_DOMAIN }), aliases)
+        }
+        Outcome::Soa => ("the zone's SOA".to_owned(), &[]),
+        Outcome::NoData => (NO_DATA.to_owned(), &[]),
+        Outcome::NxDomain => (NX_DOMAIN.to_owned(), &[]),
+        Outcome::Forward => ("the upstream answer".to_owned(), &[]),
+        Outcome::Unknown(Value::String(name)) => (name.clone(), &[]),
+        Outcome::Unknown(json) => (json.to_string(), &[]),
     }
 }
 
-/// `A 10.0.0.1`, `SRV 50 9080 name`; unknown types as JSON.
-fn describe_data(data: &Value) -> String {
-    let known = data.as_object().and_then(|data| data.iter().next());
-    let Some((kind, value)) = known else { return data.to_string() };
-    let unquoted = || value.as_str().map_or_else(|| value.to_string(), str::to_owned);
-    match kind.as_str() {
-        "address" if unquoted().contains(':') => format!("AAAA {}", unquoted()),
-        "address" => format!("A {}", unquoted()),
-        "alias" => format!("CNAME {}", unquoted()),
-        "name" => format!("PTR {}", unquoted()),
-        "text" => format!("TXT {}", unquoted()),
-        "port" => {
-            let target = value["target"].as_str().unwrap_or("?");
-            format!("SRV 0 {} {} {target}", value["weight"], value["port"])
-        }
-        _ => data.to_string(),
+/// `A 10.0.0.1`, `SRV 0 50 9080 name`; unknown types as JSON.
+fn describe_data(data: &RecordData) -> String {
+    match data {
+        RecordData::Address(address) if address.is_ipv6() => format!("AAAA {address}"),
+        RecordData::Address(address) => format!("A {address}"),
+        RecordData::Alias(name) => format!("CNAME {name}"),
+        RecordData::Name(name) => format!("PTR {name}"),
+        RecordData::Text(text) => format!("TXT {text}"),
+        RecordData::Port { weight, port, target } => format!("SRV 0 {weight} {port} {target}"),
+        RecordData::Unknown(json) => json.to_string(),
     }
 }
 
@@ -120,6 +99,7 @@ mod tests {
         ]});
         let cases = [
             (records, "east: a.b A: these records\n  a.b 5 A 10.0.0.1\n  a.b 5 SRV 0 50 80 c\n  because: it is so\n"),
+            (json!("of-a-newer-shim"), "east: a.b A: of-a-newer-shim\n  because: it is so\n"),
             (json!("nx-domain"), "east: a.b A: NXDOMAIN\n  because: it is so\n"),
             (
                 json!({"follow": {"aliases": [{"name": "a.b", "ttl": 5, "data": {"alias": "x.y"}}], "to": "x.y"}}),
@@ -127,8 +107,8 @@ mod tests {
             ),
         ];
         for (outcome, expected) in cases {
-            assert_eq!(render("east", &answer(outcome.clone())), expected, "{outcome}");
+            assert_eq!(render("east", &Raw::from_json(answer(outcome.clone()))), expected, "{outcome}");
         }
-        assert_eq!(render("east", &json!({"error": "gone"})), "east: gone\n");
+        assert_eq!(render("east", &Raw::from_json(json!({"error": "gone"}))), "east: gone\n");
     }
 }

@@ -1,128 +1,54 @@
-//! A decision as text. The responses of the sidecar and the gateways are read as JSON, so that unknown values are still
-//! shown by their own names.
+//! A decision as text. Values that only a newer proxy knows are shown by their names.
 
 mod clusters;
 pub(in crate::commands) mod details;
 mod paths;
 mod server;
 
-use std::collections::BTreeMap;
-
+use admin_api::proxy::{Decision, Explanation, LocalTarget, NamedTarget, Outcome, Reason, RemoteTarget, Target};
 use anyhow::{Context as _, Result};
-use serde::Deserialize;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
+pub(super) use paths::GatewayPaths;
 pub(super) use server::ServerAuthorization;
-
-/// `/debug/explain` of a sidecar.
-#[derive(Debug, Deserialize)]
-struct ExplainResponse {
-    host: String,
-    port: u16,
-    /// Time since the last contact with the agent; absent while connected.
-    age_ms: Option<u64>,
-    decision: Decision,
-    /// Method and path, if it is an HTTP request.
-    request: Option<String>,
-    /// The reasons, as worded by the proxy.
-    #[serde(default)]
-    because: Vec<String>,
-    /// How requests are divided between clusters right now.
-    #[serde(default)]
-    division: Value,
-}
-
-/// [`mesh::request::RouteDecision`] as JSON; fields that only some decisions have are in `details`.
-#[derive(Debug, Deserialize)]
-struct Decision {
-    revision: u64,
-    service: Option<String>,
-    protocol: String,
-    outcome: Outcome,
-    reasons: Vec<Value>,
-    #[serde(flatten)]
-    details: Map<String, Value>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "outcome")]
-enum Outcome {
-    Forward { tiers: Vec<Tier> },
-    Passthrough,
-    Redirect { status: u16, location: String },
-    Direct,
-    Refuse,
-}
-
-#[derive(Debug, Deserialize)]
-struct Tier {
-    targets: Vec<Target>,
-}
-
-#[derive(Debug, Deserialize)]
-#[serde(rename_all = "kebab-case", tag = "target")]
-enum Target {
-    Local {
-        endpoint: String,
-        address: String,
-        expected: Option<String>,
-    },
-    Named {
-        host: String,
-        port: u16,
-    },
-    Remote {
-        cluster: String,
-        group: Group,
-        expected: Vec<String>,
-        weight: u32,
-        #[serde(default)]
-        unmeshed: bool,
-    },
-}
-
-#[derive(Debug, Deserialize)]
-struct Group {
-    service_account: String,
-    labels: BTreeMap<String, String>,
-}
 
 /// The whole response as text.
 pub(super) fn render(
     from: &str,
-    explained: &Value,
+    explained: &Explanation,
     servers: &[ServerAuthorization],
-    gateways: &Map<String, Value>,
+    gateways: &GatewayPaths,
 ) -> Result<String> {
-    let ExplainResponse { host, port, age_ms, decision, request, because, division } =
-        ExplainResponse::deserialize(explained).context("cannot parse the sidecar's response; view it with -o json")?;
+    let Explanation { host, port, age_ms, request, because, .. } = explained;
+    let decision = explained.decision.read().context("cannot parse the sidecar's response; view it with -o json")?;
     let mut text = format!("from      {from}\nto        {host}:{port}\n");
     let mut line = |label: &str, value: &str| text.push_str(&format!("{label:<9} {value}\n"));
-    if let Some(request) = &request {
+    if let Some(request) = request {
         line("request", request);
     }
     if let Some(service) = &decision.service {
         line("service", &format!("{service}, protocol {}", decision.protocol));
     }
-    line("view", &view(decision.revision, age_ms));
-    line("decision", &decision.describe());
+    line("view", &view(decision.revision, *age_ms));
+    line("decision", &describe_outcome(&decision.outcome));
     for (number, tier) in decision.tiers().iter().enumerate() {
         text.push_str(&format!("  tier {}\n", number + 1));
-        text.extend(tier.targets.iter().map(|target| format!("    {}\n", target.describe())));
+        text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target))));
     }
     text.push_str("because\n");
-    let sentences = if because.is_empty() { decision.reasons.iter().map(sentence).collect() } else { because };
+    let sentences = if because.is_empty() { decision.reasons.iter().map(sentence).collect() } else { because.clone() };
     text.extend(sentences.iter().map(|sentence| format!("  - {sentence}\n")));
-    if let Some(clusters) = clusters::render(decision.details.get("across"), &division) {
-        text.push_str(&format!("clusters  {clusters}\n"));
+    if let Some(across) = &decision.cross_cluster {
+        let division = explained.division.flatten().unwrap_or_default();
+        text.push_str(&format!("clusters  {}\n", clusters::render(&across.rules, &division)));
     }
     if !matches!(decision.outcome, Outcome::Refuse) {
-        text.push_str(&details::render(&decision.details, matches!(decision.outcome, Outcome::Forward { .. })));
+        text.push_str(&details::render(&decision));
     }
     for server in servers {
         text.push_str(&server.render());
     }
-    let remote = decision.remote_clusters();
+    let remote = remote_clusters(&decision);
     if !remote.is_empty() {
         text.push_str(&format!("paths to {}\n{}", remote.join(", "), paths::paths(gateways, &remote)));
     }
@@ -136,72 +62,58 @@ fn view(revision: u64, age_ms: Option<u64>) -> String {
     }
 }
 
-impl Decision {
-    fn describe(&self) -> String {
-        match &self.outcome {
-            Outcome::Forward { tiers } if tiers.len() == 1 => "forward".to_owned(),
-            Outcome::Forward { .. } => "forward to the first tier with a usable target".to_owned(),
-            Outcome::Passthrough => "pass through: connect to the requested destination outside the mesh".to_owned(),
-            Outcome::Redirect { status, location } => format!("answer {status} with location: {location}"),
-            Outcome::Direct => "answer with the rule's direct response".to_owned(),
-            Outcome::Refuse => "refuse".to_owned(),
-        }
-    }
-
-    fn tiers(&self) -> &[Tier] {
-        match &self.outcome {
-            Outcome::Forward { tiers } => tiers,
-            _ => &[],
-        }
-    }
-
-    /// The remote clusters in order, without duplicates.
-    fn remote_clusters(&self) -> Vec<&str> {
-        let mut clusters = Vec::new();
-        for target in self.tiers().iter().flat_map(|tier| &tier.targets) {
-            if let Target::Remote { cluster, .. } = target
-                && !clusters.contains(&cluster.as_str())
-            {
-                clusters.push(cluster.as_str());
-            }
-        }
-        clusters
+fn describe_outcome(outcome: &Outcome) -> String {
+    match outcome {
+        Outcome::Forward { tiers } if tiers.len() == 1 => "forward".to_owned(),
+        Outcome::Forward { .. } => "forward to the first tier with a usable target".to_owned(),
+        Outcome::Passthrough => "pass through: connect to the requested destination outside the mesh".to_owned(),
+        Outcome::Redirect { status, location } => format!("answer {status} with location: {location}"),
+        Outcome::Direct => "answer with the rule's direct response".to_owned(),
+        Outcome::Refuse => "refuse".to_owned(),
+        Outcome::Unknown { outcome } => format!("{outcome}; view it with -o json"),
     }
 }
 
-impl Target {
-    fn describe(&self) -> String {
-        match self {
-            Self::Local { endpoint, address, expected: Some(identity) } => {
-                format!("{endpoint} at {address} in this cluster, expecting {identity}")
-            }
-            Self::Local { endpoint, address, expected: None } => {
-                format!("{endpoint} at {address} in this cluster, in plain text: it has no sidecar")
-            }
-            Self::Named { host, port } => format!("{host}:{port}, outside the mesh"),
-            Self::Remote { cluster, group, expected, weight, unmeshed } => {
-                let labels: Vec<_> = group.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
-                let labels = if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) };
-                let account = &group.service_account;
-                let expected = expected.join(" or ");
-                let last = if *unmeshed {
-                    "; no sidecar: a gateway in that cluster presents the identity, and the last hop is plain \
-                         text"
-                } else {
-                    ""
-                };
-                format!("{cluster}: {account}{labels}, weight {weight}, expecting {expected}{last}")
-            }
+/// The remote clusters in order, without duplicates.
+fn remote_clusters(decision: &Decision) -> Vec<&str> {
+    let mut clusters = Vec::new();
+    for cluster in decision.targets().filter_map(Target::cluster) {
+        if !clusters.contains(&cluster) {
+            clusters.push(cluster);
         }
+    }
+    clusters
+}
+
+fn describe_target(target: &Target) -> String {
+    match target {
+        Target::Local(LocalTarget { endpoint, address, expected: Some(identity), .. }) => {
+            format!("{endpoint} at {address} in this cluster, expecting {identity}")
+        }
+        Target::Local(LocalTarget { endpoint, address, expected: None, .. }) => {
+            format!("{endpoint} at {address} in this cluster, in plain text: it has no sidecar")
+        }
+        Target::Named(NamedTarget { host, port, .. }) => format!("{host}:{port}, outside the mesh"),
+        Target::Remote(RemoteTarget { cluster, group, expected, weight, unmeshed }) => {
+            let labels: Vec<_> = group.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
+            let labels = if labels.is_empty() { String::new() } else { format!(" ({})", labels.join(", ")) };
+            let account = &group.service_account;
+            let expected = expected.join(" or ");
+            let last = if *unmeshed {
+                "; no sidecar: a gateway in that cluster presents the identity, and the last hop is plain text"
+            } else {
+                ""
+            };
+            format!("{cluster}: {account}{labels}, weight {weight}, expecting {expected}{last}")
+        }
+        Target::Unknown { target } => format!("{target}; view it with -o json"),
     }
 }
 
 /// A reason as its name and fields, where the proxy has no sentence for it.
-fn sentence(reason: &Value) -> String {
-    let Some(fields) = reason.as_object() else { return reason.to_string() };
-    let name = reason["reason"].as_str().unwrap_or("?").replace('-', " ");
-    let fields = fields.iter().filter(|(key, _)| *key != "reason");
-    let fields: Vec<_> = fields.map(|(key, value)| format!("{key} {}", unquoted(value))).collect();
+fn sentence(reason: &Reason) -> String {
+    let name = reason.name.replace('-', " ");
+    let fields: Vec<_> = reason.fields.iter().map(|(key, value)| format!("{key} {}", unquoted(value))).collect();
     if fields.is_empty() { name } else { format!("{name} ({})", fields.join(", ")) }
 }
 
@@ -211,7 +123,7 @@ fn unquoted(value: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
@@ -235,10 +147,9 @@ mod tests {
             "connections": [{"transport": "quic", "usable": true}, {"transport": "tcp", "usable": true}]});
         let other = json!({"path": "p", "cluster": "north", "remote_gateway": "gateway-1", "address": "x",
             "usable": false, "rtt_ms": null, "streams": 0, "last_error": "timed out", "silent_ms": 9});
-        let gateways = Map::from_iter([
-            ("east/gateway-1".to_owned(), json!([path, other])),
-            ("east/gateway-2".to_owned(), json!({"error": "cannot connect"})),
-        ]);
+        let gateways =
+            from_value(json!({"east/gateway-1": [path, other], "east/gateway-2": {"error": "cannot connect"}}))
+                .unwrap();
         let expected = "\
 from      east/web
 to        ratings.default.svc.clusterset.local:9080
@@ -262,22 +173,39 @@ paths to west
         let mut answer = explained(&outcome, &json!([]));
         answer["because"] = json!(because);
         answer["request"] = json!("GET /");
-        assert_eq!(render("east/web", &answer, &[], &gateways).expect("understood"), expected);
+        assert_eq!(render("east/web", &from_value(answer).unwrap(), &[], &gateways).expect("understood"), expected);
     }
 
     #[test]
     fn a_refusal_shows_only_its_reasons() {
         let mut answer = explained(&json!({"outcome": "refuse"}), &json!([{"reason": "unknown-service"}]));
         answer["age_ms"] = json!(6452);
-        let rendered = render("east/web", &answer, &[], &Map::new()).expect("understood");
+        let rendered =
+            render("east/web", &from_value(answer).unwrap(), &[], &GatewayPaths::default()).expect("understood");
         assert!(rendered.contains("view      revision 7, cached: no contact with the agent for 6 s\n"), "{rendered}");
         assert!(rendered.ends_with("decision  refuse\nbecause\n  - unknown service\n"), "{rendered}");
     }
 
     #[test]
+    fn outcomes_and_targets_of_a_newer_proxy_are_shown_by_name() {
+        let tiers = json!([{"targets": [{"target": "waypoint", "hops": 2}, {"target": "named", "host": "a.test", "port": 80}]}]);
+        for (outcome, expected) in [
+            (json!({"outcome": "queue", "depth": 3}), "decision  queue; view it with -o json\n"),
+            (
+                json!({"outcome": "forward", "tiers": tiers}),
+                "    waypoint; view it with -o json\n    a.test:80, outside the mesh\n",
+            ),
+        ] {
+            let answer = from_value(explained(&outcome, &json!([]))).unwrap();
+            let rendered = render("east/web", &answer, &[], &GatewayPaths::default()).expect("understood");
+            assert!(rendered.contains(expected), "{rendered}");
+        }
+    }
+
+    #[test]
     fn a_reason_without_a_sentence_is_shown_by_its_fields() {
         let newer = json!({"reason": "route-rule", "name": "canary", "weight": 5});
-        assert_eq!(sentence(&newer), "route rule (name canary, weight 5)");
+        assert_eq!(sentence(&from_value(newer).unwrap()), "route rule (name canary, weight 5)");
     }
 
     #[test]
@@ -307,14 +235,16 @@ paths to west
         let server = ServerAuthorization {
             role: "server",
             name: "east/reviews-2".to_owned(),
-            answer: Ok(json!({
+            answer: Ok(from_value(json!({
                 "revision": 9,
                 "transport": {"outcome": {"Ok": {"number": 9080}}, "reasons": []},
                 "authorization": {"outcome": {"Err": "policy"}, "reasons": []},
                 "because": ["denied: policy"], "tokens": [], "limits": [],
-            })),
+            }))
+            .unwrap()),
         };
-        let rendered = render("east/web", &answer, &[server], &Map::new()).expect("understood");
+        let rendered =
+            render("east/web", &from_value(answer).unwrap(), &[server], &GatewayPaths::default()).expect("understood");
         let expected = "\
 because
   - VirtualService default/reviews spec.http[0] (canary)

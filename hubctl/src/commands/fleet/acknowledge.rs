@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::Duration;
 
+use admin_api::agent::{Clients, GetClients, GetSnapshot, GetSource, Source};
 use anyhow::Result;
 use fleet::wait::POLL_INTERVAL;
 use hint::Hint;
-use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::installation::{Cluster, Listener};
@@ -68,26 +68,27 @@ async fn check_applied(cluster: &Cluster, expected: &Expectations) -> Result<(),
 }
 
 async fn check_agent(agent: &Listener, expected: &Expectations) -> Result<(), String> {
-    let ask = async |path| agent.get_json(path, REQUEST_TIMEOUT).await.map_err(|error| format!("the agent: {error}"));
-    let source = ask("/debug/source").await?;
+    let failed = |error| format!("the agent: {error}");
+    let source = agent.get_document(&GetSource, REQUEST_TIMEOUT).await.map_err(failed)?;
     read_by_agent(&source, expected)?;
     // A snapshot that is newer than the files contains them too.
-    let revision = ask("/debug/snapshot").await?["revision"].as_u64().ok_or("the agent has no snapshot yet")?;
-    acknowledged(&ask("/debug/clients").await?, revision)?;
-    if let Some(lost) = source["lost"][0]["error"].as_str() {
+    let snapshot = agent.get_document(&GetSnapshot, REQUEST_TIMEOUT).await.map_err(failed)?;
+    let revision = snapshot.revision.ok_or("the agent has no snapshot yet")?;
+    acknowledged(&agent.get_document(&GetClients, REQUEST_TIMEOUT).await.map_err(failed)?, revision)?;
+    if let Some(lost) = source.lost.first().map(|lost| &lost.error) {
         note(&format!("warning: proxies may keep their previous configuration until this is fixed or deleted: {lost}"));
     }
     Ok(())
 }
 
-fn read_by_agent(source: &Value, expected: &Expectations) -> Result<(), String> {
+fn read_by_agent(source: &Source, expected: &Expectations) -> Result<(), String> {
     for (file, expected) in expected {
-        let row = source["files"].as_array().into_iter().flatten().find(|row| row["file"] == **file);
-        if let Some(error) = row.and_then(|row| row["error"].as_str()) {
+        let row = source.files.iter().find(|row| row.file == *file);
+        if let Some(error) = row.and_then(|row| row.error.as_ref()) {
             return Err(format!("the agent rejects {file}: {error}"));
         }
-        let in_force = source["in_force"][file].as_str();
-        let generation = source["generations"][file].as_i64();
+        let in_force = source.in_force.get(file);
+        let generation = source.generations.get(file).copied();
         let reached = match expected {
             Expected::Digest(digest) => in_force == Some(digest),
             Expected::Generation(least) => generation >= Some(*least),
@@ -101,15 +102,14 @@ fn read_by_agent(source: &Value, expected: &Expectations) -> Result<(), String> 
 }
 
 /// Fails if a proxy has not acknowledged a revision, or has rejected its configuration.
-fn acknowledged(clients: &Value, revision: u64) -> Result<(), String> {
-    for client in clients["clients"].as_array().into_iter().flatten() {
-        let node = client["node"].as_str().unwrap_or("a proxy");
-        let kinds = client["kinds"].as_object().into_iter().flatten();
-        for (kind, progress) in kinds {
-            if let Some(refused) = progress["refused"].as_str() {
+fn acknowledged(clients: &Clients, revision: u64) -> Result<(), String> {
+    for client in &clients.clients {
+        let node = &client.node;
+        for (kind, progress) in client.kinds.iter() {
+            if let Some(refused) = &progress.refused {
                 return Err(format!("{node} refuses {kind}: {refused}"));
             }
-            if progress["acked_revision"].as_u64().is_some_and(|acked| acked < revision) {
+            if progress.acked_revision < revision {
                 return Err(format!("{node} has not acknowledged revision {revision} of {kind}"));
             }
         }
@@ -119,7 +119,7 @@ fn acknowledged(clients: &Value, revision: u64) -> Result<(), String> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
@@ -129,13 +129,20 @@ mod tests {
             ("a.yaml".to_owned(), Expected::Digest("sha256:1".to_owned())),
             ("b.yaml".to_owned(), Expected::Gone),
         ]);
-        let source = json!({"files": [{"file": "a.yaml", "error": null}], "in_force": {"a.yaml": "sha256:1"}});
+        let source =
+            from_value(json!({"files": [{"file": "a.yaml", "error": null}], "in_force": {"a.yaml": "sha256:1"}}))
+                .unwrap();
         assert_eq!(read_by_agent(&source, &expected), Ok(()));
-        let older = json!({"files": [], "in_force": {"a.yaml": "sha256:0", "b.yaml": "sha256:2"}});
+        let older = from_value(json!({"files": [], "in_force": {"a.yaml": "sha256:0", "b.yaml": "sha256:2"}})).unwrap();
         assert_eq!(read_by_agent(&older, &expected), Err("the agent has not compiled a.yaml".to_owned()));
-        let refused = json!({"files": [{"file": "a.yaml", "error": "port"}], "in_force": {}});
+        let refused = from_value(json!({"files": [{"file": "a.yaml", "error": "port"}], "in_force": {}})).unwrap();
         assert_eq!(read_by_agent(&refused, &expected), Err("the agent rejects a.yaml: port".to_owned()));
-        let at = |acked: u64| json!({"clients": [{"node": "web", "kinds": {"service": {"acked_revision": acked, "refused": null}}}]});
+        let at = |acked: u64| {
+            from_value(
+                json!({"clients": [{"node": "web", "kinds": {"service": {"acked_revision": acked, "refused": null}}}]}),
+            )
+            .unwrap()
+        };
         assert_eq!(acknowledged(&at(7), 7), Ok(()));
         assert!(acknowledged(&at(6), 7).is_err());
     }

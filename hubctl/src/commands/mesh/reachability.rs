@@ -5,7 +5,7 @@ use std::fmt;
 use std::time::Duration;
 
 use ::mesh::model::{ClusterState, cluster_state};
-use serde_json::Value;
+use admin_api::gateway::{ClusterRow, GetClusters};
 
 use crate::context::Context;
 use crate::installation::Cluster;
@@ -43,7 +43,7 @@ pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
     let mut observations = Observations::new();
     for cluster in clusters {
         for gateway in &cluster.gateways {
-            let answer = gateway.admin.get_json("/debug/clusters", ADMIN_TIMEOUT).await.unwrap_or_default();
+            let answer = gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT).await.unwrap_or_default();
             add(observations.entry(cluster.name.clone()).or_default(), &answer);
         }
     }
@@ -51,10 +51,10 @@ pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
 }
 
 /// One gateway that reaches a cluster is enough.
-fn add(clusters: &mut BTreeMap<String, bool>, answer: &Value) {
-    for row in answer.as_array().into_iter().flatten() {
-        if let (Some(cluster), Some(reachable)) = (row["cluster"].as_str(), row["reachable"].as_bool()) {
-            *clusters.entry(cluster.to_owned()).or_default() |= reachable;
+fn add(clusters: &mut BTreeMap<String, bool>, rows: &[ClusterRow]) {
+    for row in rows {
+        if let Some(reachable) = row.reachable {
+            *clusters.entry(row.cluster.clone()).or_default() |= reachable;
         }
     }
 }
@@ -77,7 +77,7 @@ pub(in crate::commands) fn evaluate(
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
@@ -85,7 +85,10 @@ mod tests {
     fn clusters_that_disagree_are_listed() {
         let mut observations = Observations::new();
         for (from, reachable) in [("east", true), ("east", false), ("north", false)] {
-            let answer = json!([{"cluster": "west", "reachable": reachable}, {"cluster": "south", "reachable": null}]);
+            let answer: Vec<ClusterRow> = from_value(
+                json!([{"cluster": "west", "reachable": reachable}, {"cluster": "south", "reachable": null}]),
+            )
+            .unwrap();
             add(observations.entry(from.to_owned()).or_default(), &answer);
         }
         assert_eq!(evaluate("west", true, &observations).to_string(), "live (unreachable from north)");

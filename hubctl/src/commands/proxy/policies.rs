@@ -1,10 +1,10 @@
 //! Policies of a view as text: requirements for clients, and what the workload may reach.
 
+use admin_api::view::{View, WorkloadConfig};
 use mesh::model::{
     AuthorizationAction, AuthorizationRules, InboundPolicy, JwksSource, MtlsMode, OutboundPolicy, UnknownHosts,
 };
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::commands::explain::report::details::destination;
 
@@ -16,11 +16,10 @@ pub(super) struct PolicyRow {
     pub(super) says: String,
 }
 
-pub(super) fn rows(view: &Value) -> Vec<PolicyRow> {
-    let config = &view["workload"]["config"];
-    let inbound = serde_json::from_value::<InboundPolicy>(config["inbound"].clone()).unwrap_or_default();
-    let outbound = serde_json::from_value::<OutboundPolicy>(config["outbound"].clone()).unwrap_or_default();
-    let mut rows = mtls(&inbound, &view["workload"]["mtls"]);
+pub(super) fn rows(view: &View) -> Vec<PolicyRow> {
+    let workload = view.workload.as_ref();
+    let WorkloadConfig { inbound, outbound, .. } = workload.and_then(|it| it.config.read().ok()).unwrap_or_default();
+    let mut rows = mtls(&inbound, workload.and_then(|it| it.mtls.as_deref()));
     let mut add = |policy, object: String, says: String| rows.push(PolicyRow { policy, object, says });
     for token in &inbound.tokens {
         let keys = match &token.keys {
@@ -47,7 +46,7 @@ pub(super) fn rows(view: &Value) -> Vec<PolicyRow> {
     rows
 }
 
-fn mtls(inbound: &InboundPolicy, workload: &Value) -> Vec<PolicyRow> {
+fn mtls(inbound: &InboundPolicy, default: Option<&str>) -> Vec<PolicyRow> {
     let word = |mode: MtlsMode| match mode {
         MtlsMode::Permissive => "PERMISSIVE",
         MtlsMode::Strict => "STRICT",
@@ -56,7 +55,7 @@ fn mtls(inbound: &InboundPolicy, workload: &Value) -> Vec<PolicyRow> {
     let row = |object: String, says: String| PolicyRow { policy: "mtls", object, says };
     let mut rows = vec![match &inbound.mtls {
         Some(rule) => row(rule.origin.to_string(), word(rule.mode).to_owned()),
-        None => row(String::new(), workload.as_str().unwrap_or("permissive").to_uppercase()),
+        None => row(String::new(), default.unwrap_or("permissive").to_uppercase()),
     }];
     let ports = inbound.port_mtls.iter();
     rows.extend(ports.map(|(port, rule)| row(rule.origin.to_string(), format!("port {port}: {}", word(rule.mode)))));
@@ -98,20 +97,21 @@ fn reach(outbound: &OutboundPolicy) -> PolicyRow {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
     #[test]
     fn policies_are_rendered_with_their_object() {
         let object = |kind: &str| json!({"kind": kind, "namespace": "default", "name": "x"});
-        let view = json!({"workload": {"mtls": "permissive", "config": {
+        let view = from_value(json!({"workload": {"mtls": "permissive", "config": {
             "inbound": {
                 "mtls": {"origin": object("PeerAuthentication"), "mode": "strict"},
                 "authorization": [{"origin": object("AuthorizationPolicy"), "action": "deny", "rules": []}],
             },
             "outbound": {"unknown": "refuse"},
-        }}});
+        }}}))
+        .unwrap();
         let rendered: Vec<String> =
             rows(&view).iter().map(|row| format!("{} {} {}", row.policy, row.object, row.says)).collect();
         assert_eq!(

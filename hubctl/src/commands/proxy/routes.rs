@@ -1,11 +1,11 @@
 //! Routes of a view as text: of a sidecar by host, of a gateway by listener and host.
 
+use admin_api::view::View;
 use mesh::model::{
-    GatewayConfig, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Namespace, ServiceConfig, StringMatch,
-    TcpMatch, TlsMatch,
+    GatewayConfig, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Namespace, StringMatch, TcpMatch,
+    TlsMatch,
 };
 use serde::Serialize;
-use serde_json::Value;
 
 use crate::commands::explain::report::details::{destinations, faults};
 
@@ -19,20 +19,17 @@ pub(super) struct RouteRow {
 }
 
 /// All rules that the proxy would evaluate, in its order.
-pub(super) fn rows(view: &Value) -> Vec<RouteRow> {
-    let gateway = serde_json::from_value::<Option<GatewayConfig>>(view["workload"]["config"]["gateway"].clone());
-    if let Ok(Some(gateway)) = gateway {
+pub(super) fn rows(view: &View) -> Vec<RouteRow> {
+    let workload = view.workload.as_ref();
+    if let Some(gateway) = workload.and_then(|workload| workload.config.read().ok()?.gateway) {
         return gateway_rows(&gateway);
     }
-    let namespace = view["workload"]["namespace"].as_str().and_then(|namespace| Namespace::new(namespace).ok());
+    let namespace = workload.and_then(|workload| Namespace::new(&workload.namespace).ok());
     let mut rows = Vec::new();
-    for kind in ["services", "entries"] {
-        for (name, service) in view[kind].as_object().into_iter().flatten() {
-            let config = serde_json::from_value::<ServiceConfig>(service["config"].clone()).unwrap_or_default();
-            host_rows(name, &config.routes, namespace.as_ref(), &mut rows);
-            if let Some(routes) = &config.clusterset_routes {
-                host_rows(&format!("{name} (clusterset)"), routes, namespace.as_ref(), &mut rows);
-            }
+    for (name, service) in view.destinations() {
+        host_rows(name, &service.config.routes, namespace.as_ref(), &mut rows);
+        if let Some(routes) = &service.config.clusterset_routes {
+            host_rows(&format!("{name} (clusterset)"), routes, namespace.as_ref(), &mut rows);
         }
     }
     rows
@@ -176,7 +173,7 @@ fn action(rule: &HttpRule) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
@@ -193,8 +190,9 @@ mod tests {
             ],
         });
         serde_json::from_value::<HostRoutes>(routes.clone()).expect("routes");
-        let view = json!({"workload": {"namespace": "default", "config": {}}, "services": {
-            "default/ratings": {"config": {}}, "default/reviews": {"config": {"routes": [routes]}}}});
+        let view = from_value(json!({"workload": {"namespace": "default", "config": {}}, "services": {
+            "default/ratings": {"config": {}}, "default/reviews": {"config": {"routes": [routes]}}}}))
+        .unwrap();
         let rendered: Vec<String> =
             rows(&view).iter().map(|row| format!("{}: {} -> {}", row.host, row.matches, row.action)).collect();
         assert_eq!(

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use admin_api::agent::{Client, GetClients, GetRevocations, Revocations};
 use fleet::wait::POLL_INTERVAL;
 use identity::revocation_list::Subject;
-use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::installation::Cluster;
@@ -33,44 +33,44 @@ pub(super) async fn wait(cluster: &Cluster, subject: &Subject, wanted: Wanted) -
     }
 }
 
-async fn acknowledging_clients(cluster: &Cluster, subject: &Subject, wanted: Wanted) -> Result<Vec<Value>, String> {
+async fn acknowledging_clients(cluster: &Cluster, subject: &Subject, wanted: Wanted) -> Result<Vec<Client>, String> {
     if cluster.agents.is_empty() {
         return Err("no agent is running".into());
     }
     let mut all = Vec::new();
     for agent in &cluster.agents {
         let failed = |error| format!("{} is down, or too old to support revocations: {error}", agent.name);
-        let served = agent.admin.get_json("/debug/revocations", REQUEST_TIMEOUT).await.map_err(failed)?;
+        let served = agent.admin.get_document(&GetRevocations, REQUEST_TIMEOUT).await.map_err(failed)?;
         let revision = served_since(&served, subject, wanted).map_err(|why| format!("{} {why}", agent.name))?;
-        let clients = agent.admin.get_json("/debug/clients", REQUEST_TIMEOUT).await.map_err(failed)?;
-        for client in clients["clients"].as_array().into_iter().flatten() {
-            if client["acked_revision"].as_u64() < Some(revision) {
-                return Err(format!("{} has not acknowledged it", client["node"].as_str().unwrap_or("a proxy")));
+        let clients = agent.admin.get_document(&GetClients, REQUEST_TIMEOUT).await.map_err(failed)?;
+        for client in clients.clients {
+            if client.acked_revision < Some(revision) {
+                return Err(format!("{} has not acknowledged it", client.node));
             }
-            all.push(client.clone());
+            all.push(client);
         }
     }
     Ok(all)
 }
 
 /// A revision that has the change.
-fn served_since(served: &Value, subject: &Subject, wanted: Wanted) -> Result<u64, &'static str> {
+fn served_since(revocations: &Revocations, subject: &Subject, wanted: Wanted) -> Result<u64, &'static str> {
     let name = subject.to_string();
-    let has = |key: &str| served[key].as_array().into_iter().flatten().any(|item| *item == name);
+    let served = revocations.served.clone().unwrap_or_default();
     let is_served = match (wanted, subject) {
-        _ if has("subjects") != (wanted == Wanted::Revoked) => return Err("has not read it"),
-        (Wanted::Revoked, Subject::Cluster(_)) => !has("trusted_clusters"),
-        (Wanted::Revoked, Subject::Workload(_)) => has("refused_ids"),
-        (Wanted::Trusted, _) if has("refused_ids") => {
+        _ if served.subjects.contains(&name) != (wanted == Wanted::Revoked) => return Err("has not read it"),
+        (Wanted::Revoked, Subject::Cluster(_)) => !served.trusted_clusters.contains(&name),
+        (Wanted::Revoked, Subject::Workload(_)) => served.refused_ids.contains(&name),
+        (Wanted::Trusted, _) if served.refused_ids.contains(&name) => {
             return Err("still has the announcement of the workload's cluster");
         }
         (Wanted::Trusted, _) => true,
     };
-    served["revision"].as_u64().filter(|_| is_served).ok_or("has not compiled it")
+    revocations.revision.filter(|_| is_served).ok_or("has not compiled it")
 }
 
-fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Value]) -> String {
-    let connected: BTreeSet<&str> = clients.iter().filter_map(|client| client["node"].as_str()).collect();
+fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Client]) -> String {
+    let connected: BTreeSet<&str> = clients.iter().map(|client| client.node.as_str()).collect();
     let others = cluster.meshed().map(|(pod, _)| pod).filter(|pod| {
         format!("spiffe://{}/ns/{}/sa/{}", cluster.trust_domain, pod.namespace, pod.service_account)
             != subject.to_string()
@@ -79,7 +79,8 @@ fn remarks(cluster: &Cluster, subject: &Subject, clients: &[Value]) -> String {
     let gateways = cluster.gateways.iter().chain(cluster.edges.iter().map(|edge| &edge.process));
     let expected = sidecars.chain(gateways.map(|gateway| gateway.node.clone()));
     let absent = expected.filter(|node| !connected.contains(node.as_str())).count();
-    let is_older = |client: &&Value| client["kinds"]["Cluster"].is_object() && client["kinds"]["Revocations"].is_null();
+    let is_older =
+        |client: &&Client| client.kinds.get("Cluster").is_some() && client.kinds.get("Revocations").is_none();
     let older = if matches!(subject, Subject::Workload(_)) { clients.iter().filter(is_older).count() } else { 0 };
     let counts = [("disconnected proxies, not notified", absent), ("older proxies, which keep open flows", older)];
     let remarks = counts.iter().filter(|(_, count)| *count > 0).map(|(what, count)| format!("{what}: {count}"));

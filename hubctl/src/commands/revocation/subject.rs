@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use admin_api::agent::GetImports;
 use anyhow::Result;
 use futures_util::future::join_all;
 use hint::Hint;
@@ -39,8 +40,8 @@ fn workload(id: SpiffeId) -> Result<Subject> {
 /// Whether the name may be that of a cluster, as far as can be told without the hub.
 pub(super) async fn is_known(name: &ClusterName, members: &Members) -> bool {
     let knows = async |member: &Member| {
-        let imports = member.processes()?.agent.get_json("/debug/imports", Duration::from_secs(2)).await.ok()?;
-        Some(imports["clusters"].as_array()?.iter().any(|known| known["cluster"] == name.as_str()))
+        let imports = member.processes()?.agent.get_document(&GetImports, Duration::from_secs(2)).await.ok()?;
+        Some(imports.clusters.iter().any(|known| known.cluster == name.as_str()))
     };
     members.has_left_out || join_all(members.open.iter().map(knows)).await.into_iter().any(|knows| knows != Some(false))
 }

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use admin_api::agent::{Condition, Exports, Imports};
 use fleet::file::PortProtocol;
-use serde_json::Value;
 
 use crate::installation::model::Import;
 
@@ -12,91 +12,90 @@ pub(super) struct Agent<'a> {
     pub(super) cluster: &'a str,
     /// Services are imported only where their namespace exists.
     pub(super) namespaces: &'a BTreeSet<String>,
-    pub(super) exports: Value,
-    pub(super) imports: Value,
+    pub(super) exports: Exports,
+    pub(super) imports: Imports,
 }
 
 /// Every valid export in each other cluster that it is for, and what is imported from clusters that are not among these.
 pub(super) fn imports(agents: &[Agent<'_>]) -> Vec<Import> {
     let mut imports = BTreeMap::new();
-    let mut add = |export: &Value, from: &str, to: &Agent<'_>| {
-        let Some((namespace, name)) = export["service"].as_str().and_then(|service| service.split_once('/')) else {
-            return;
-        };
+    let mut add = |service: &str, protocols: &[String], from: &str, to: &Agent<'_>| {
+        let Some((namespace, name)) = service.split_once('/') else { return };
         if to.namespaces.contains(namespace) {
             let import = Import {
                 namespace: namespace.to_owned(),
                 name: name.to_owned(),
                 from: from.to_owned(),
                 to: to.cluster.to_owned(),
-                ports: ports(export),
+                ports: ports(protocols),
             };
             imports.entry([from, to.cluster, namespace, name].map(str::to_owned)).or_insert(import);
         }
     };
     for from in agents {
-        for export in from.exports["exports"].as_array().into_iter().flatten() {
-            let valid = export["conditions"][0]["status"] != "False";
+        for export in &from.exports.exports {
+            let valid = !export.conditions.first().is_some_and(Condition::is_false);
+            let Some(content) = export.content.as_ref().filter(|_| valid) else { continue };
             let offered = |to: &&Agent<'_>| {
-                let only = export["to_clusters"].as_array();
-                to.cluster != from.cluster
-                    && only.is_none_or(|only| only.is_empty() || only.iter().any(|it| it == to.cluster))
+                let only = &content.to_clusters;
+                to.cluster != from.cluster && (only.is_empty() || only.iter().any(|it| it == to.cluster))
             };
-            agents.iter().filter(|to| valid && offered(to)).for_each(|to| add(export, from.cluster, to));
+            agents.iter().filter(offered).for_each(|to| add(&export.service, &content.protocols, from.cluster, to));
         }
     }
     for to in agents {
-        for from in to.imports["clusters"].as_array().into_iter().flatten() {
-            let present = from["exports"].as_array().into_iter().flatten().filter(|export| export["present"] == true);
-            present.for_each(|export| add(export, from["cluster"].as_str().unwrap_or_default(), to));
+        for from in &to.imports.clusters {
+            let present = from.exports.iter().filter(|export| export.present);
+            present.for_each(|export| add(&export.service, &export.protocols, &from.cluster, to));
         }
     }
     imports.into_values().collect()
 }
 
 /// The ports of an export, each `<port>/<protocol>`. One of an unknown protocol is only connected to.
-fn ports(export: &Value) -> Vec<(u16, PortProtocol)> {
-    let ports = export["protocols"].as_array().into_iter().flatten();
-    let port = |port: &Value| {
-        let (number, protocol) = port.as_str()?.split_once('/')?;
+fn ports(protocols: &[String]) -> Vec<(u16, PortProtocol)> {
+    let port = |port: &String| {
+        let (number, protocol) = port.split_once('/')?;
         Some((number.parse().ok()?, PortProtocol::parse(protocol).unwrap_or(PortProtocol::Tcp)))
     };
-    ports.filter_map(port).collect()
+    protocols.iter().filter_map(port).collect()
 }
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{from_value, json};
 
     use super::*;
 
     #[test]
     fn exports_are_expected_where_they_are_offered_and_their_namespace_exists() {
         let export = |service: &str, to: &[&str], valid: &str| {
-            json!({"service": service, "to_clusters": to, "protocols": ["9080/http", "53/udp", "53/auto"],
+            json!({"service": service, "serial": 1, "to_clusters": to, "protocols": ["9080/http", "53/udp", "53/auto"],
                    "conditions": [{"type": "Valid", "status": valid}]})
         };
         let west = Agent {
             cluster: "west",
-            exports: json!({"exports": [
+            exports: from_value(json!({"exports": [
                 export("default/reviews", &[], "True"),
                 export("default/private", &["north"], "True"),
                 export("shop/cart", &[], "True"),
                 export("default/broken", &[], "False"),
-            ]}),
-            imports: json!({"clusters": []}),
+            ]}))
+            .unwrap(),
+            imports: from_value(json!({"clusters": []})).unwrap(),
             namespaces: &["default", "shop"].map(str::to_owned).into(),
         };
         let east = Agent {
             cluster: "east",
-            exports: json!({"exports": []}),
-            imports: json!({"clusters": [
+            exports: from_value(json!({"exports": []})).unwrap(),
+            imports: from_value(json!({"clusters": [
                 {"cluster": "west", "exports": [{"service": "default/reviews", "present": true}]},
                 {"cluster": "south", "exports": [
                     {"service": "default/ratings", "present": true, "protocols": ["80/http2"]},
                     {"service": "default/gone", "present": false},
                 ]},
-            ]}),
+            ]}))
+            .unwrap(),
             namespaces: &["default".to_owned()].into(),
         };
         let imports = imports(&[east, west]);

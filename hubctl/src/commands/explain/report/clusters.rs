@@ -1,29 +1,26 @@
 //! How requests are divided between clusters, in one line.
 
+use admin_api::proxy::{Division, LocalHealth};
 use mesh::model::{ClusterMode, ClusterTraffic};
-use serde_json::Value;
 
-/// The configured division (`across` of the decision) and the current one (`division` of the sidecar).
-pub(super) fn render(across: Option<&Value>, division: &Value) -> Option<String> {
-    let rules: ClusterTraffic = serde_json::from_value(across?.get("rules")?.clone()).ok()?;
+/// The configured division and the current one.
+pub(super) fn render(rules: &ClusterTraffic, division: &Division) -> String {
     let by = rules.origin.as_ref().map_or("the default".to_owned(), ToString::to_string);
     let mut parts = vec![format!("{by}: {}", rules.mode.as_str())];
     if rules.mode == ClusterMode::LocalFirst {
-        parts.push(overflow(&rules));
+        parts.push(overflow(rules));
     }
     if rules.max_share_percent < 100 {
         parts.push(format!("at most {} % spill over", rules.max_share_percent));
     }
-    let under_way = division["remote_under_way"].as_u64().unwrap_or(0);
+    let under_way = division.remote_under_way;
     if let Some(limit) = rules.max_requests {
         parts.push(format!("{under_way} of at most {limit} requests to other clusters are in flight"));
     }
-    if let (Some(share), Some(local)) = (division["local_share"].as_f64(), division["local"].as_object()) {
-        let count = |name: &str| local.get(name).and_then(Value::as_u64).unwrap_or_default();
-        let (healthy, known) = (count("healthy"), count("known"));
+    if let (Some(share), Some(LocalHealth { healthy, known })) = (division.local_share, division.local) {
         parts.push(format!("now {:.0} % stay here, {healthy} of {known} endpoints are healthy", share * 100.0));
     }
-    Some(parts.join("; "))
+    parts.join("; ")
 }
 
 fn overflow(rules: &ClusterTraffic) -> String {
@@ -36,20 +33,17 @@ fn overflow(rules: &ClusterTraffic) -> String {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]
     fn the_rules_and_what_holds_now_are_one_line() {
         let rules = ClusterTraffic { max_requests: Some(20), ..ClusterTraffic::default() };
-        let across = json!({"rules": rules, "local": {"tiers": 1, "endpoints": 4}});
-        let division = json!({"local_share": 0.5, "local": {"healthy": 1, "known": 4}, "remote_under_way": 3});
+        let division =
+            Division { local_share: Some(0.5), local: Some(LocalHealth { healthy: 1, known: 4 }), remote_under_way: 3 };
         assert_eq!(
-            render(Some(&across), &division).expect("something is divided"),
+            render(&rules, &division),
             "the default: local-first; requests spill over below 50 % healthy local endpoints and return after 5 s at 80 %; \
              3 of at most 20 requests to other clusters are in flight; now 50 % stay here, 1 of 4 endpoints are healthy"
         );
-        assert_eq!(render(None, &Value::Null), None);
     }
 }

@@ -1,63 +1,52 @@
 //! The details of a decision: subset, traffic policy, timeouts, retries, faults, mirrors, changes of the request.
 
+use admin_api::proxy::{Decision, InjectedFault, Outcome, Retry};
 use mesh::model::{
     AbortStatus, Balancer, ClientTls, Destination, FaultInjection, FractionalPercent, HashKey, HeaderEdits, HttpAction,
-    HttpRule, TrafficPolicy, WeightedDestination,
+    HttpRule, ObjectRef, TrafficPolicy, WeightedDestination,
 };
-use serde_json::{Map, Value};
 
 /// One line for each detail that is present.
-pub(super) fn render(decision: &Map<String, Value>, forwarded: bool) -> String {
+pub(super) fn render(decision: &Decision) -> String {
     let mut text = String::new();
     let mut line = |label: &str, value: Option<String>| {
         if let Some(value) = value.filter(|value| !value.is_empty()) {
             text.push_str(&format!("{label:<9} {value}\n"));
         }
     };
-    let of = |name: &str| decision.get(name).unwrap_or(&Value::Null);
-    line("subset", of("subset").as_str().map(str::to_owned));
-    let policy = serde_json::from_value::<TrafficPolicy>(of("policy").clone()).ok();
-    line("policy", policy.and_then(|policy| self::policy(&policy, of("policy_origin"))));
-    let rule = serde_json::from_value::<HttpRule>(of("rule").clone()).ok();
-    line("shares", rule.as_ref().and_then(shares));
-    line("changes", rule.as_ref().map(changes));
-    line("timeout", of("timeout").as_u64().map(|ms| format!("{ms} ms")));
-    line("faults", rule.as_ref().and_then(|rule| faults(rule.fault.as_ref()?)));
-    line("drawn", rule.as_ref().and_then(|rule| injected_faults(of("fault"), rule.fault.as_ref())));
-    line("mirrors", mirrors(of("mirrors")));
-    line(
-        "affinity",
-        of("affinity")["hash"]
-            .as_u64()
-            .map(|hash| format!("hash {hash:016x}: requests with the same hash go to the same endpoint")),
-    );
-    line("limits", Some(timeouts_and_retries(decision, forwarded)));
+    line("subset", decision.subset.clone());
+    let configured = decision.policy.as_ref().zip(decision.policy_origin.as_ref());
+    line("policy", configured.map(|(settings, origin)| policy(settings, origin)));
+    let rule = decision.rule.as_ref();
+    line("shares", rule.and_then(shares));
+    line("changes", rule.map(changes));
+    line("timeout", decision.timeout.map(|ms| format!("{ms} ms")));
+    let fault = rule.and_then(|rule| rule.fault.as_ref());
+    line("faults", fault.and_then(faults));
+    line("drawn", fault.map(|_| injected_faults(&decision.fault)));
+    line("mirrors", Some(decision.mirrors.iter().map(destination).collect::<Vec<_>>().join(", ")));
+    let hash = decision.affinity.as_ref().map(|affinity| affinity.hash);
+    line("affinity", hash.map(|hash| format!("hash {hash:016x}: requests with the same hash go to the same endpoint")));
+    line("limits", Some(timeouts_and_retries(decision)));
     text
 }
 
-fn timeouts_and_retries(decision: &Map<String, Value>, forwarded: bool) -> String {
-    let number = |value: Option<&Value>| value.and_then(Value::as_u64).unwrap_or_default();
-    let connect = format!("connect timeout {} ms", number(decision.get("connect_timeout")));
-    let retry = decision.get("retry");
-    let attempts = number(retry.and_then(|retry| retry.get("attempts")));
-    if !forwarded || attempts == 0 {
+fn timeouts_and_retries(decision: &Decision) -> String {
+    let connect = format!("connect timeout {} ms", decision.connect_timeout);
+    let Retry { configured, attempts, per_try_timeout, on, backoff } = &decision.retry;
+    if !matches!(decision.outcome, Outcome::Forward { .. }) || *attempts == 0 {
         return connect;
     }
-    let (on, per_try) = (retry.and_then(|retry| retry.get("on")), retry.and_then(|retry| retry.get("per_try_timeout")));
-    let on: Vec<&str> = on.and_then(Value::as_array).into_iter().flatten().filter_map(Value::as_str).collect();
-    let what = match retry.and_then(|retry| retry.get("configured")).and_then(Value::as_bool) {
-        Some(true) if !on.is_empty() => format!("a request that fails with {}", on.join(", ")),
-        _ => "a request that is safe to repeat".to_owned(),
+    let what = match *configured && !on.is_empty() {
+        true => format!("a request that fails with {}", on.join(", ")),
+        false => "a request that is safe to repeat".to_owned(),
     };
-    let each = per_try.and_then(Value::as_u64).map(|ms| format!(", {ms} ms each")).unwrap_or_default();
-    let from = number(retry.and_then(|retry| retry.get("backoff")));
-    format!("{connect}; {what} is retried up to {attempts} times{each}, from {from} ms")
+    let each = per_try_timeout.map(|ms| format!(", {ms} ms each")).unwrap_or_default();
+    format!("{connect}; {what} is retried up to {attempts} times{each}, from {backoff} ms")
 }
 
 /// The settings of the DestinationRule that are not the default.
-fn policy(policy: &TrafficPolicy, origin: &Value) -> Option<String> {
-    let text = |name: &str| origin[name].as_str();
-    let object = format!("{} {}/{}", text("kind")?, text("namespace")?, text("name")?);
+fn policy(policy: &TrafficPolicy, object: &ObjectRef) -> String {
     let mut parts = vec![balancer(&policy.balancer)];
     match &policy.tls {
         ClientTls::Auto => {}
@@ -79,7 +68,7 @@ fn policy(policy: &TrafficPolicy, origin: &Value) -> Option<String> {
         let after = outlier.consecutive_5xx.map_or(String::new(), |count| format!(" after {count} errors"));
         parts.push(format!("ejection{after} for {} s", outlier.base_ejection_time.as_secs()));
     }
-    Some(format!("{object}: {}", parts.join(", ")))
+    format!("{object}: {}", parts.join(", "))
 }
 
 pub(in crate::commands) fn balancer(balancer: &Balancer) -> String {
@@ -159,16 +148,10 @@ fn edits(which: &str, edits: &HeaderEdits) -> Option<String> {
 }
 
 /// The faults injected by this one decision.
-fn injected_faults(fault: &Value, faults: Option<&FaultInjection>) -> Option<String> {
-    faults?;
-    let hit = |name: &str| fault.get(name).is_some_and(|hit| !hit.is_null());
-    let hits: Vec<&str> = ["delay", "abort"].into_iter().filter(|name| hit(name)).collect();
-    Some(if hits.is_empty() { "no fault this time".to_owned() } else { format!("{} this time", hits.join(" and ")) })
-}
-
-fn mirrors(mirrors: &Value) -> Option<String> {
-    let mirrors = serde_json::from_value::<Vec<Destination>>(mirrors.clone()).ok()?;
-    Some(mirrors.iter().map(destination).collect::<Vec<_>>().join(", "))
+fn injected_faults(fault: &InjectedFault) -> String {
+    let hits = [fault.delay.map(|_| "delay"), fault.abort.as_ref().map(|_| "abort")];
+    let hits: Vec<&str> = hits.into_iter().flatten().collect();
+    if hits.is_empty() { "no fault this time".to_owned() } else { format!("{} this time", hits.join(" and ")) }
 }
 
 /// A destination as its author writes it.

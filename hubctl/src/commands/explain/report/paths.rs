@@ -1,56 +1,26 @@
 //! The paths of the local gateways to other clusters.
 
-use serde::Deserialize;
-use serde_json::{Map, Value};
+use admin_api::gateway::PathRow;
+use admin_api::{Answer, OrderedMap, Raw};
 
 use crate::output::Table;
 
-/// One row of `/debug/paths` of a gateway.
-#[derive(Debug, Deserialize)]
-struct Path {
-    cluster: String,
-    remote_gateway: String,
-    address: String,
-    usable: bool,
-    rtt_ms: Option<f64>,
-    streams: u64,
-    last_error: Option<String>,
-    /// The transport of new flows; absent from gateways that support only QUIC.
-    #[serde(default = "quic")]
-    transport: String,
-    #[serde(default)]
-    connections: Vec<Connection>,
-}
-
-/// One connection of a path.
-#[derive(Debug, Deserialize)]
-struct Connection {
-    transport: String,
-    usable: bool,
-}
-
-fn quic() -> String {
-    "quic".to_owned()
-}
-
-impl Path {
-    /// Such as `quic x3`: the transport, and how many connections take new flows over it.
-    fn transport_summary(&self) -> String {
-        let usable = self.connections.iter().filter(|it| it.usable && it.transport == self.transport).count();
-        if usable > 0 { format!("{} x{usable}", self.transport) } else { self.transport.clone() }
-    }
-}
+/// The response of each gateway, by `<cluster>/<gateway>`.
+pub(in crate::commands::explain) type GatewayPaths = OrderedMap<Raw<Answer<Vec<PathRow>>>>;
 
 /// The paths of the local gateways to the clusters that the decision names.
-pub(super) fn paths(gateways: &Map<String, Value>, clusters: &[&str]) -> String {
+pub(super) fn paths(gateways: &GatewayPaths, clusters: &[&str]) -> String {
     let mut table = Table::new(&["  FROM", "TO", "ADDRESS", "USABLE", "OVER", "RTT", "STREAMS"]);
-    for (gateway, rows) in gateways {
+    for (gateway, answer) in gateways.iter() {
         let from = format!("  {gateway}");
-        let Ok(rows) = Vec::<Path>::deserialize(rows) else {
-            let why = rows["error"].as_str().unwrap_or("cannot parse its response");
-            let none = String::new;
-            table.row([from, none(), none(), format!("no: {why}"), none(), none(), none()]);
-            continue;
+        let answer = answer.read().map_err(|_| "cannot parse its response".to_owned());
+        let rows = match answer.and_then(|answer| answer.into_result().map_err(|failure| failure.error)) {
+            Ok(rows) => rows,
+            Err(why) => {
+                let none = String::new;
+                table.row([from, none(), none(), format!("no: {why}"), none(), none(), none()]);
+                continue;
+            }
         };
         for path in rows.iter().filter(|path| clusters.contains(&path.cluster.as_str())) {
             let usable = match (path.usable, &path.last_error) {
@@ -63,11 +33,17 @@ pub(super) fn paths(gateways: &Map<String, Value>, clusters: &[&str]) -> String 
                 format!("{}/{}", path.cluster, path.remote_gateway),
                 path.address.clone(),
                 usable,
-                path.transport_summary(),
+                transport_summary(path),
                 path.rtt_ms.map(|ms| format!("{ms:.1} ms")).unwrap_or_default(),
                 path.streams.to_string(),
             ]);
         }
     }
     table.render()
+}
+
+/// Such as `quic x3`: the transport, and how many connections take new flows over it.
+fn transport_summary(path: &PathRow) -> String {
+    let usable = path.connections.iter().filter(|it| it.usable && it.transport == path.transport).count();
+    if usable > 0 { format!("{} x{usable}", path.transport) } else { path.transport.to_string() }
 }

@@ -1,0 +1,54 @@
+//! The routes of an agent.
+
+mod discovery;
+mod exports;
+mod imports;
+mod source;
+mod trust;
+
+use crate::route::route;
+use crate::view::MeshIdentity;
+pub use discovery::{Addresses, Client, Clients, Progress, Snapshot, VirtualPort};
+pub use exports::{Condition, Export, ExportContent, Exports, Gateway, GatewaySet, Group};
+pub use imports::{
+    AwaitedCluster, ImportedBundle, ImportedCluster, ImportedExport, ImportedGateways, Imports, RefusedFact,
+};
+pub use source::{FileStatus, Finding, LocalService, LostObject, Source};
+pub use trust::{BundleEndpoint, FederatedDomain, Federation, Revocations, ServedRevocations, SpiffeBundle};
+
+route! {
+    /// Which cluster of which mesh this is; null before the first snapshot.
+    GetMesh, "/debug/mesh", Option<MeshIdentity>
+}
+route! {
+    /// What the agent has read from its directory or from Kubernetes.
+    GetSource, "/debug/source", Source
+}
+route! {
+    /// What this cluster exports.
+    GetExports, "/debug/exports", Exports
+}
+route! {
+    /// What the agent has accepted from other clusters, and what it has rejected.
+    GetImports, "/debug/imports", Imports
+}
+route! {
+    /// The connected proxies.
+    GetClients, "/debug/clients", Clients
+}
+route! {
+    /// The backends of service addresses, for unmeshed pods.
+    GetAddresses, "/debug/addresses", Addresses
+}
+route! {
+    /// The versions of the resources that proxies receive.
+    GetSnapshot, "/debug/snapshot", Snapshot
+}
+route! {
+    /// The revocations that the agent has read, and those that proxies receive.
+    GetRevocations, "/debug/revocations", Revocations
+}
+route! {
+    /// The state of SPIFFE federation.
+    GetFederation, "/debug/federation", Federation
+}

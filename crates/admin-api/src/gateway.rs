@@ -1,0 +1,136 @@
+//! The routes of an east-west gateway.
+
+use mesh::model::ClusterState;
+use mesh::transport::Transport;
+use serde::{Deserialize, Serialize};
+
+use crate::open::{Enumeration, Open};
+use crate::raw::Raw;
+use crate::route::route;
+use crate::view::View;
+
+route! {
+    /// The paths to the gateways of other clusters.
+    GetPaths, "/debug/paths", Vec<PathRow>
+}
+route! {
+    /// The state of each other cluster.
+    GetClusters, "/debug/clusters", Vec<ClusterRow>
+}
+route! {
+    /// The ports for unmeshed clients.
+    GetListeners, "/debug/listeners", Vec<ListenerRow>
+}
+route! {
+    /// The gateway's configuration.
+    GetView, "/debug/view", Raw<View>
+}
+
+/// The path to one gateway of another cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PathRow {
+    /// The id of the path.
+    pub path: String,
+    /// The remote cluster.
+    pub cluster: String,
+    /// The name of the remote gateway.
+    pub remote_gateway: String,
+    /// The address that the remote gateway announces.
+    pub address: String,
+    /// Whether any connection takes new flows.
+    pub usable: bool,
+    /// The transport of new flows.
+    pub transport: Open<Transport>,
+    /// The round-trip time of the preferred connection.
+    pub rtt_ms: Option<f64>,
+    /// The number of open flows on all connections.
+    pub streams: usize,
+    /// The last error of a QUIC connection.
+    pub last_error: Option<String>,
+    /// The time since the preferred connection last received anything.
+    pub silent_ms: u64,
+    /// The connections, without TCP connections that were never needed.
+    pub connections: Vec<ConnectionRow>,
+}
+
+/// One connection of a path.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ConnectionRow {
+    /// The id of the path, the transport and a number.
+    pub id: String,
+    /// The transport of this connection.
+    pub transport: Open<Transport>,
+    /// Whether it takes new flows.
+    pub usable: bool,
+    /// The round-trip time, while it is connected.
+    pub rtt_ms: Option<f64>,
+    /// The number of open flows.
+    pub streams: usize,
+    /// The number of open flows that are classified as bulk transfers.
+    pub bulk: usize,
+    /// The time since it last received anything.
+    pub silent_ms: u64,
+    /// Bytes that may be in flight; QUIC only.
+    pub congestion_window: Option<u64>,
+    /// Packets lost since it connected; QUIC only.
+    pub lost_packets: Option<u64>,
+    /// How often the peer's window for the whole connection was used up; QUIC only.
+    pub blocked: Option<u64>,
+    /// The largest UDP payload, in bytes; QUIC only.
+    pub mtu: Option<u16>,
+    /// Why it last failed.
+    pub last_error: Option<String>,
+}
+
+/// Another cluster, as this gateway sees it.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ClusterRow {
+    /// The name of the cluster.
+    pub cluster: String,
+    /// Its state, from its lease and this gateway's paths.
+    pub state: Open<ClusterState>,
+    /// Whether any path takes flows; null when nothing is imported from it.
+    pub reachable: Option<bool>,
+    /// For how long its announcements have been stale.
+    pub stale_ms: Option<u64>,
+    /// What is left of its share, in percent, while it drains.
+    pub share_percent: u32,
+}
+
+/// A port at which unmeshed clients reach a service of another cluster.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ListenerRow {
+    /// `<namespace>/<name>`.
+    pub service: String,
+    /// The port of the service.
+    pub port: u16,
+    /// Where unmeshed clients reach it.
+    pub address: String,
+    /// `open` or `failed`.
+    pub state: String,
+    /// Why the port could not be bound.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub error: Option<String>,
+}
+
+impl Enumeration for Transport {
+    const VALUES: &'static [Self] = &[Self::Quic, Self::Tcp];
+    /// Gateways that do not report a transport support only QUIC.
+    const WHEN_MISSING: Option<Self> = Some(Self::Quic);
+
+    fn name(self) -> &'static str {
+        self.as_str()
+    }
+}
+
+impl Enumeration for ClusterState {
+    const VALUES: &'static [Self] = &Self::ALL;
+
+    fn name(self) -> &'static str {
+        self.as_str()
+    }
+}

@@ -1,0 +1,76 @@
+//! The routes that sidecars and ingress and egress gateways share.
+
+mod authorization;
+mod decision;
+mod explain;
+
+use serde::{Deserialize, Serialize};
+
+use crate::lenient::present;
+use crate::raw::Raw;
+use crate::route::route;
+use crate::view::View;
+pub use authorization::{Authorization, Authorizer, TokenRule, Verdict, VerdictOutcome};
+pub use decision::{
+    Affinity, CrossCluster, Decision, InjectedFault, LocalTarget, NamedTarget, Outcome, Reason, RemoteTarget, Retry,
+    Target, Tier,
+};
+pub use explain::{Division, Explain, Explanation, LocalHealth, RequestQuery};
+
+route! {
+    /// The proxy's configuration.
+    GetView, "/debug/view", ProxyView
+}
+route! {
+    /// The endpoints that are busy, ejected or in backoff, or were ejected earlier.
+    GetEndpoints, "/debug/endpoints", Vec<EndpointRow>
+}
+route! {
+    /// The open outbound connections.
+    GetPools, "/debug/pools", Vec<PoolEntry>
+}
+
+/// A proxy's configuration and its age.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ProxyView {
+    /// The time since the last contact with the agent; null while connected. Only sidecars report it.
+    #[serde(skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    pub age_ms: Option<Option<u64>>,
+    /// The configuration.
+    pub view: Raw<View>,
+}
+
+/// One endpoint or remote group in use.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(default)]
+pub struct EndpointRow {
+    /// The service, with its subset and port: `default/reviews v1 9080`.
+    pub service: String,
+    /// The endpoint's address, or its cluster and group.
+    pub endpoint: String,
+    /// Requests and connections in flight.
+    pub active: u32,
+    /// Whether outlier detection has ejected it.
+    pub ejected: bool,
+    /// How often it was ejected.
+    pub ejections: u32,
+    /// Whether it is in backoff because connecting to it failed.
+    #[serde(rename = "aside")]
+    pub backing_off: bool,
+}
+
+/// One open connection.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PoolEntry {
+    /// `local`, `opaque`, `remote`, `gateway` or `direct` (HTTP/2 to a server without a sidecar).
+    pub kind: String,
+    /// The destination of the connection.
+    pub to: String,
+    /// The path between gateways.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub path: String,
+    /// Requests and flows in flight on it.
+    pub active: usize,
+}
