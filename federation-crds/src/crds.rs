@@ -13,7 +13,7 @@ use crate::cluster_traffic_policy::ClusterTrafficPolicy;
 use crate::descriptor::StatusShape;
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
-    VirtualService, WorkloadEntry,
+    Telemetry, VirtualService, WorkloadEntry,
 };
 use crate::manifest::Kind;
 use crate::mcs::{ServiceExport, ServiceImport};
@@ -46,6 +46,7 @@ pub fn istio_crds(strictness: Strictness) -> Vec<CustomResourceDefinition> {
         (Kind::PeerAuthentication, PeerAuthentication::crd()),
         (Kind::RequestAuthentication, RequestAuthentication::crd()),
         (Kind::AuthorizationPolicy, AuthorizationPolicy::crd()),
+        (Kind::Telemetry, Telemetry::crd()),
     ];
     kinds.into_iter().map(|(kind, crd)| istio(kind, with_columns(crd), strictness)).collect()
 }

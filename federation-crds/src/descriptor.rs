@@ -81,6 +81,11 @@ pub(crate) const SECURITY: Api = Api {
     versions: &["security.istio.io/v1", "security.istio.io/v1beta1"],
     owner: ApiOwner::Istio,
 };
+pub(crate) const TELEMETRY: Api = Api {
+    group: "telemetry.istio.io",
+    versions: &["telemetry.istio.io/v1", "telemetry.istio.io/v1alpha1"],
+    owner: ApiOwner::Istio,
+};
 pub(crate) const ISTHMUS: Api =
     Api { group: "isthmus.dev", versions: &["isthmus.dev/v1alpha1"], owner: ApiOwner::Isthmus };
 

@@ -12,6 +12,7 @@ pub mod request_authentication;
 pub mod service_entry;
 pub mod sidecar;
 pub mod target;
+pub mod telemetry;
 pub mod virtual_service;
 pub mod workload_entry;
 
@@ -28,6 +29,7 @@ pub use request_authentication::RequestAuthentication;
 pub use service_entry::ServiceEntry;
 pub use sidecar::Sidecar;
 pub use target::{PolicyTargetReference, WorkloadSelector};
+pub use telemetry::Telemetry;
 pub use virtual_service::VirtualService;
 pub use workload_entry::WorkloadEntry;
 

@@ -14,7 +14,7 @@ use crate::descriptor::{self, Descriptor, Scope, StatusShape};
 use crate::error::FieldErrors;
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
-    VirtualService, WorkloadEntry,
+    Telemetry, VirtualService, WorkloadEntry,
 };
 use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
@@ -148,6 +148,8 @@ kinds! {
         "Rate limits of workloads and gateways.";
     ClusterTrafficPolicy: "ClusterTrafficPolicy", "clustertrafficpolicies", ISTHMUS, Namespaced, Programmed,
         "How requests are distributed between clusters.";
+    Telemetry: "Telemetry", "telemetries", TELEMETRY, Namespaced, Programmed,
+        "Tracing, metric overrides and access logging.";
 }
 
 impl Kind {

@@ -24,12 +24,6 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
          service, a RateLimitPolicy for limits, or a VirtualService for headers",
     ),
     (
-        "telemetry.istio.io",
-        &["Telemetry"],
-        "metrics and access logs cannot be configured with this resource, and tracing is not supported; scrape \
-         /metrics on the admin address of every process",
-    ),
-    (
         "networking.istio.io",
         &["ProxyConfig"],
         "the proxies are configured by flags and environment variables; set numTrustedProxies in MeshConfig's \

@@ -16,6 +16,7 @@ mod service;
 mod service_entry;
 mod sidecar;
 mod target;
+mod telemetry;
 mod tls_secret;
 mod traffic;
 mod virtual_service;
@@ -85,6 +86,7 @@ pub(crate) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::AuthorizationPolicy(object) => authorization_policy::check(object, errors),
         Manifest::RateLimitPolicy(object) => rate_limit_policy::check(object, errors),
         Manifest::ClusterTrafficPolicy(object) => cluster_traffic_policy::check(object, errors),
+        Manifest::Telemetry(object) => telemetry::check(object, errors),
     }
     // These rules take the others for granted.
     if errors.is_usable() {

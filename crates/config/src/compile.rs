@@ -3,7 +3,7 @@
 use crate::compiled::Compiled;
 use crate::input::Input;
 use crate::resolve::Resolved;
-use crate::{gateways, security, traffic};
+use crate::{gateways, security, telemetry, traffic};
 
 /// Compiles the configuration of a cluster. It never fails and does not depend on the order of the manifests.
 pub fn compile(input: &Input<'_>) -> Compiled {
@@ -15,6 +15,7 @@ pub(crate) fn compile_resolved(resolved: &Resolved<'_>) -> Compiled {
     let routes = traffic::compile(resolved, &mut compiled);
     security::compile(resolved, &mut compiled);
     gateways::compile(resolved, &routes, &mut compiled);
+    telemetry::compile(resolved, &mut compiled);
     let mesh_config = &resolved.mesh_config;
     if !mesh_config.paths.is_default() || mesh_config.istio_access_log || resolved.local.cluster_domain.is_some() {
         for key in resolved.local.workloads.keys() {

@@ -31,6 +31,7 @@ mod object;
 pub mod resolve;
 mod security;
 pub mod support;
+mod telemetry;
 mod traffic;
 
 pub use compile::compile;

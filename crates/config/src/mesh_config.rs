@@ -1,12 +1,17 @@
 //! MeshConfig: the key `mesh` of the ConfigMap `istio` in the root namespace.
 
+mod access_logs;
+mod collectors;
 mod federation;
 mod field_reader;
 mod fields;
 mod isthmus;
 mod providers;
 mod scoping;
+mod service;
 mod settings;
+mod telemetry;
+mod telemetry_settings;
 mod trust_domains;
 
 use federation_crds::{ConfigMap, Kind, Manifest};
@@ -19,6 +24,8 @@ use field_reader::FieldReader;
 pub use federation::{BundleEndpoint, BundleSource, EndpointProfile, Federation, OwnEndpoint};
 pub use scoping::{ExportDefaults, NamespaceSelector};
 pub use settings::{MeshConfig, ROOT_NAMESPACE};
+pub use telemetry_settings::MeshTelemetry;
+pub(crate) use telemetry_settings::{DEFAULT_LOG_PROVIDER, LogFile, Provider, custom_tag, unsupported_operators};
 
 /// The name of the ConfigMap, and the key in it.
 const CONFIG_MAP: (&str, &str) = ("istio", "mesh");

@@ -47,4 +47,4 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
 }
 
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;

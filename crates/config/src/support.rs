@@ -70,6 +70,7 @@ fn table(kind: Kind) -> &'static str {
         Kind::AuthorizationPolicy => include_str!("support/AuthorizationPolicy.txt"),
         Kind::RateLimitPolicy => include_str!("support/RateLimitPolicy.txt"),
         Kind::ClusterTrafficPolicy => include_str!("support/ClusterTrafficPolicy.txt"),
+        Kind::Telemetry => include_str!("support/Telemetry.txt"),
         _ => "",
     }
 }

@@ -39,7 +39,6 @@ fn unsupported_kinds_have_a_hint_what_to_use() {
         ("networking.istio.io/v1alpha3", "EnvoyFilter", "RateLimitPolicy"),
         ("extensions.istio.io/v1alpha1", "WasmPlugin", "CUSTOM"),
         ("extensions.istio.io/v1alpha1", "TrafficExtension", "CUSTOM"),
-        ("telemetry.istio.io/v1", "Telemetry", "/metrics"),
         ("networking.istio.io/v1beta1", "ProxyConfig", "MeshConfig"),
         ("networking.istio.io/v1", "WorkloadGroup", "WorkloadEntry"),
         ("install.istio.io/v1alpha1", "IstioOperator", "ConfigMap"),

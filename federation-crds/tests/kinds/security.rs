@@ -445,3 +445,45 @@ fn cluster_traffic_policy() {
         ],
     );
 }
+
+#[test]
+fn telemetry() {
+    let tag = |tag: &str| format!("{{tracing: [{{customTags: {{a: {tag}}}}}]}}");
+    let label = |tag: &str| format!("{{metrics: [{{overrides: [{{tagOverrides: {{a: {tag}}}}}]}}]}}");
+    let (tag_path, label_path) =
+        ("spec.tracing[0].customTags[\"a\"]", "spec.metrics[0].overrides[0].tagOverrides[\"a\"]");
+    let many = format!("{{accessLogging: [{}]}}", ["{}"; 65].join(", "));
+    check(
+        "telemetry.istio.io/v1",
+        "Telemetry",
+        &[
+            ("nothing", "{}", &[]),
+            ("a whole percentage", "{tracing: [{match: {mode: CLIENT}, randomSamplingPercentage: 100}]}", &[]),
+            (
+                "too large a percentage",
+                "{tracing: [{randomSamplingPercentage: 100.5}]}",
+                &["spec.tracing[0].randomSamplingPercentage: 100.5 must be a percentage"],
+            ),
+            ("a pseudo-header", &tag("{header: {name: ':authority'}}"), &[]),
+            ("a tag without a source", &tag("{}"), &[&format!("{tag_path}: exactly one of")]),
+            ("an invalid header", &tag("{header: {name: 'a b'}}"), &[&format!("{tag_path}.header.name: invalid")]),
+            ("a label without a value", &label("{}"), &[&format!("{label_path}.value: is required")]),
+            (
+                "a removed label with a value",
+                &label("{operation: REMOVE, value: a}"),
+                &[&format!("{label_path}.value: must not be set")],
+            ),
+            (
+                "an unknown metric",
+                "{metrics: [{overrides: [{match: {metric: REQUESTS}}]}]}",
+                &["spec.metrics[0].overrides[0].match.metric: must be one of"],
+            ),
+            (
+                "a provider without a name",
+                "{accessLogging: [{providers: [{}]}]}",
+                &["spec.accessLogging[0].providers[0].name: must not be empty"],
+            ),
+            ("too many rules", &many, &["spec.accessLogging: has 65 items"]),
+        ],
+    );
+}

@@ -79,6 +79,10 @@ codes! {
         "A VirtualService routes by JWT claims, but no RequestAuthentication verifies the token.";
     EXTERNAL_NAME_PORT = "IST0150", "ExternalNameServiceTypeInvalidPortName", Warning:
         "An ExternalName Service that points outside the mesh has a port that does not declare its protocol.";
+    CONFLICTING_TELEMETRIES = "IST0159", "ConflictingTelemetryWorkloadSelectors", Error:
+        "Several Telemetry objects select the same workload. Only the oldest object applies to that workload.";
+    TELEMETRIES_WITHOUT_SELECTOR = "IST0160", "MultipleTelemetriesWithoutWorkloadSelectors", Error:
+        "Several Telemetry objects in a namespace have no selector or target. Only the oldest object applies.";
     INVALID_CREDENTIAL = "IST0161", "InvalidGatewayCredential", Error:
         "A Secret that is used as a credential has no usable certificate and key: one of them is missing, they \
          do not match, or the certificate is expired or not yet valid.";
@@ -118,6 +122,10 @@ codes! {
     NOT_IN_EFFECT = "ISM0012", "ObjectNotInEffect", Error:
         "An object is valid, but the agent reports that it is not in effect: it is on hold, or it is an export \
          that was rejected or has no Service.";
+    UNUSABLE_PROVIDER = "ISM0013", "UnusableTelemetryProvider", Error:
+        "A Telemetry names a provider that is invalid, is not supported, or has the wrong type for the field.";
+    UNSUPPORTED_EXPRESSION = "ISM0014", "UnsupportedExpression", Error:
+        "A CEL expression in a Telemetry is invalid or not supported, so the filter or label has no effect.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

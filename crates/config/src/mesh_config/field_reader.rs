@@ -1,13 +1,21 @@
 //! Reads values of MeshConfig and records what is wrong with them.
 
+use std::collections::BTreeMap;
+
 use mesh::model::ObjectRef;
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::analyze::codes;
 use crate::finding::Finding;
 use crate::object;
+
+/// Field, what is wrong with it, and what to write instead.
+pub(super) type InvalidField = (&'static str, String, &'static str);
+
+/// The members of an object that Isthmus does not read.
+pub(super) type OtherFields = BTreeMap<String, Value>;
 
 /// Reads fields and records findings.
 pub(super) struct FieldReader<'a> {
@@ -21,8 +29,33 @@ impl FieldReader<'_> {
     }
 
     pub(super) fn without_effect(&mut self, path: &str, hint: &str) {
-        let finding = object::finding(self.origin, path, codes::WITHOUT_EFFECT, "has no effect in Isthmus");
-        self.findings.push(finding.hint(hint));
+        self.ineffective(path, "has no effect in Isthmus", hint);
+    }
+
+    /// Reports a value that Istio may accept, but that has no effect or only part of its effect.
+    pub(super) fn ineffective(&mut self, path: &str, message: &str, hint: &str) {
+        self.findings.push(object::finding(self.origin, path, codes::WITHOUT_EFFECT, message).hint(hint));
+    }
+
+    /// Reports telemetry fields that are not read. They are not errors, because each version of Istio adds some.
+    pub(super) fn other_fields(&mut self, path: &str, fields: &OtherFields) {
+        for name in fields.keys() {
+            self.without_effect(&format!("{path}.{name}"), "docs/config/telemetry.md lists the supported fields");
+        }
+    }
+
+    /// The value, or a finding about a field below `path`.
+    pub(super) fn checked<T>(&mut self, path: &str, result: Result<T, InvalidField>) -> Option<T> {
+        result.map_err(|(field, why, hint)| self.invalid(&format!("{path}.{field}"), &why, hint)).ok()
+    }
+
+    /// Deserializes a top-level field, unless it is absent or null.
+    pub(super) fn member<T: serde::de::DeserializeOwned>(
+        &mut self,
+        members: &Map<String, Value>,
+        name: &str,
+    ) -> Option<T> {
+        self.typed(&format!("data.mesh.{name}"), members.get(name).filter(|value| !value.is_null())?)
     }
 
     /// Deserializes a value.

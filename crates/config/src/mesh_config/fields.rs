@@ -24,23 +24,19 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "defaultVirtualServiceExportTo",
     "defaultDestinationRuleExportTo",
     "discoverySelectors",
+    "accessLogFile",
+    "accessLogFormat",
+    "accessLogEncoding",
+    "defaultProviders",
+    "enableTracing",
     "isthmus",
 ];
 
 /// Fields about Istio's installation, proxies or telemetry, with what applies here instead.
 const IGNORED_FIELDS: &[(&[&str], &str)] = &[
+    (&["enableEnvoyAccessLogService"], "use an envoyOtelAls provider to send access logs to a collector"),
     (
-        &["accessLogFile", "accessLogFormat", "accessLogEncoding", "enableEnvoyAccessLogService", "defaultProviders"],
-        "every proxy writes its access log as JSON to standard output; isthmus.accessLogKeys: istio gives it Istio's keys",
-    ),
-    (
-        &[
-            "enableTracing",
-            "enablePrometheusMerge",
-            "disableEnvoyListenerLog",
-            "statsTags",
-            "defaultHttpRetryPolicyLog",
-        ],
+        &["enablePrometheusMerge", "disableEnvoyListenerLog", "statsTags", "defaultHttpRetryPolicyLog"],
         "every process serves its metrics at /metrics on its admin address",
     ),
     (
@@ -103,7 +99,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             }
             "caCertificates" => super::trust_domains::read_istio(&mut config.federation, value, &path, reader),
             "outboundTrafficPolicy" => outbound(config, value, &path, reader),
-            "extensionProviders" => config.authorizers = providers::read(value, &path, reader),
+            "extensionProviders" => providers::read(config, value, &path, reader),
             "enableAutoMtls" => config.auto_mtls = reader.typed(&path, value).unwrap_or(true),
             "localityLbSetting" => config.locality = reader.typed(&path, value),
             "defaultConfig" => default_config(config, value, &path, reader),
@@ -119,12 +115,12 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
                 config.discovery_selectors = reader.typed::<Option<_>>(&path, value).flatten().unwrap_or_default();
             }
             "isthmus" => super::isthmus::read(config, value, &path, reader),
-            // That is what every proxy does.
-            "accessLogFile" if value == "/dev/stdout" => {}
-            "accessLogEncoding" if value == "JSON" => {}
+            // They are read below, after the providers.
+            "accessLogFile" | "accessLogFormat" | "accessLogEncoding" | "defaultProviders" | "enableTracing" => {}
             _ => unsupported(name, &path, reader),
         }
     }
+    super::telemetry::read(&mut config.telemetry, members, reader);
 }
 
 fn unsupported(name: &str, path: &str, reader: &mut FieldReader<'_>) {
@@ -191,7 +187,8 @@ fn path_normalization(config: &mut MeshConfig, value: &Value, path: &str, reader
 }
 
 fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
-    for (name, member) in value.as_object().into_iter().flatten() {
+    // `tracing` is read with the other telemetry fields.
+    for (name, member) in value.as_object().into_iter().flatten().filter(|(name, _)| *name != "tracing") {
         let path = format!("{path}.{name}");
         if name != "gatewayTopology" {
             reader.without_effect(

@@ -1,18 +1,18 @@
-//! `extensionProviders`: external authorizers.
+//! `extensionProviders`: the list, and its external authorizers.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use federation_crds::istio::parse_duration;
-use mesh::model::{
-    Destination, ExternalAuthorizer, ExternalAuthorizerBody, ExternalAuthorizerProtocol, Host, Namespace, StringMatch,
-};
+use mesh::model::{ExternalAuthorizer, ExternalAuthorizerBody, ExternalAuthorizerProtocol, StringMatch};
 use serde::Deserialize;
 use serde_json::Value;
 
-use super::field_reader::{FieldReader, Number};
-use super::settings::ROOT_NAMESPACE;
+use super::field_reader::{FieldReader, InvalidField, Number};
+use super::service::destination;
+use super::settings::MeshConfig;
+use super::telemetry;
 
 /// Istio's default timeout of a check.
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(600);
@@ -66,16 +66,10 @@ impl RawAuthorizer {
     }
 }
 
-/// Reads the external authorizers. An invalid provider is left out, so policies that name it deny.
-pub(super) fn read(
-    value: &Value,
-    path: &str,
-    reader: &mut FieldReader<'_>,
-) -> BTreeMap<String, Arc<ExternalAuthorizer>> {
-    let mut authorizers = BTreeMap::new();
+/// Reads the providers. An invalid authorizer is left out, so policies that name it deny.
+pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &mut FieldReader<'_>) {
     let Some(entries) = value.as_array() else {
-        reader.invalid(path, "must be a list", "begin each provider with - name:");
-        return authorizers;
+        return reader.invalid(path, "must be a list", "begin each provider with - name:");
     };
     for (index, entry) in entries.iter().enumerate() {
         let path = format!("{path}[{index}]");
@@ -83,40 +77,31 @@ pub(super) fn read(
             reader.invalid(&format!("{path}.name"), "is required", "add a name; policies refer to the provider by it");
             continue;
         };
-        if authorizers.contains_key(name) {
+        if config.authorizers.contains_key(name) {
             let message = format!("the name {name:?} is used twice");
             reader.invalid(&format!("{path}.name"), &message, "give each provider a unique name");
-        } else if let Some(authorizer) = provider(name, entry, &path, reader) {
-            authorizers.insert(name.to_owned(), Arc::new(authorizer));
+            continue;
         }
-    }
-    authorizers
-}
-
-fn provider(name: &str, entry: &Value, path: &str, reader: &mut FieldReader<'_>) -> Option<ExternalAuthorizer> {
-    let mut found = None;
-    for (kind, value) in entry.as_object()?.iter().filter(|(kind, _)| *kind != "name") {
-        let path = format!("{path}.{kind}");
-        match kind.as_str() {
-            "envoyExtAuthzHttp" | "envoyExtAuthzGrpc" => {
-                let raw: RawAuthorizer = reader.typed(&path, value)?;
+        for (kind, value) in entry.as_object().into_iter().flatten().filter(|(kind, _)| *kind != "name") {
+            let path = format!("{path}.{kind}");
+            if matches!(kind.as_str(), "envoyExtAuthzHttp" | "envoyExtAuthzGrpc") {
+                let Some(raw) = reader.typed::<RawAuthorizer>(&path, value) else { continue };
                 raw.note(&path, reader);
-                match authorizer(name, raw, kind == "envoyExtAuthzGrpc") {
-                    Ok(authorizer) => found = Some(authorizer),
-                    Err((field, why, hint)) => reader.invalid(&format!("{path}.{field}"), &why, hint),
-                }
+                let found = reader.checked(&path, authorizer(name, raw, kind == "envoyExtAuthzGrpc"));
+                config.authorizers.extend(found.map(|authorizer| (name.to_owned(), Arc::new(authorizer))));
+            } else if config.telemetry.providers.contains_key(name) {
+                reader.ineffective(
+                    &path,
+                    &format!("the name {name:?} is used twice"),
+                    "give each provider a unique name",
+                );
+            } else {
+                let provider = telemetry::provider(name, kind, value, &path, reader);
+                config.telemetry.providers.insert(name.to_owned(), provider);
             }
-            _ => reader.without_effect(
-                &path,
-                "only envoyExtAuthzHttp and envoyExtAuthzGrpc are implemented; metrics and logs need no provider",
-            ),
         }
     }
-    found
 }
-
-/// Field, what is wrong with it, and what to write instead.
-type InvalidField = (&'static str, String, &'static str);
 
 fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuthorizer, InvalidField> {
     let timeout = raw
@@ -131,8 +116,7 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
             ("statusOnError", format!("{text:?} is not an HTTP status"), "use a number from 200 to 599")
         })?,
     };
-    let port = u16::try_from(raw.port.0).ok().filter(|port| *port != 0);
-    let port = port.ok_or_else(|| ("port", "is not a valid port".to_owned(), "use a number from 1 to 65535"))?;
+    let destination = destination(&raw.service, raw.port)?;
     let body = raw.include_request_body_in_check.as_ref().map(|body| ExternalAuthorizerBody {
         max_bytes: body.max_request_bytes.0,
         allow_partial: body.allow_partial_message,
@@ -146,29 +130,13 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
     }
     Ok(ExternalAuthorizer {
         name: name.to_owned(),
-        destination: Destination { host: host(&raw.service)?, subset: None, port: Some(port) },
+        destination,
         timeout: timeout.filter(|timeout| !timeout.is_zero()).unwrap_or(DEFAULT_TIMEOUT),
         fail_open: raw.fail_open,
         status_on_error,
         body,
         protocol: if grpc { grpc_protocol(&raw)? } else { http_protocol(raw)? },
     })
-}
-
-/// The hint for `service`.
-const SERVICE: &str = "use <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";
-
-/// `[namespace/]host`; the namespace is only a hint for Istio's registry, because the host is a full name.
-fn host(service: &str) -> Result<Host, InvalidField> {
-    let name = service.rsplit_once('/').map_or(service, |(_, name)| name);
-    let namespace = service.rsplit_once('/').map_or(ROOT_NAMESPACE, |(namespace, _)| namespace);
-    let namespace = Namespace::new(namespace).map_err(|error| ("service", error.to_string(), SERVICE))?;
-    match Host::parse(name, &namespace) {
-        Host::Address(_) | Host::Invalid(_) | Host::Pod { .. } => {
-            Err(("service", format!("invalid service {service:?}"), SERVICE))
-        }
-        host => Ok(host),
-    }
 }
 
 fn grpc_protocol(raw: &RawAuthorizer) -> Result<ExternalAuthorizerProtocol, InvalidField> {

@@ -8,6 +8,7 @@ use mesh::model::{ExternalAuthorizer, PathNormalization, UnknownHosts};
 
 use super::federation::Federation;
 use super::scoping::{ExportDefaults, NamespaceSelector};
+use super::telemetry_settings::MeshTelemetry;
 
 /// The namespace of mesh-wide objects (MeshConfig `rootNamespace`), and of MeshConfig itself.
 pub const ROOT_NAMESPACE: &str = "istio-system";
@@ -45,6 +46,8 @@ pub struct MeshConfig {
     pub cluster_domain: Option<String>,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
+    /// Access logs, tracing and their providers.
+    pub telemetry: MeshTelemetry,
     /// `defaultServiceExportTo`, `defaultVirtualServiceExportTo` and `defaultDestinationRuleExportTo`.
     pub export_defaults: ExportDefaults,
     /// `discoverySelectors`: a namespace must match one. Without any, every namespace is part of the mesh.
@@ -71,6 +74,7 @@ impl Default for MeshConfig {
             network: None,
             cluster_domain: None,
             istio_access_log: false,
+            telemetry: MeshTelemetry::default(),
             export_defaults: ExportDefaults::default(),
             discovery_selectors: Vec::new(),
             federation: Federation::default(),

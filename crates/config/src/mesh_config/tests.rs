@@ -57,9 +57,9 @@ fn authorizers_have_istios_defaults() {
         "extensionProviders:\n\
          - name: http\n  envoyExtAuthzHttp: {service: authz.foo.svc.cluster.local, port: 8000, includeRequestHeadersInCheck: [X-Auth*], headersToUpstreamOnAllow: [x-user]}\n\
          - name: grpc\n  envoyExtAuthzGrpc: {service: foo/authz, port: \"9000\", timeout: 0.5s, failOpen: true, statusOnError: \"503\", includeRequestBodyInCheck: {maxRequestBytes: \"1024\", allowPartialMessage: true}}\n\
-         - name: zipkin\n  zipkin: {service: zipkin.istio-system, port: 9411}\n",
+         - name: dog\n  datadog: {service: dog.istio-system, port: 8126}\n",
     );
-    assert_eq!(findings, [("data.mesh.extensionProviders[2].zipkin".to_owned(), "ISM0001")]);
+    assert_eq!(findings, [("data.mesh.extensionProviders[2].datadog".to_owned(), "ISM0001")]);
     let http = &config.authorizers["http"];
     assert_eq!((http.timeout.as_secs(), http.fail_open, http.status_on_error), (600, false, 403));
     let ExternalAuthorizerProtocol::Http { include_request_headers, .. } = &http.protocol else { panic!("not HTTP") };
@@ -72,9 +72,50 @@ fn authorizers_have_istios_defaults() {
 }
 
 #[test]
+fn collectors_have_their_protocols_and_defaults() {
+    let (mut config, findings) = read(
+        "extensionProviders:\n\
+         - {name: a, opentelemetry: {service: a.b, port: 1, grpc: {initialMetadata: [{name: Key, value: k}]}}}\n\
+         - {name: b, opentelemetry: {service: a.b, port: '2', http: {timeout: 5s}}}\n\
+         - {name: c, zipkin: {service: a.b, port: 3, path: spans, traceContextOption: USE_B3_WITH_W3C_PROPAGATION}}\n\
+         - {name: d, envoyOtelAls: {service: a.b, port: 4, http: {}, logFormat: {labels: {code: '%RESPONSE_CODE%'}}}}\n",
+    );
+    assert_eq!(findings, []);
+    let describe = |it: &mut mesh::model::Collector| format!("{:?} {:?} {:?}", it.protocol, it.timeout, it.headers);
+    let expected = [
+        r#"OtlpGrpc 10s {"key": "k"}"#,
+        r#"OtlpHttp { path: "/v1/traces" } 5s {}"#,
+        r#"Zipkin { path: "/spans" } 10s {}"#,
+        r#"OtlpHttp { path: "/v1/logs" } 10s {}"#,
+    ];
+    assert_eq!(config.telemetry.collectors_mut().map(describe).collect::<Vec<_>>(), expected);
+}
+
+#[test]
 fn every_other_field_is_found() {
     let cases = [
-        ("accessLogFile: /var/log/access", "data.mesh.accessLogFile", "ISM0001"),
+        ("accessLogFile: access.log", "data.mesh.accessLogFile", "ISM0007"),
+        ("accessLogEncoding: XML", "data.mesh.accessLogEncoding", "ISM0007"),
+        ("{accessLogEncoding: JSON, accessLogFormat: '%DURATION%'}", "data.mesh.accessLogFormat", "ISM0007"),
+        ("accessLogFormat: '%DURATION% %MOON%'", "data.mesh.accessLogFormat", "ISM0001"),
+        ("defaultProviders: {tracing: [envoy]}", "data.mesh.defaultProviders.tracing[0]", "ISM0001"),
+        ("defaultConfig: {tracing: {sampling: 101}}", "data.mesh.defaultConfig.tracing.sampling", "ISM0007"),
+        ("defaultConfig: {tracing: {datadog: {}}}", "data.mesh.defaultConfig.tracing.datadog", "ISM0001"),
+        (
+            "defaultConfig: {tracing: {zipkin: {address: '$(HOST_IP):9411'}}}",
+            "data.mesh.defaultConfig.tracing.zipkin.address",
+            "ISM0001",
+        ),
+        (
+            "extensionProviders: [{name: a, opentelemetry: {service: a.b, port: 1, dynatraceSampler: {}}}]",
+            "data.mesh.extensionProviders[0].opentelemetry.dynatraceSampler",
+            "ISM0001",
+        ),
+        (
+            "extensionProviders: [{name: a, zipkin: {service: a.b, port: 0}}]",
+            "data.mesh.extensionProviders[0].zipkin.port",
+            "ISM0007",
+        ),
         ("trustDomain: east.demo", "data.mesh.trustDomain", "ISM0001"),
         ("defaultConfig: {concurrency: 2}", "data.mesh.defaultConfig.concurrency", "ISM0001"),
         ("trustDomainAlias: [a]", "data.mesh.trustDomainAlias", "ISM0007"),

@@ -119,11 +119,12 @@ pub(crate) fn alias_target(external_name: &str, alias: &ServiceName, local: &Loc
 
 /// Recognizes the services of extension providers that are named with the cluster's own domain.
 pub(super) fn resolve_providers(config: &mut MeshConfig, local: &LocalCluster) {
-    for authorizer in config.authorizers.values_mut() {
-        if let Host::External(name) = &authorizer.destination.host
+    let authorizers = config.authorizers.values_mut().map(|authorizer| &mut Arc::make_mut(authorizer).destination);
+    for destination in authorizers.chain(config.telemetry.collectors_mut().map(|it| &mut it.destination)) {
+        if let Host::External(name) = &destination.host
             && let Some(service) = cluster_service(&canonical_host(name, local.cluster_domain.as_deref()))
         {
-            Arc::make_mut(authorizer).destination.host = Host::Cluster(service);
+            destination.host = Host::Cluster(service);
         }
     }
 }

@@ -121,7 +121,8 @@ fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach 
             | Kind::ServiceExport
             | Kind::ServiceImport
             | Kind::ClusterTrafficPolicy
-            | Kind::RateLimitPolicy,
+            | Kind::RateLimitPolicy
+            | Kind::Telemetry,
         ) => Names::default(),
         // MeshConfig names the root namespace, the authorizers and how paths are compared.
         Some(Kind::ConfigMap) => Names::scope(object, ROOT_NAMESPACE),
@@ -133,6 +134,7 @@ fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach 
         Some(Kind::AuthorizationPolicy | Kind::RequestAuthentication) => {
             Reach { workloads: guarded.clone(), guarded, ..Reach::default() }
         }
+        Some(Kind::Telemetry) => Reach { workloads: Names::scope(object, root), ..Reach::default() },
         _ => Reach { guarded, workloads: all(), services: all(), entries: all(), secrets: all() },
     }
 }
@@ -151,7 +153,9 @@ impl Lookup<'_> {
                 let workloads = self.selected(object, outline, scope);
                 Reach { services: self.services_of(&workloads), guarded: workloads.clone(), workloads, ..none }
             }
-            Kind::RateLimitPolicy => Reach { workloads: self.selected(object, outline, scope), ..none },
+            Kind::RateLimitPolicy | Kind::Telemetry => {
+                Reach { workloads: self.selected(object, outline, scope), ..none }
+            }
             Kind::Gateway => Reach { workloads: self.gateway_pods(outline, &scope), secrets: scope, ..none },
             Kind::VirtualService | Kind::DestinationRule => {
                 let workloads = self.gateway_pods(&Outline::default(), &scope);

@@ -76,6 +76,7 @@ fn of_bank(inventory: &Inventory) -> String {
         let config = found.workloads.get(key).cloned().unwrap_or_default();
         text +=
             &format!("{workload:?}\n{:?}\n{:?}\n{:?}\n", config.inbound, config.outbound, found.plain_ports.get(key));
+        text += &format!("{:?}\n", config.telemetry);
     }
     for (name, service) in local.services.iter().filter(|(name, _)| name.namespace().as_str() == "bank") {
         // These rules decide about mTLS for the clients of all namespaces.

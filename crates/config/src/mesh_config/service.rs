@@ -1,0 +1,28 @@
+//! The `service` and `port` of an extension provider.
+
+use mesh::model::{Destination, Host, Namespace};
+
+use super::field_reader::{InvalidField, Number};
+use super::settings::ROOT_NAMESPACE;
+
+/// The hint for `service`.
+const SERVICE: &str = "use <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";
+
+pub(super) fn destination(service: &str, port: Number) -> Result<Destination, InvalidField> {
+    let port = u16::try_from(port.0).ok().filter(|port| *port != 0);
+    let port = port.ok_or_else(|| ("port", "is not a valid port".to_owned(), "use a number from 1 to 65535"))?;
+    Ok(Destination { host: host(service)?, subset: None, port: Some(port) })
+}
+
+/// `[namespace/]host`; the namespace is only a hint for Istio's registry, because the host is a full name.
+fn host(service: &str) -> Result<Host, InvalidField> {
+    let name = service.rsplit_once('/').map_or(service, |(_, name)| name);
+    let namespace = service.rsplit_once('/').map_or(ROOT_NAMESPACE, |(namespace, _)| namespace);
+    let namespace = Namespace::new(namespace).map_err(|error| ("service", error.to_string(), SERVICE))?;
+    match Host::parse(name, &namespace) {
+        Host::Address(_) | Host::Invalid(_) | Host::Pod { .. } => {
+            Err(("service", format!("invalid service {service:?}"), SERVICE))
+        }
+        host => Ok(host),
+    }
+}

@@ -1,0 +1,61 @@
+//! Looks up the providers of one Telemetry object and records its findings.
+
+use mesh::model::{Expression, ExpressionError, ObjectRef};
+
+use crate::analyze::codes;
+use crate::finding::{Code, Finding};
+use crate::mesh_config::{MeshConfig, Provider};
+use crate::object;
+
+pub(super) struct RuleReader<'a> {
+    pub(super) origin: &'a ObjectRef,
+    pub(super) mesh_config: &'a MeshConfig,
+    pub(super) findings: &'a mut Vec<Finding>,
+}
+
+impl RuleReader<'_> {
+    pub(super) fn note(&mut self, path: &str, code: Code, message: String, hint: &str) {
+        self.findings.push(object::finding(self.origin, path, code, message).hint(hint));
+    }
+
+    pub(super) fn without_effect(&mut self, path: &str, hint: &str) {
+        self.note(path, codes::WITHOUT_EFFECT, "has no effect in Isthmus".to_owned(), hint);
+    }
+
+    /// The provider with this name, if `accept` takes it. `types` names the providers that it takes.
+    pub(super) fn provider<T>(
+        &mut self,
+        path: &str,
+        name: &str,
+        types: &str,
+        accept: impl FnOnce(&Provider) -> Option<T>,
+    ) -> Option<T> {
+        let found = self.mesh_config.telemetry.provider(name);
+        if let Some(accepted) = found.as_ref().and_then(accept) {
+            return Some(accepted);
+        }
+        let (code, message) = match found {
+            Some(Provider::Unusable(kind)) => {
+                (codes::UNUSABLE_PROVIDER, format!("the {kind} provider {name:?} is invalid or not supported"))
+            }
+            None if !self.mesh_config.authorizers.contains_key(name) => {
+                (codes::REFERENCED_RESOURCE_NOT_FOUND, format!("provider {name:?} not found"))
+            }
+            _ => (codes::UNUSABLE_PROVIDER, format!("provider {name:?} has the wrong type for this field")),
+        };
+        self.note(path, code, message, &format!("name a provider of type {types} in MeshConfig's extensionProviders"));
+        None
+    }
+
+    /// The expression, if it could be parsed. `otherwise` says what happens without it.
+    pub(super) fn expression(
+        &mut self,
+        path: &str,
+        parsed: Result<Expression, ExpressionError>,
+        otherwise: &str,
+    ) -> Option<Expression> {
+        let hint = "docs/config/telemetry.md lists the supported attributes, operators and functions";
+        let note = |error| self.note(path, codes::UNSUPPORTED_EXPRESSION, format!("{error}; {otherwise}"), hint);
+        parsed.map_err(note).ok()
+    }
+}
