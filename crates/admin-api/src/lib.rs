@@ -22,6 +22,7 @@ pub mod dns;
 pub mod edge;
 pub mod gateway;
 pub mod hub;
+pub mod live;
 pub mod proxy;
 pub mod sidecar;
 pub mod view;

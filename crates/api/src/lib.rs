@@ -46,6 +46,11 @@ mod generated {
             tonic::include_proto!("isthmus.standby.v1");
         }
     }
+    pub mod traffic {
+        pub mod v1 {
+            tonic::include_proto!("isthmus.traffic.v1");
+        }
+    }
     pub mod xds {
         tonic::include_proto!("envoy.service.discovery.v3");
     }
@@ -64,6 +69,8 @@ pub use generated::ext_authz;
 pub use generated::hub::v1 as hub;
 /// The copy of all Services and addresses that proxies use while their agent is unavailable.
 pub use generated::standby::v1 as standby;
+/// What proxies report to their agent about their traffic.
+pub use generated::traffic::v1 as traffic;
 /// Facts that clusters sign: bundles, gateways, exports.
 pub use generated::trust::v1 as trust;
 /// The tunnel header and its reply.

@@ -4,6 +4,7 @@ mod grpc_messages;
 mod istio_keys;
 mod json;
 mod open;
+mod outcome;
 mod party;
 pub(crate) mod record;
 pub(crate) mod workload_metadata;

@@ -1,0 +1,21 @@
+//! Live traffic: what proxies count and agents keep, the summaries that `hubctl` and the console show, and the requests
+//! to a process's control listener (ADR 22).
+
+mod control;
+mod counts;
+mod edge;
+mod summary;
+mod tap;
+
+pub use control::{CONTROL_PATH, ControlAddress, INSTANCE_HEADER, LOG_LEVEL_PATH, LogLevel, LogLevelChange, TAP_PATH};
+pub use counts::{Counts, LATENCY_BUCKETS, Latency};
+pub use edge::{
+    AgentHistory, AgentTraffic, EdgeCounts, EdgeKey, HISTORY_PATH, HISTORY_SECONDS, OTHER, Observer, Peer, Protocol,
+    REPORT_SECONDS, STEP_SECONDS, StepCounts, TRAFFIC_PATH,
+};
+pub use summary::{
+    Edge, History, Link, LinkService, LinkState, LinkTransport, Links, Path, Point, Problem, Rates, Traffic,
+};
+pub use tap::{
+    Reporter, StatusFilter, TAP_RATE_MAX, TAP_SECONDS_MAX, TapEvent, TapFilter, TapItem, TapOptions, TapRequest,
+};

@@ -1,0 +1,188 @@
+//! The traffic of all clusters, as `hubctl` and the console show it.
+
+use serde::{Deserialize, Serialize};
+
+use super::edge::{Peer, Protocol};
+
+/// The figures of some traffic during a window.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Rates {
+    /// Completed requests per second.
+    pub requests_per_second: f64,
+    /// Completed requests.
+    pub requests: u64,
+    /// Requests and connections that failed.
+    pub failures: u64,
+    /// Requests and connections that a policy denied.
+    pub denied: u64,
+    /// The share of requests and connections that did not fail, from 0 to 1.
+    pub success_rate: Option<f64>,
+    /// The median duration of requests.
+    pub p50_ms: Option<f64>,
+    /// The 95th percentile.
+    pub p95_ms: Option<f64>,
+    /// The 99th percentile.
+    pub p99_ms: Option<f64>,
+    /// Opened TCP connections and UDP flows.
+    pub connections: u64,
+    /// Bytes per second from clients.
+    pub request_bytes_per_second: f64,
+    /// Bytes per second to clients.
+    pub response_bytes_per_second: f64,
+    /// Bytes from clients.
+    pub request_bytes: u64,
+    /// Bytes to clients.
+    pub response_bytes: u64,
+    /// The share of requests and connections with mutual TLS, from 0 to 1.
+    pub mtls_share: Option<f64>,
+}
+
+/// A part that did not answer. The rest is still shown.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Problem {
+    /// The cluster of the part.
+    pub cluster: String,
+    /// What is missing, and why.
+    pub message: String,
+}
+
+/// The traffic from one workload to another one.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Edge {
+    /// The client.
+    pub source: Peer,
+    /// The server.
+    pub destination: Peer,
+    /// `<namespace>/<name>`, a host outside the mesh, or empty.
+    pub service: String,
+    /// The protocol.
+    pub protocol: Protocol,
+    /// Why the traffic left the client's cluster.
+    pub reason: Option<String>,
+    /// The figures.
+    pub rates: Rates,
+}
+
+/// All edges during a window. Each request counts once.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Traffic {
+    /// The length of the window.
+    pub window_seconds: u64,
+    /// The edges.
+    pub edges: Vec<Edge>,
+    /// What is missing.
+    pub problems: Vec<Problem>,
+}
+
+/// The last 15 minutes of one service, or of all traffic.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct History {
+    /// The time between two points.
+    pub step_seconds: u64,
+    /// The points, oldest first.
+    pub points: Vec<Point>,
+    /// What is missing.
+    pub problems: Vec<Problem>,
+}
+
+/// One step of a [`History`].
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct Point {
+    /// The end of the step, in Unix seconds.
+    pub time: u64,
+    /// The figures of the step.
+    pub rates: Rates,
+}
+
+/// The health of a link or a path.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LinkState {
+    /// Every path is usable.
+    Up,
+    /// Some paths are usable.
+    Degraded,
+    /// No path is usable.
+    Down,
+}
+
+/// What carries new flows.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum LinkTransport {
+    /// QUIC.
+    Quic,
+    /// The TCP fallback.
+    Tcp,
+    /// Some paths of a link use QUIC, and others TCP.
+    Mixed,
+}
+
+/// The connections from one east-west gateway to one in another cluster.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Path {
+    /// The gateway that connects.
+    pub gateway: String,
+    /// The gateway in the other cluster.
+    pub remote_gateway: String,
+    /// Up or down.
+    pub state: LinkState,
+    /// `None` while the path is down.
+    pub transport: Option<LinkTransport>,
+    /// The round-trip time.
+    pub rtt_ms: Option<f64>,
+    /// The share of QUIC packets sent during the window that were lost.
+    pub loss_share: Option<f64>,
+    /// The smallest MTU of its QUIC connections.
+    pub mtu: Option<u16>,
+    /// The sum of the congestion windows of its QUIC connections.
+    pub congestion_window_bytes: Option<u64>,
+}
+
+/// All paths from the gateways of one cluster to those of another one.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Link {
+    /// The cluster of the clients.
+    pub from: String,
+    /// The cluster of the servers.
+    pub to: String,
+    /// The health of its paths.
+    pub state: LinkState,
+    /// `None` while the link is down.
+    pub transport: Option<LinkTransport>,
+    /// The mean round-trip time of the usable paths.
+    pub rtt_ms: Option<f64>,
+    /// The share of QUIC packets sent during the window that were lost.
+    pub loss_share: Option<f64>,
+    /// Bytes per second to the servers' cluster.
+    pub sent_bytes_per_second: f64,
+    /// Bytes per second from the servers' cluster.
+    pub received_bytes_per_second: f64,
+    /// The paths.
+    pub paths: Vec<Path>,
+    /// The services that were called over the link, busiest first.
+    pub services: Vec<LinkService>,
+}
+
+/// The traffic of one service on a link.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct LinkService {
+    /// `<namespace>/<name>`.
+    pub service: String,
+    /// The figures.
+    pub rates: Rates,
+}
+
+/// The links between all clusters.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Links {
+    /// One link for each direction.
+    pub links: Vec<Link>,
+    /// What is missing.
+    pub problems: Vec<Problem>,
+}
