@@ -31,6 +31,7 @@ use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
 use proxy::records::access::Recorder;
 use proxy::records::metrics::Metrics;
+use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::tls::ServerConfigs;
 use proxy::transport::resolve::{Resolve, ShimResolver, SystemResolver};
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
@@ -169,13 +170,15 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let metrics = Metrics::default();
     metrics.register(&registry);
     let log = access.clone();
+    let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
+    let spans = tracer.exporter.clone();
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended());
     let edge = Edge::start(EdgeComponents {
         directory: Arc::new(directory::DiscoveryDirectory(client.clone())),
         views: client.view(),
         credentials: client.credentials(),
         resolver: resolver(listen_config.dns)?,
-        recorder: Recorder::new(metrics, proxy::records::access::log_sink(log, client.view())),
+        recorder: Recorder::new(metrics, proxy::records::access::log_sink(log, client.view())).with_tracer(tracer),
         life: life.clone(),
         namespace,
         bind: listen_config.bind,
@@ -183,6 +186,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         readiness: readiness.clone(),
         registry: registry.clone(),
     });
+    edge.outbound.export(spans.clone());
     let admin = edge.admin(Admin::new(registry, readiness));
     tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
@@ -198,6 +202,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         life.drain(drain).await;
     });
     shutdown.finish(drain + FLUSH).await;
+    spans.flush(FLUSH).await;
     access.flush(FLUSH).await;
     match serving.await {
         Ok(served) => Ok(served?),

@@ -18,6 +18,7 @@ use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy::enforcer::PolicyEnforcer;
 use proxy::records::access::Recorder;
 use proxy::records::metrics::Metrics;
+use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::transport::resolve::{Resolve, SystemResolver};
 use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
 use tokio::net::{TcpListener, UdpSocket};
@@ -124,6 +125,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     metrics.register(&registry);
     let log = access_log.clone();
     let recorder = Recorder::new(metrics, proxy::records::access::log_sink(log, client.view()));
+    let tracer = Tracer::new(ProxyRole::Sidecar, config.bind, &registry);
+    let spans = tracer.exporter.clone();
+    let recorder = recorder.with_tracer(tracer);
     let workers = Workers::start(telemetry::worker_threads()).map_err(RunError::Workers)?;
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers);
     tokio::spawn(await_pod_termination(life.clone()));
@@ -138,6 +142,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         namespace,
         dialer,
     });
+    outbound.export(spans.clone());
     let inbound = Inbound::start(InboundConfig {
         unmeshed_server: None,
         directory,
@@ -169,6 +174,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     });
     shutdown.finish(drain + Duration::from_secs(1)).await;
     workers.stop(Duration::from_secs(1)).await;
+    spans.flush(Duration::from_secs(1)).await;
     access_log.flush(Duration::from_secs(1)).await;
     Ok(())
 }

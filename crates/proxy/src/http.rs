@@ -12,5 +12,6 @@ pub(crate) mod interim;
 pub mod reply;
 pub mod serve;
 pub mod target;
+pub(crate) mod timing;
 pub(crate) mod unpooled;
 pub(crate) mod upgrade;

@@ -14,6 +14,7 @@ mod destinations;
 mod dns_cache;
 mod edits;
 mod exchange;
+mod export;
 mod forward;
 mod http;
 mod inspect;

@@ -1,4 +1,6 @@
-//! What a proxy records of each request and connection: the access log and the metrics.
+//! What a proxy records of each request and connection: the access log, the metrics and spans.
 
 pub mod access;
+pub mod export;
 pub mod metrics;
+pub mod trace;

@@ -80,6 +80,7 @@ impl Edge {
             Ok(started) => started,
             Err(rejection) => return *rejection,
         };
+        record.join_trace(&view, request.headers_mut(), connection.scheme);
         let Some(workload) = &view.workload else {
             return record.local_reply(reply::text(
                 StatusCode::SERVICE_UNAVAILABLE,

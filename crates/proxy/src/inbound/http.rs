@@ -60,6 +60,7 @@ impl Engine {
                 Ok(started) => started,
                 Err(rejection) => return Box::pin(ready(*rejection)),
             };
+        record.join_trace(&view, request.headers_mut(), "http");
         let Some(port) = listener_port.or(named).or_else(|| authority.port_u16()) else {
             return Box::pin(ready(
                 record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request does not specify a port")),
@@ -82,6 +83,9 @@ impl Engine {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
+        if let Some(span) = record.span() {
+            span.set_port(admitted.port.number);
+        }
         let protocol = select_upstream_protocol(&admitted, &request, &caller.peer);
         if !request.body().is_end_stream() {
             let received = Arc::new(AtomicU64::new(0));

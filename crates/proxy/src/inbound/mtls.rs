@@ -135,7 +135,9 @@ impl Engine {
             return Box::pin(engine.serve_connect(incoming, caller));
         }
         crate::http::target::read_headers(&mut incoming.request);
-        Box::pin(h2body::serve(incoming, move |request| engine.serve_request(request, &caller, None)))
+        Box::pin(h2body::serve(incoming, move |request| {
+            crate::http::timing::report_duration(request, |request| engine.serve_request(request, &caller, None))
+        }))
     }
 }
 

@@ -19,7 +19,9 @@ use crate::http::body::{Body, Replay};
 use crate::http::head_size;
 use crate::http::headers;
 use crate::http::reply;
+use crate::http::timing::TimingRequest;
 use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
+use crate::records::trace::OpenSpan;
 use crate::transport::http2::Pings;
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
 use crate::transport::pool::http::{ConnectionParts, HttpConnection};
@@ -57,6 +59,8 @@ pub(super) struct OutgoingRequest<'a> {
     pub(super) ingress: &'a IngressKind,
     /// The number of the attempt.
     pub(super) attempt: AtomicU32,
+    /// Its span, if it is sampled.
+    pub(super) span: Option<&'a OpenSpan>,
 }
 
 impl OutgoingRequest<'_> {
@@ -179,17 +183,23 @@ impl Engine {
         server: Arc<Server>,
     ) -> Result<Exchange, UpstreamError> {
         let upstream = &server.upstream;
-        let sent = {
+        let (sent, timing) = {
             let mut request = outgoing.request(Some(port))?;
             headers::to_http2(&mut request, outgoing.authority);
             crate::http::target::write_headers(&mut request);
-            lease.send(request, upstream)
+            let timing = outgoing.span.map(|span| (span, TimingRequest::add(request.headers_mut())));
+            (lease.send(request, upstream), timing)
         };
-        let response = tokio::select! {
+        let mut response = tokio::select! {
             biased;
             response = sent => response?,
             error = path_down(&lease, outgoing) => return Err(error),
         };
+        if let Some((span, timing)) = timing
+            && let Some((waited, at_server)) = timing.take_answer(response.headers_mut())
+        {
+            span.server_timed(waited, at_server);
+        }
         // A rejection that is not retriable is the response: its text is from the server's sidecar.
         let refusal = UpstreamError::from_response(response.status(), response.headers(), upstream);
         if let Some(error) = refusal.filter(|error| error.denial.is_some_and(mesh::model::Denial::is_retriable)) {

@@ -129,6 +129,9 @@ impl Engine {
                 return Err(ForwardError { attempts: attempts.made, ..ForwardError::from(attempts.no_target_error()) });
             };
             outgoing.attempt.store(attempts.made, Ordering::Relaxed);
+            if let Some(span) = outgoing.span {
+                span.attempt_started();
+            }
             let tried = tokio::select! {
                 biased;
                 tried = self.attempt(&attempts, &chosen, decision, outgoing) => tried,
@@ -165,6 +168,9 @@ impl Engine {
                 }
             };
             tracing::debug!(%error, attempt = attempts.made, "an attempt failed");
+            if let Some(span) = outgoing.span {
+                span.attempt_failed(attempts.made, chosen.key.to_string(), error.message.clone());
+            }
             let repeatable = RetrySafety { idempotent: outgoing.idempotent, replayable: outgoing.body.is_replayable() };
             let again = tokio::select! {
                 biased;

@@ -89,7 +89,10 @@ impl Outbound {
             record.set_downstream_address(ingress.source(), None);
         };
         match crate::request::start(request, entry, &self.0.config.recorder, dialled, describe) {
-            Ok(started) => self.forward_started(started, view, ingress),
+            Ok(mut started) => {
+                started.record.join_trace(&view, started.request.headers_mut(), ingress.scheme());
+                self.forward_started(started, view, ingress)
+            }
             Err(rejection) => Box::pin(ready(*rejection)),
         }
     }
@@ -167,8 +170,8 @@ impl Outbound {
         record.count_received(body.counter());
         self.mirror(decision, head, authority, &body);
         let idempotent = is_idempotent(&head.method);
-        let outgoing =
-            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt: AtomicU32::new(1) };
+        let (attempt, span) = (AtomicU32::new(1), record.span());
+        let outgoing = OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, span };
         let sent = Instant::now();
         let outcome = self.0.dispatch(decision, &outgoing).await;
         body.mark_response_started();

@@ -16,6 +16,7 @@ use crate::error::flag;
 use crate::http::serve::Http1ParseError;
 use crate::io::copy::CopyProgress;
 use crate::records::metrics::Metrics;
+use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
 
 pub use istio_keys::log_sink;
@@ -31,12 +32,19 @@ pub struct Recorder {
     /// The standard metrics.
     pub metrics: Arc<Metrics>,
     sink: Arc<dyn Fn(&Record) + Send + Sync>,
+    tracer: Option<Arc<Tracer>>,
 }
 
 impl Recorder {
     /// Records into `metrics` and `sink`.
     pub fn new(metrics: Metrics, sink: impl Fn(&Record) + Send + Sync + 'static) -> Self {
-        Self { metrics: Arc::new(metrics), sink: Arc::new(sink) }
+        Self { metrics: Arc::new(metrics), sink: Arc::new(sink), tracer: None }
+    }
+
+    /// Also traces requests, where the configuration enables it.
+    #[must_use]
+    pub fn with_tracer(self, tracer: Tracer) -> Self {
+        Self { tracer: Some(Arc::new(tracer)), ..self }
     }
 
     /// A request has ended.
@@ -48,6 +56,9 @@ impl Recorder {
         let elapsed = record.elapsed();
         record.duration_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
         self.metrics.request(record, elapsed);
+        if let (Some(span), Some(tracer)) = (&record.span, &self.tracer) {
+            tracer.finish(record, span, elapsed);
+        }
         (self.sink)(record);
     }
 

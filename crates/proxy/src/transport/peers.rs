@@ -15,6 +15,7 @@ use tokio_util::sync::CancellationToken;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::serve::STREAM_WINDOW;
+use crate::http::timing::report_duration;
 use crate::io::batch::ReadAhead;
 use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
@@ -94,5 +95,5 @@ async fn handle<P: PeerHandler>(incoming: Incoming, handler: Arc<P>, peer: Arc<P
     if incoming.request.method() == Method::CONNECT {
         return handler.flow(incoming, peer).await;
     }
-    h2body::serve(incoming, |request| handler.request(request, peer)).await;
+    h2body::serve(incoming, |request| report_duration(request, |request| handler.request(request, peer))).await;
 }

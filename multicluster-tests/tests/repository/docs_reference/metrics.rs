@@ -46,6 +46,8 @@ const SECTIONS: [Section; 8] = [
         files: &[
             "crates/proxy/src/records/metrics.rs",
             "crates/proxy/src/records/metrics/policy.rs",
+            "crates/proxy/src/records/trace/tracer.rs",
+            "crates/proxy/src/records/export.rs",
             "crates/telemetry/src/access_log.rs",
         ],
     },

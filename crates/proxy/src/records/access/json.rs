@@ -27,6 +27,8 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         bytes_sent,
         bytes_received,
         request_id,
+        trace_id,
+        span,
         source,
         destination,
         service,
@@ -67,6 +69,10 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
     line.value(br#","bytes_sent":"#, bytes_sent)?;
     line.value(br#","bytes_received":"#, bytes_received)?;
     line.text_if_any(br#","request_id":"#, request_id)?;
+    if let Some(trace_id) = trace_id {
+        line.raw(br#","trace_id":""#).raw(&trace_id.hex()).raw(b"\"");
+    }
+    line.value_if_any(br#","trace_sampled":"#, span.as_ref().map(|_| &true))?;
     line.raw(br#","source":"#).raw(source.json()).raw(br#","destination":"#).raw(destination.json());
     line.value_if_any(br#","service":"#, service.as_ref())?;
     line.text_if_any(br#","route":"#, route)?;

@@ -1,6 +1,9 @@
 //! The record of a request in flight.
 
-use http::{Response, Version};
+use std::sync::Arc;
+
+use http::{HeaderMap, Response, Version};
+use mesh::model::View;
 use mesh::request::HeadRefusal;
 
 use super::grpc_messages::MessageCount;
@@ -8,6 +11,7 @@ use super::{ClosedBy, Record, Recorder};
 use crate::error::flag;
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody};
 use crate::http::reply;
+use crate::records::trace::OpenSpan;
 
 type Received = Box<dyn Fn() -> u64 + Send>;
 
@@ -32,6 +36,18 @@ impl OpenRecord {
         if let Some(record) = &mut self.record {
             change(record);
         }
+    }
+
+    /// Adds the request to its trace if tracing is on, and sets its trace headers for the next hop.
+    pub fn join_trace(&mut self, view: &Arc<View>, headers: &mut HeaderMap, scheme: &'static str) {
+        if let (Some(tracer), Some(record)) = (&self.recorder.tracer, &mut self.record) {
+            tracer.start(record, view, headers, scheme);
+        }
+    }
+
+    /// The request's span, if it is sampled.
+    pub(crate) fn span(&self) -> Option<&OpenSpan> {
+        self.record.as_ref()?.span.as_deref()
     }
 
     /// Sets how to read the number of bytes from the client when the request ends.

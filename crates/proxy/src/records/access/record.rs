@@ -16,6 +16,8 @@ use serde::{Serialize, Serializer};
 use super::party::Party;
 use crate::error::flag;
 use crate::io::copy::Side;
+use crate::records::trace::context::TraceId;
+use crate::records::trace::open_span::OpenSpan;
 
 /// Which end of the mesh hop reports.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
@@ -92,6 +94,10 @@ pub(crate) struct Server {
 pub struct Timestamp(Duration);
 
 impl Timestamp {
+    pub(crate) fn since_epoch(self) -> Duration {
+        self.0
+    }
+
     pub(super) fn ascii(self) -> [u8; 24] {
         mesh::request::rfc3339_ascii(self.0)
     }
@@ -148,6 +154,12 @@ pub struct Record {
     /// The `x-request-id` header, which is the same at every proxy that handles the request.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub request_id: String,
+    /// The id of the request's trace, if [tracing](../observability/tracing.md) is on.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trace_id: Option<TraceId>,
+    /// `true` if the proxy reports a span of the request.
+    #[serde(rename = "trace_sampled", skip_serializing_if = "Option::is_none", serialize_with = "as_flag")]
+    pub span: Option<Arc<OpenSpan>>,
     /// The client's workload, as far as it is known.
     pub source: Party,
     /// The server's workload. It has the same fields as `source`.
@@ -206,6 +218,10 @@ pub struct Record {
 
 fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::Ok, S::Error> {
     method.as_ref().map(Method::as_str).serialize(serializer)
+}
+
+fn as_flag<S: Serializer>(span: &Option<Arc<OpenSpan>>, serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.serialize_bool(span.is_some())
 }
 
 /// How many finished records a thread keeps.
@@ -272,6 +288,8 @@ impl Record {
             bytes_sent: 0,
             bytes_received: 0,
             request_id: String::new(),
+            trace_id: None,
+            span: None,
             source: Party::default(),
             destination: Party::default(),
             service: None,
@@ -306,6 +324,9 @@ impl Record {
         }
         self.upstream_cluster.clear();
         write_upstream_cluster(decision, &mut self.upstream_cluster);
+        if let Some(span) = &self.span {
+            span.set_port(decision.port);
+        }
     }
 
     /// Copies fields of the request's head.
@@ -371,6 +392,20 @@ impl Record {
         let total = [self.bytes_sent, self.bytes_received];
         let counted = std::mem::replace(&mut self.counted, total);
         [total[0].saturating_sub(counted[0]), total[1].saturating_sub(counted[1])]
+    }
+
+    /// The HTTP version as Envoy writes it; `None` for connections.
+    pub(crate) fn http_protocol(&self) -> Option<&'static str> {
+        self.http_version.map(|version| match version {
+            http::Version::HTTP_10 => "HTTP/1.0",
+            http::Version::HTTP_2 => "HTTP/2",
+            _ => "HTTP/1.1",
+        })
+    }
+
+    /// How long after its start something happened.
+    pub(crate) fn offset_of(&self, moment: Instant) -> Duration {
+        moment.saturating_duration_since(self.started)
     }
 
     /// How long it has taken so far.
