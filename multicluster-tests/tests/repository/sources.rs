@@ -16,7 +16,7 @@ pub(crate) fn files(extensions: &[&str]) -> Vec<(PathBuf, String)> {
             directory.read_dir().expect("a readable directory").map(|entry| entry.expect("a directory entry").path())
         {
             let name = path.file_name().expect("a file name").to_string_lossy();
-            if name.starts_with('.') || name == "target" {
+            if name.starts_with('.') || name == "target" || name == "node_modules" {
                 continue;
             }
             if path.is_dir() {

@@ -1,0 +1,346 @@
+// The documents that `hubctl dashboard` serves. Where a hubctl command prints the same data with `-o json`, the shape
+// is the command's.
+
+/** Each route with its query parameters and its response. */
+export interface Routes {
+  "/api/mesh": { query: NoQuery; response: Mesh };
+  "/api/links": { query: { window: number }; response: Links };
+  "/api/traffic": { query: { window: number }; response: Traffic };
+  /** Without `service`, the history of the whole mesh. */
+  "/api/history": { query: { service?: string }; response: History };
+  "/api/services": { query: NoQuery; response: Services };
+  "/api/service": { query: { name: string }; response: ServiceDetails };
+  "/api/pods": { query: NoQuery; response: Pods };
+  "/api/explain": { query: ExplainQuery; response: Explanation };
+  "/api/findings": { query: NoQuery; response: Findings };
+  "/api/hub": { query: NoQuery; response: Hub };
+}
+
+type NoQuery = Record<string, never>;
+
+/** The body of a response whose status is not 200. */
+export interface Failure {
+  error: string;
+  hint?: string | null;
+}
+
+/** A part of the mesh that did not answer; the rest of the document is valid. `cluster` is "" for the hub. */
+export interface Problem {
+  cluster: string;
+  message: string;
+}
+
+// Clusters
+
+export interface Mesh {
+  meshId: string;
+  /** The version of hubctl. */
+  version: string;
+  hubAvailable: boolean;
+  clusters: Cluster[];
+  problems: Problem[];
+}
+
+/** A row of `hubctl clusters`. Fields that only the hub knows are null or absent while it is unavailable. */
+export interface Cluster {
+  cluster: string;
+  trustDomain: string;
+  state: "live" | "stale" | "unreachable" | "dead" | "unknown";
+  unreachableFrom: string[];
+  lease?: string | null;
+  /** The progress of a drain in words, or "". */
+  drain?: string | null;
+  gateways?: number | null;
+  exports?: number | null;
+  joinedAtMs?: number | null;
+  /** Whether hubctl can query the cluster's agent. If not, only other clusters' measurements of it are shown. */
+  connected: boolean;
+}
+
+// Live data
+
+/** Fields are "" where they are unknown, such as for a plaintext client or a host outside the mesh. */
+export interface Peer {
+  cluster: string;
+  namespace: string;
+  workload: string;
+}
+
+/** Measurements over a window. Shares are between 0 and 1. */
+export interface Rates {
+  requestsPerSecond: number;
+  requests: number;
+  failures: number;
+  denied: number;
+  successRate: number | null;
+  p50Ms: number | null;
+  p95Ms: number | null;
+  p99Ms: number | null;
+  connections: number;
+  requestBytesPerSecond: number;
+  responseBytesPerSecond: number;
+  requestBytes: number;
+  responseBytes: number;
+  mtlsShare: number | null;
+}
+
+export interface Edge {
+  source: Peer;
+  destination: Peer;
+  /** `namespace/name`, or a host. */
+  service: string;
+  protocol: "http" | "grpc" | "tcp" | "udp";
+  /** Why the traffic left its cluster. */
+  reason: string | null;
+  rates: Rates;
+}
+
+export interface Traffic {
+  windowSeconds: number;
+  edges: Edge[];
+  problems: Problem[];
+}
+
+export interface History {
+  stepSeconds: number;
+  /** `time` is in Unix seconds. */
+  points: { time: number; rates: Rates }[];
+  problems: Problem[];
+}
+
+/** The connections between two gateways. */
+export interface Path {
+  gateway: string;
+  remoteGateway: string;
+  state: string;
+  transport: "quic" | "tcp" | null;
+  rttMs: number | null;
+  lossShare: number | null;
+  mtu: number | null;
+  congestionWindowBytes: number | null;
+}
+
+/** The paths from one cluster to another. */
+export interface Link {
+  from: string;
+  to: string;
+  state: "up" | "degraded" | "down";
+  transport: "quic" | "tcp" | "mixed" | null;
+  rttMs: number | null;
+  lossShare: number | null;
+  sentBytesPerSecond: number;
+  receivedBytesPerSecond: number;
+  paths: Path[];
+  services: { service: string; rates: Rates }[];
+}
+
+export interface Links {
+  links: Link[];
+  problems: Problem[];
+}
+
+// Live requests: `/api/tap` sends each TapItem as the data of an unnamed server-sent event.
+
+/** Empty filters are left out. `pod` is the name within `cluster` and `namespace`; `denied` is "true". */
+export type TapQuery = Partial<
+  Record<"cluster" | "namespace" | "workload" | "pod" | "service" | "method" | "path" | "status" | "denied", string>
+>;
+
+export interface TapEvent {
+  /** RFC 3339. */
+  time: string;
+  /** The reporting pod, as `cluster/namespace/name`. */
+  pod: string;
+  reporter: "source" | "destination";
+  source: Peer;
+  destination: Peer;
+  service: string;
+  protocol: string;
+  method: string | null;
+  authority: string;
+  /** Without the query string. */
+  path: string;
+  status: number | null;
+  grpcStatus: string | null;
+  flags: string;
+  durationMs: number;
+  requestBytes: number;
+  responseBytes: number;
+  mtls: boolean;
+  reason: string | null;
+  /** The rule that denied the request. */
+  deniedBy: string | null;
+  traceId: string | null;
+}
+
+export type TapItem =
+  | { type: "event"; event: TapEvent }
+  | { type: "lost"; pod: string; count: number }
+  | { type: "problem"; problem: Problem };
+
+// Services and pods
+
+/** A service in one cluster. */
+export interface Presence {
+  cluster: string;
+  endpoints: number;
+  ready: number;
+  exported: boolean;
+}
+
+export interface Service {
+  /** `namespace/name`. */
+  service: string;
+  clusters: Presence[];
+}
+
+export interface Services {
+  services: Service[];
+  problems: Problem[];
+}
+
+/** A host that is not a Service has empty lists. */
+export interface ServiceDetails extends Service {
+  /** Such as `9080/http`. */
+  ports: string[];
+  /** Rows of `hubctl routes`, with the cluster whose clients use them. */
+  routes: { cluster: string; host: string; rule: string; matches: string; action: string }[];
+  /** Rows of `hubctl policies` for a pod of the service in each cluster. */
+  policies: { cluster: string; policy: string; object: string; says: string }[];
+  problems: Problem[];
+}
+
+/** A pod with a sidecar, or an ingress or egress gateway. */
+export interface Pod {
+  cluster: string;
+  namespace: string;
+  name: string;
+  workload: string;
+  kind: "sidecar" | "ingress" | "egress";
+}
+
+export interface Pods {
+  pods: Pod[];
+  problems: Problem[];
+}
+
+// Explain
+
+/** `from` and `url` are `--from` and `--to`. `header` has one `name: value` on each line. */
+export interface ExplainQuery {
+  from: string;
+  url: string;
+  method?: string;
+  header?: string;
+}
+
+/** The parts of `hubctl explain -o json` that the console reads, and the text that the command prints. */
+export interface Explanation {
+  from: string;
+  to: string;
+  text: string;
+  decision: {
+    host: string;
+    port: number;
+    /** Time since the proxy's last contact with its agent; null while it is connected. */
+    age_ms?: number | null;
+    request?: string | null;
+    because?: string[];
+    decision: { revision: number; service: string | null; protocol: string; outcome: Outcome };
+  };
+  /** By `cluster/pod`. */
+  servers: Record<string, Verdict>;
+}
+
+export type Outcome =
+  | { outcome: "forward"; tiers: { targets: Target[] }[] }
+  | { outcome: "redirect"; status: number; location: string }
+  | { outcome: "passthrough" | "direct" | "refuse" };
+
+export type Target =
+  | { target: "local"; endpoint: string; address: string; expected: string | null }
+  | { target: "named"; host: string; port: number }
+  | {
+      target: "remote";
+      cluster: string;
+      group: { service_account: string; labels: Record<string, string> };
+      expected: string[];
+      weight: number;
+    };
+
+/** What a server's proxy would do with the request. */
+export interface Verdict {
+  error?: string;
+  because?: string[];
+  transport?: { outcome?: { Err?: string } } | null;
+  authorization?: { outcome?: { Err?: string } } | null;
+}
+
+// Findings
+
+/** A row of `hubctl analyze --all-clusters`. */
+export interface Finding {
+  cluster: string;
+  code: string;
+  severity: "error" | "warning" | "info";
+  object: string;
+  path: string | null;
+  message: string;
+  hint: string | null;
+}
+
+export interface Findings {
+  findings: Finding[];
+  problems: Problem[];
+}
+
+// Hub
+
+export interface Hub {
+  nodes: HubNode[];
+  certificates: Certificate[];
+  /** The CA of each cluster whose status can be read. */
+  authorities: Authority[];
+  problems: Problem[];
+}
+
+/** A row of `hubctl hub status`. */
+export interface HubNode {
+  node?: number;
+  address: string;
+  role?: string;
+  term?: number;
+  appliedIndex?: number;
+  revision?: number;
+  stateDigest?: string;
+  version?: string;
+  featureLevel?: number;
+  rttMs?: number;
+  error?: string;
+}
+
+/** A row of `hubctl hub certificates`. */
+export interface Certificate {
+  kind: "root" | "next-root" | "previous-root" | "node" | "agent" | "operator";
+  name: string;
+  expiresAtMs: number | null;
+  trusts: string[];
+  problem: string | null;
+}
+
+/** `hubctl trust status`. Times are in Unix seconds. */
+export interface Authority {
+  cluster: string;
+  trust_domain: string;
+  fingerprint: string;
+  provided: boolean;
+  expires_at: number;
+  problem: string | null;
+  rotation: {
+    phase: "announcing" | "reissuing" | "draining" | "retiring";
+    from: string;
+    to: string;
+    waiting_for: { kind: string; name?: string }[];
+    overlap_ends_at: number | null;
+  } | null;
+}

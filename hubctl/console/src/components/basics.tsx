@@ -1,0 +1,150 @@
+// Small building blocks of every screen.
+
+import type { ComponentChildren } from "preact";
+import { useEffect, useState } from "preact/hooks";
+import type { Peer, Rates } from "../api";
+import { href } from "../data/useLocation";
+import { byteRate, NONE, percent, rate } from "../logic/format";
+import { bytesPerSecond, isIdle, successTone, type Tone } from "../logic/rates";
+import { splitService } from "../logic/services";
+import { IconButton } from "./Icon";
+
+interface Parent {
+  children?: ComponentChildren;
+}
+
+/** The title of a screen, and the command that prints the same data. */
+export function Heading({ title, command, children }: Parent & { title: string; command?: string }) {
+  useEffect(() => {
+    document.title = `${title} · Isthmus`;
+  }, [title]);
+  return (
+    <div class="heading">
+      <h1>{title}</h1>
+      <p class="muted">{children}</p>
+      {command && <Command text={command} />}
+    </div>
+  );
+}
+
+export function Command({ text }: { text: string }) {
+  const [copied, setCopied] = useState("");
+  const copy = () => {
+    navigator.clipboard.writeText(text).then(
+      () => setCopied(text),
+      () => setCopied(""),
+    );
+  };
+  return (
+    <span class="command">
+      <code title={text}>{text}</code>
+      <IconButton icon={copied === text ? "check" : "copy"} label="Copy command" onClick={copy} />
+    </span>
+  );
+}
+
+export function Card({ title, aside, children }: Parent & { title: string; aside?: ComponentChildren }) {
+  return (
+    <section class="card" aria-label={title}>
+      <header>
+        <h2>{title}</h2>
+        {aside}
+      </header>
+      {children}
+    </section>
+  );
+}
+
+/** The details of a selected item. Escape closes it. */
+export function Panel({
+  title,
+  kind,
+  onClose,
+  children,
+}: Parent & { title: string; kind: string; onClose: () => void }) {
+  useEffect(() => {
+    const onKey = (event: KeyboardEvent) => {
+      if (event.key === "Escape" && !document.querySelector("dialog[open]")) onClose();
+    };
+    addEventListener("keydown", onKey);
+    return () => removeEventListener("keydown", onKey);
+  }, [onClose]);
+  return (
+    <aside class="card panel" aria-label={`${kind} details`}>
+      <header>
+        <div>
+          <span class="muted">{kind}</span>
+          <h2>{title}</h2>
+        </div>
+        <IconButton icon="close" label="Close details" onClick={onClose} />
+      </header>
+      <div class="panel-body">{children}</div>
+    </aside>
+  );
+}
+
+export function Tile({ label, value, tone, children }: Parent & { label: string; value: string; tone?: Tone }) {
+  return (
+    <div class="tile" role="group" aria-label={label}>
+      <span class="muted">{label}</span>
+      <strong class={tone}>{value}</strong>
+      <span class="muted">{children}</span>
+    </div>
+  );
+}
+
+/** Labelled values. Those without a value are left out. */
+export function Facts({ facts }: { facts: Record<string, ComponentChildren> }) {
+  const known = Object.entries(facts).filter(([, value]) => value != null && value !== "");
+  return (
+    <dl class="facts">
+      {known.map(([label, value]) => (
+        <div key={label}>
+          <dt>{label}</dt>
+          <dd>{value}</dd>
+        </div>
+      ))}
+    </dl>
+  );
+}
+
+export const Status = ({ tone, children }: Parent & { tone: Tone }) => <span class={`status ${tone}`}>{children}</span>;
+
+export const Badge = ({ tone, children }: Parent & { tone?: Tone | "accent" }) => (
+  <span class={`badge ${tone ?? ""}`}>{children}</span>
+);
+
+export const Success = ({ rates }: { rates: Rates }) => (
+  <span class={`figure ${successTone(rates.successRate)}`}>{percent(rates.successRate)}</span>
+);
+
+/** Requests per second, or bytes per second for traffic that has no requests. */
+export function load(rates: Rates): string {
+  if (isIdle(rates)) return NONE;
+  return rates.requests > 0 ? rate(rates.requestsPerSecond) : byteRate(bytesPerSecond(rates));
+}
+
+export function ServiceLink({ service }: { service: string }) {
+  const { namespace, name } = splitService(service);
+  if (!service) return <span class="muted">unknown</span>;
+  return (
+    <a class="name" href={href("service", { name: service })}>
+      {namespace && <span class="muted">{namespace}/</span>}
+      {name}
+    </a>
+  );
+}
+
+export function PeerName({ peer }: { peer: Peer }) {
+  return (
+    <span class="name">
+      {peer.namespace && <span class="muted">{peer.namespace}/</span>}
+      {peer.workload || <span class="muted">unknown</span>} {peer.cluster && <Badge>{peer.cluster}</Badge>}
+    </span>
+  );
+}
+
+/** A message of hubctl, in which `backticks` mark commands. */
+export function Message({ text }: { text: string }) {
+  return <>{text.split("`").map((part, index) => (index % 2 === 1 ? <code key={index}>{part}</code> : part))}</>;
+}

@@ -1,0 +1,109 @@
+// Turns measured traffic into the nodes and arrows of the service graph.
+
+import type { Edge, Peer, Rates } from "../api";
+import { distinct, groupBy, matches, sortBy } from "./collections";
+import { crossesClusters, health, peerId, sumRates } from "./rates";
+import { splitService } from "./services";
+
+/** From fine to coarse. `mesh` merges each namespace across clusters. */
+export const GROUPINGS = ["workload", "namespace", "mesh"] as const;
+export type Grouping = (typeof GROUPINGS)[number];
+
+/** More arrows than this are unreadable, and take too long to lay out. */
+export const ARROWS_MAX = 80;
+
+export interface GraphNode extends Peer {
+  id: string;
+  title: string;
+  subtitle: string;
+}
+
+export interface Arrow {
+  id: string;
+  from: GraphNode;
+  to: GraphNode;
+  remote: boolean;
+  services: string[];
+  reasons: string[];
+  rates: Rates;
+}
+
+export interface GraphFilter {
+  cluster?: string;
+  namespace?: string;
+  search?: string;
+  /** `errors` or `remote`. */
+  show?: string;
+}
+
+/** An edge passes if one of its ends does, so that a namespace is shown with its clients and dependencies. */
+export function filterEdges(edges: Edge[], { cluster, namespace, search, show }: GraphFilter): Edge[] {
+  const passes = (peer: Peer, service: string) =>
+    (!cluster || peer.cluster === cluster) &&
+    (!namespace || peer.namespace === namespace) &&
+    (!search || matches(search, peerId(peer), service));
+  return edges.filter(
+    (edge) =>
+      (passes(edge.source, "") || passes(edge.destination, edge.service)) &&
+      (show !== "errors" || edge.rates.failures + edge.rates.denied > 0) &&
+      (show !== "remote" || crossesClusters(edge)),
+  );
+}
+
+/** Traffic within one node has no arrow. */
+export function arrows(edges: Edge[], grouping: Grouping): Arrow[] {
+  const ends = edges.map((edge) => {
+    const [from, to] = [node(edge.source, "", grouping), node(edge.destination, edge.service, grouping)];
+    return { ...edge, id: `${from.id} ${to.id}`, from, to };
+  });
+  const between = ends.filter(({ from, to }) => from.id !== to.id);
+  return [...groupBy(between, (edge) => edge.id)].map(([id, group]) => ({
+    id,
+    from: group[0].from,
+    to: group[0].to,
+    remote: group.every(crossesClusters),
+    services: distinct(group.map((edge) => edge.service)),
+    reasons: distinct(group.map((edge) => edge.reason ?? "")),
+    rates: sumRates(group),
+  }));
+}
+
+/** A destination without a known workload, such as an external host, is named after its service. */
+function node(peer: Peer, service: string, grouping: Grouping): GraphNode {
+  const called = splitService(service);
+  const namespace = peer.namespace || called.namespace;
+  const cluster = grouping === "mesh" ? "" : peer.cluster;
+  if (grouping !== "workload") {
+    const id = `${cluster}/${namespace}`;
+    return { id, cluster, namespace, workload: "", title: namespace || "outside the mesh", subtitle: "namespace" };
+  }
+  if (peer.workload) return { ...peer, id: peerId(peer), title: peer.workload, subtitle: namespace };
+  const subtitle = called.namespace ? `service in ${namespace}` : namespace || "outside the mesh";
+  const id = `${cluster}/${namespace}//${called.name}`;
+  return { id, cluster, namespace, workload: "", title: called.name || "unknown client", subtitle };
+}
+
+/** The finest grouping at which all of the traffic fits. */
+export function fittingGrouping(edges: Edge[]): Grouping {
+  return GROUPINGS.find((grouping) => arrows(edges, grouping).length <= ARROWS_MAX) ?? "mesh";
+}
+
+/**
+ * The arrows to draw. Those already `drawn` stay, idle if their traffic has stopped, so that the layout does not move
+ * with the rates. Free places go to failing arrows first, then to the busiest. In a full graph, a new failing arrow
+ * replaces a healthy one, and any new arrow replaces an idle one.
+ */
+export function retain(drawn: Arrow[], current: Arrow[]): Arrow[] {
+  const live = new Set(current.map((arrow) => arrow.id));
+  const known = new Set(drawn.map((arrow) => arrow.id));
+  const stopped = drawn.filter((arrow) => !live.has(arrow.id)).map((arrow) => ({ ...arrow, rates: sumRates([]) }));
+  const rank = (arrow: Arrow) => 2 * Number(health(arrow.rates) === "bad") + Number(known.has(arrow.id));
+  const busiest = sortBy(current, (arrow) => arrow.rates.requestsPerSecond, "descending");
+  const chosen = [...sortBy(busiest, rank, "descending"), ...stopped].slice(0, ARROWS_MAX);
+  return sortBy(chosen, (arrow) => arrow.id);
+}
+
+export function nodesOf(arrows: Arrow[]): GraphNode[] {
+  const nodes = new Map(arrows.flatMap(({ from, to }) => [from, to]).map((node) => [node.id, node]));
+  return sortBy([...nodes.values()], (node) => node.id);
+}

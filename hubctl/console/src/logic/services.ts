@@ -1,0 +1,59 @@
+import type { Edge, Presence, Rates, Service } from "../api";
+import { distinct, groupBy, sortBy, total } from "./collections";
+import { crossesClusters, sumRates } from "./rates";
+
+export interface ServiceRow {
+  service: string;
+  clusters: Presence[];
+  rates: Rates;
+  remoteShare: number | null;
+}
+
+/** A host outside the mesh has no namespace. */
+export function splitService(service: string): { namespace: string; name: string } {
+  const slash = service.indexOf("/");
+  return { namespace: service.slice(0, Math.max(slash, 0)), name: service.slice(slash + 1) };
+}
+
+/** Every Service, with or without traffic, and every other host that has traffic. */
+export function serviceRows(services: Service[], edges: Edge[]): ServiceRow[] {
+  const known = new Map(services.map((service) => [service.service, service.clusters]));
+  const traffic = groupBy(edges, (edge) => edge.service);
+  return distinct([...known.keys(), ...traffic.keys()]).map((service) => {
+    const own = traffic.get(service) ?? [];
+    return { service, clusters: known.get(service) ?? [], rates: sumRates(own), remoteShare: remoteShare(own) };
+  });
+}
+
+/** The share of `part` in `all`: of requests, or of bytes where there are no requests, as with TCP. */
+function share(part: Edge[], all: Edge[]): number | null {
+  const hasRequests = all.some((edge) => edge.rates.requests > 0);
+  const amount = ({ rates }: Edge) => (hasRequests ? rates.requests : rates.requestBytes + rates.responseBytes);
+  const whole = total(all, amount);
+  return whole === 0 ? null : total(part, amount) / whole;
+}
+
+export const remoteShare = (edges: Edge[]) => share(edges.filter(crossesClusters), edges);
+
+/** Where the clients of one cluster send their traffic. */
+export interface Split {
+  from: string;
+  rates: Rates;
+  /** The clients' own cluster comes first. */
+  parts: { to: string; remote: boolean; reason: string | null; share: number }[];
+}
+
+export function splitsByCluster(edges: Edge[]): Split[] {
+  const splits = [...groupBy(edges, (edge) => edge.source.cluster)].map(([from, all]) => {
+    const groups = groupBy(all, (edge) => `${edge.destination.cluster} ${edge.reason ?? ""}`);
+    const parts = [...groups.values()].map((part) => ({
+      to: part[0].destination.cluster,
+      remote: crossesClusters(part[0]),
+      reason: part[0].reason,
+      share: share(part, all) ?? 0,
+    }));
+    const ordered = sortBy(parts, (part) => `${Number(part.remote)} ${part.to} ${part.reason ?? ""}`);
+    return { from, rates: sumRates(all), parts: ordered.filter((part) => part.share > 0) };
+  });
+  return sortBy(splits, (split) => split.from).filter((split) => split.parts.length > 0);
+}

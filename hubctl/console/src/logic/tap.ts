@@ -1,0 +1,48 @@
+import type { ExplainQuery, Problem, TapEvent, TapItem } from "../api";
+import type { Tone } from "./rates";
+
+/** The most requests and problems that the page keeps. */
+export const KEPT = 200;
+
+export interface TapRow extends TapEvent {
+  id: number;
+}
+
+export interface TapLog {
+  /** Newest first. */
+  rows: TapRow[];
+  received: number;
+  /** Requests that the proxies dropped to stay within their rate limit. */
+  lost: number;
+  problems: Problem[];
+}
+
+export const EMPTY_LOG: TapLog = { rows: [], received: 0, lost: 0, problems: [] };
+
+export function appendItems(log: TapLog, items: TapItem[]): TapLog {
+  let { received, lost } = log;
+  const rows: TapRow[] = [];
+  const problems = [...log.problems];
+  for (const item of items) {
+    if (item.type === "event") rows.push({ ...item.event, id: ++received });
+    if (item.type === "lost") lost += item.count;
+    if (item.type === "problem") problems.push(item.problem);
+  }
+  return { rows: [...rows.reverse(), ...log.rows].slice(0, KEPT), received, lost, problems: problems.slice(-KEPT) };
+}
+
+export function outcome(event: TapEvent): { text: string; tone: Tone } {
+  const { status, grpcStatus } = event;
+  if (event.deniedBy !== null) return { text: status ? `${status} denied` : "denied", tone: "warn" };
+  if (grpcStatus !== null && !["0", "OK"].includes(grpcStatus)) return { text: `gRPC ${grpcStatus}`, tone: "bad" };
+  if (status) return { text: String(status), tone: status >= 500 ? "bad" : status >= 400 ? "warn" : "good" };
+  return ["", "-"].includes(event.flags) ? { text: "closed", tone: "idle" } : { text: event.flags, tone: "bad" };
+}
+
+/** The query that explains a request like this one; null if its client is not in the mesh. */
+export function explainQuery({ source, authority, path, method, protocol }: TapEvent): ExplainQuery | null {
+  if (!source.cluster || !source.workload || !authority) return null;
+  const from = `${source.cluster}/${source.workload}`;
+  if (method === null) return { from, url: protocol === "udp" ? `udp://${authority}` : authority };
+  return { from, url: `http://${authority}${path}`, method };
+}

@@ -1,0 +1,212 @@
+import type { ExplainQuery, Explanation, Outcome, Target, Verdict } from "../api";
+import { Badge, Card, Facts, Heading, ServiceLink, Status } from "../components/basics";
+import { Field, formParams } from "../components/filters";
+import { Empty, FailureNotice, Loaded } from "../components/states";
+import { href } from "../data/useLocation";
+import { usePoll } from "../data/usePoll";
+import { distinct } from "../logic/collections";
+import { command } from "../logic/command";
+import { duration } from "../logic/format";
+import { splitService } from "../logic/services";
+import type { ScreenProps } from "./screen";
+
+export function Explain({ params }: ScreenProps) {
+  const { from, url, method, header } = params;
+  const pods = usePoll("/api/pods", {}).data?.pods ?? [];
+  const services = usePoll("/api/services", {}).data?.services ?? [];
+  const urls = services.map(({ service, clusters }) => {
+    const { namespace, name } = splitService(service);
+    return `http://${name}.${namespace}.svc.${clusters.some((it) => it.exported) ? "clusterset" : "cluster"}.local`;
+  });
+  return (
+    <>
+      <Heading
+        title="Explain"
+        command={from && url && command("explain", { from, to: url, request: method, header: header?.split("\n") })}
+      >
+        Where a request would go and why, without sending it
+      </Heading>
+      <form
+        class="card form"
+        onSubmit={(event) => {
+          event.preventDefault();
+          location.hash = href("explain", formParams(event.currentTarget));
+        }}
+      >
+        <Field
+          params={params}
+          name="from"
+          label="From"
+          placeholder="cluster/workload"
+          required
+          options={distinct(pods.map((pod) => `${pod.cluster}/${pod.workload}`))}
+        />
+        <Field
+          params={params}
+          name="method"
+          label="Method"
+          placeholder="GET"
+          options={["GET", "POST", "PUT", "PATCH", "DELETE"]}
+        />
+        <Field
+          params={params}
+          name="url"
+          label="URL"
+          placeholder="http://reviews.default.svc.clusterset.local:9080/"
+          required
+          options={urls}
+        />
+        <label class="field field-header">
+          Headers, one per line
+          <textarea
+            key={header}
+            name="header"
+            rows={1}
+            placeholder="name: value"
+            spellcheck={false}
+            defaultValue={header ?? ""}
+          />
+        </label>
+        <button class="primary">Explain</button>
+      </form>
+      {from && url ? (
+        <Answer query={{ from, url, method, header }} />
+      ) : (
+        <div class="card">
+          <Empty title="Choose a client and a URL">
+            The client&apos;s proxy reports its route, and the servers&apos; proxies report their policy decisions.
+          </Empty>
+        </div>
+      )}
+    </>
+  );
+}
+
+function Answer({ query }: { query: ExplainQuery }) {
+  const answer = usePoll("/api/explain", query);
+  if (answer.failure) return <FailureNotice failure={answer.failure} />;
+  return <Loaded from={answer}>{(explanation) => <Steps explanation={explanation} />}</Loaded>;
+}
+
+function Steps({ explanation: { from, decision: proxy, servers, text } }: { explanation: Explanation }) {
+  const { service, protocol, revision, outcome } = proxy.decision;
+  const freshness = proxy.age_ms == null ? "live" : `no contact with the agent for ${duration(proxy.age_ms / 1000)}`;
+  return (
+    <>
+      <div class="columns steps">
+        <Card title="1. Request">
+          <div class="card-body">
+            <Facts
+              facts={{
+                From: from,
+                To: `${proxy.host}:${proxy.port}`,
+                Request: proxy.request,
+                Service: service && <ServiceLink service={service} />,
+                Protocol: protocol,
+                Configuration: `revision ${revision}, ${freshness}`,
+              }}
+            />
+          </div>
+        </Card>
+        <Card
+          title="2. Route"
+          aside={<Badge tone={outcome.outcome === "refuse" ? "bad" : "good"}>{describe(outcome)}</Badge>}
+        >
+          <div class="card-body">
+            <Reasons reasons={proxy.because} />
+            {outcome.outcome === "forward" &&
+              outcome.tiers.map(({ targets }, index) => <Tier key={index} first={index === 0} targets={targets} />)}
+          </div>
+        </Card>
+        <Card title="3. Policy">
+          <div class="card-body">
+            {Object.keys(servers).length === 0 && <p class="muted">No server proxy was queried.</p>}
+            {Object.entries(servers).map(([name, verdict]) => (
+              <Server key={name} name={name} verdict={verdict} />
+            ))}
+          </div>
+        </Card>
+      </div>
+      <Card title="Full report">
+        <pre tabIndex={0}>{text}</pre>
+      </Card>
+    </>
+  );
+}
+
+function describe(outcome: Outcome): string {
+  if (outcome.outcome === "redirect") return `Redirect with ${outcome.status}`;
+  return { forward: "Forward", passthrough: "Pass through", direct: "Direct response", refuse: "Reject" }[
+    outcome.outcome
+  ];
+}
+
+function Reasons({ reasons = [] }: { reasons?: string[] }) {
+  return (
+    <ul class="reasons">
+      {reasons.map((reason, index) => (
+        <li key={index}>{reason}</li>
+      ))}
+    </ul>
+  );
+}
+
+function Tier({ first, targets }: { first: boolean; targets: Target[] }) {
+  return (
+    <>
+      <h3>{first ? "First choice" : "Fallback"}</h3>
+      <ul class="rows">
+        {targets.map((target, index) => (
+          <li key={index}>
+            <TargetRow target={target} />
+          </li>
+        ))}
+      </ul>
+    </>
+  );
+}
+
+function TargetRow({ target }: { target: Target }) {
+  switch (target.target) {
+    case "local":
+      return (
+        <>
+          <span>{target.endpoint}</span> <Badge>same cluster</Badge>
+          <small>{target.expected ?? "plaintext: the pod has no sidecar"}</small>
+        </>
+      );
+    case "remote":
+      return (
+        <>
+          <span>{[target.group.service_account, target.group.labels.version].filter(Boolean).join(" ")}</span>
+          <Badge tone="accent">{target.cluster}</Badge>
+          <small>{target.expected.join(" or ")}</small>
+        </>
+      );
+    case "named":
+      return (
+        <>
+          <span>{`${target.host}:${target.port}`}</span> <Badge>outside the mesh</Badge>
+        </>
+      );
+  }
+}
+
+function Server({ name, verdict }: { name: string; verdict: Verdict }) {
+  const denial = verdict.transport?.outcome?.Err ?? verdict.authorization?.outcome?.Err;
+  return (
+    <>
+      <h3>
+        {name}
+        {verdict.error ? (
+          <Status tone="idle">No answer</Status>
+        ) : denial ? (
+          <Status tone="bad">Denies</Status>
+        ) : (
+          <Status tone="good">Allows</Status>
+        )}
+      </h3>
+      <Reasons reasons={verdict.error ? [verdict.error] : verdict.because} />
+    </>
+  );
+}

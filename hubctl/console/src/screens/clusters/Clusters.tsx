@@ -1,0 +1,123 @@
+import type { Cluster, Link } from "../../api";
+import { Card, Command, Heading, Status, Tile } from "../../components/basics";
+import { Chart, LATENCY_SERIES, requestSeries } from "../../components/Chart";
+import { Empty, Loaded, Notices } from "../../components/states";
+import { type Column, numberColumn, Table, textColumn } from "../../components/Table";
+import { TrafficTiles } from "../../components/TrafficTiles";
+import { hrefWith } from "../../data/useLocation";
+import { usePoll } from "../../data/usePoll";
+import { sortBy } from "../../logic/collections";
+import { byteRate, millis, NONE, percent, plural, rate, transport } from "../../logic/format";
+import { windowSeconds } from "../../logic/location";
+import { pairId, pairs, severity } from "../../logic/map";
+import type { ScreenProps } from "../screen";
+import { ClusterMap } from "./ClusterMap";
+import { ClusterPanel, LinkPanel } from "./panels";
+import { LINK_TONES } from "./tones";
+
+const COLUMNS: Column<Link>[] = [
+  {
+    title: "Link",
+    sort: (link) => `${link.from} ${link.to}`,
+    cell: (link) => (
+      <a class="name" href={hrefWith({ link: pairId(link), cluster: "" })} onClick={() => scrollTo(0, 0)}>
+        {link.from} → {link.to}
+      </a>
+    ),
+  },
+  { title: "State", sort: severity, cell: ({ state }) => <Status tone={LINK_TONES[state]}>{state}</Status> },
+  textColumn("Transport", (link) => transport(link.transport)),
+  numberColumn("RTT", (link) => link.rttMs, millis),
+  numberColumn("Loss", (link) => link.lossShare, percent),
+  numberColumn("Sent", (link) => link.sentBytesPerSecond, byteRate),
+  numberColumn("Received", (link) => link.receivedBytesPerSecond, byteRate),
+  numberColumn("Services", (link) => link.services.length),
+];
+
+export function Clusters({ params, mesh }: ScreenProps) {
+  const window = windowSeconds(params);
+  const links = usePoll("/api/links", { window });
+  const traffic = usePoll("/api/traffic", { window });
+  const history = usePoll("/api/history", {});
+  const clusters = sortBy(mesh.data?.clusters ?? [], (cluster) => cluster.cluster);
+  const edges = traffic.data?.edges ?? [];
+  const lines = pairs(links.data?.links ?? []);
+  const cluster = clusters.find(({ cluster }) => cluster === params.cluster);
+  const pair = lines.find(({ id }) => id === params.link);
+  const listed = (all: Link[]) =>
+    sortBy(
+      all.filter((link) => !cluster || [link.from, link.to].includes(cluster.cluster)),
+      (link) => `${2 - severity(link)} ${link.from} ${link.to}`,
+    );
+  return (
+    <>
+      <Heading title="Clusters" command="hubctl clusters">
+        The members of the mesh and the links between their gateways
+      </Heading>
+      <Notices of={[mesh, links, traffic, history]} />
+      <div class="tiles">
+        <ClustersTile clusters={mesh.data?.clusters} links={links.data?.links} />
+        <TrafficTiles edges={traffic.data?.edges} />
+      </div>
+      <div class="overview">
+        <section class="card canvas" aria-label="Cluster map">
+          <Loaded from={mesh}>
+            {() =>
+              clusters.length === 0 ? (
+                <Empty title="No clusters yet">
+                  Add a cluster with <code>hubctl join</code>.
+                </Empty>
+              ) : (
+                <ClusterMap
+                  clusters={clusters}
+                  pairs={lines}
+                  edges={edges}
+                  cluster={cluster?.cluster}
+                  link={pair?.id}
+                />
+              )
+            }
+          </Loaded>
+        </section>
+        {cluster ? (
+          <ClusterPanel cluster={cluster} edges={edges} />
+        ) : pair ? (
+          <LinkPanel pair={pair} />
+        ) : (
+          <div class="charts">
+            <Loaded from={history}>
+              {(data) => (
+                <>
+                  <Chart title="Requests" history={data} series={requestSeries(data)} format={rate} />
+                  <Chart title="Latency" history={data} series={LATENCY_SERIES} format={millis} />
+                </>
+              )}
+            </Loaded>
+          </div>
+        )}
+      </div>
+      <Card title={cluster ? `Links of ${cluster.cluster}` : "Links"} aside={<Command text="hubctl links" />}>
+        <Loaded from={links}>
+          {(data) => (
+            <Table
+              columns={COLUMNS}
+              rows={listed(data.links)}
+              id={(link) => `${link.from} ${link.to}`}
+              page={20}
+              empty="No links. Gateways connect when one cluster imports a service from another."
+            />
+          )}
+        </Loaded>
+      </Card>
+    </>
+  );
+}
+
+function ClustersTile({ clusters, links }: { clusters?: Cluster[]; links?: Link[] }) {
+  const unhealthy = links?.filter((link) => link.state !== "up").length ?? 0;
+  return (
+    <Tile label="Clusters" value={clusters ? String(clusters.length) : NONE}>
+      {links && `${links.length - unhealthy} of ${plural(links.length, "link")} up`}
+    </Tile>
+  );
+}

@@ -1,0 +1,100 @@
+import type { Cluster, Edge, Link } from "../../api";
+import { Facts, load, Panel, ServiceLink, Status, Success } from "../../components/basics";
+import { href, setParams } from "../../data/useLocation";
+import { sortBy } from "../../logic/collections";
+import { byteRate, bytes, millis, percent, relativeTime, transport } from "../../logic/format";
+import type { Pair } from "../../logic/map";
+import { bytesPerSecond, crossesClusters, sumRates } from "../../logic/rates";
+import { clusterStatus, LINK_TONES } from "./tones";
+
+const SERVICES_MAX = 8;
+
+const close = () => setParams({ cluster: "", link: "" });
+
+export function ClusterPanel({ cluster, edges }: { cluster: Cluster; edges: Edge[] }) {
+  const name = cluster.cluster;
+  const { text, tone } = clusterStatus(cluster);
+  const served = edges.filter((edge) => edge.destination.cluster === name);
+  const leaving = edges.filter((edge) => edge.source.cluster === name && crossesClusters(edge));
+  return (
+    <Panel kind="Cluster" title={name} onClose={close}>
+      {!cluster.connected && (
+        <p class="muted">hubctl cannot query this cluster. The figures come from the hub and from other clusters.</p>
+      )}
+      <Facts
+        facts={{
+          State: <Status tone={tone}>{text}</Status>,
+          "Unreachable from": cluster.unreachableFrom.join(", "),
+          Drain: cluster.drain,
+          Lease: cluster.lease,
+          "Trust domain": cluster.trustDomain,
+          Gateways: cluster.gateways,
+          Exports: cluster.exports,
+          Joined: cluster.joinedAtMs ? relativeTime(cluster.joinedAtMs, Date.now()) : null,
+        }}
+      />
+      <h3>Traffic</h3>
+      <Facts
+        facts={{
+          Served: load(sumRates(served)),
+          "Success rate": <Success rates={sumRates(served)} />,
+          "From other clusters": load(sumRates(served.filter(crossesClusters))),
+          "To other clusters": load(sumRates(leaving)),
+        }}
+      />
+      <div class="actions">
+        <a href={href("graph", { cluster: name })}>Graph</a>
+        <a href={href("services", { cluster: name })}>Services</a>
+        <a href={href("requests", { cluster: name, watch: "1" })}>Live requests</a>
+      </div>
+    </Panel>
+  );
+}
+
+export function LinkPanel({ pair }: { pair: Pair }) {
+  return (
+    <Panel kind="Link" title={pair.ends.join(" ↔ ")} onClose={close}>
+      {pair.links.map((link) => (
+        <Direction key={link.from} link={link} />
+      ))}
+    </Panel>
+  );
+}
+
+function Direction({ link }: { link: Link }) {
+  const services = sortBy(link.services, ({ rates }) => bytesPerSecond(rates), "descending");
+  return (
+    <>
+      <h3>
+        {link.from} → {link.to} <Status tone={LINK_TONES[link.state]}>{link.state}</Status>
+      </h3>
+      <ul class="rows">
+        {link.paths.map((path) => (
+          <li key={`${path.gateway} ${path.remoteGateway}`}>
+            <span>
+              {path.gateway} → {path.remoteGateway}
+            </span>
+            <span>{path.state}</span>
+            <small>
+              {transport(path.transport)} · RTT {millis(path.rttMs)}
+              {path.lossShare !== null && ` · loss ${percent(path.lossShare)}`}
+              {path.mtu !== null && ` · MTU ${path.mtu}`}
+              {path.congestionWindowBytes !== null && ` · window ${bytes(path.congestionWindowBytes)}`}
+            </small>
+          </li>
+        ))}
+        {services.slice(0, SERVICES_MAX).map(({ service, rates }) => (
+          <li key={service}>
+            <ServiceLink service={service} />
+            <span>{byteRate(bytesPerSecond(rates))}</span>
+          </li>
+        ))}
+        {services.length > SERVICES_MAX && (
+          <li>
+            <a href={href("graph", { cluster: link.from, show: "remote" })}>{services.length - SERVICES_MAX} more</a>
+          </li>
+        )}
+      </ul>
+    </>
+  );
+}

@@ -1,0 +1,125 @@
+import { useMemo, useRef } from "preact/hooks";
+import type { Edge } from "../../api";
+import { Heading } from "../../components/basics";
+import { ChoiceFilter, NameFilter, SearchFilter } from "../../components/filters";
+import { Empty, Loaded, Notices } from "../../components/states";
+import { href } from "../../data/useLocation";
+import { usePoll } from "../../data/usePoll";
+import { command } from "../../logic/command";
+import {
+  type Arrow,
+  arrows,
+  ARROWS_MAX,
+  filterEdges,
+  fittingGrouping,
+  type Grouping,
+  GROUPINGS,
+  nodesOf,
+  retain,
+} from "../../logic/graph";
+import { type Params, windowSeconds } from "../../logic/location";
+import type { ScreenProps } from "../screen";
+import { Drawing } from "./Drawing";
+import { NodePanel } from "./NodePanel";
+
+const GROUPING_NAMES: Record<Grouping, string> = {
+  workload: "By workload",
+  namespace: "By namespace",
+  mesh: "By namespace, clusters merged",
+};
+
+export function Graph({ params, mesh }: ScreenProps) {
+  const traffic = usePoll("/api/traffic", { window: windowSeconds(params) });
+  const peers = traffic.data?.edges.flatMap((edge) => [edge.source, edge.destination]) ?? [];
+  const { cluster, namespace, search, show, group } = params;
+  return (
+    <>
+      <Heading title="Service graph" command={command("stat", { cluster, namespace })}>
+        Which workloads call which, in every cluster
+      </Heading>
+      <Notices of={[traffic]} />
+      <div class="toolbar">
+        <SearchFilter params={params} name="search" label="Filter by name" />
+        <NameFilter
+          params={params}
+          name="cluster"
+          label="Cluster"
+          names={mesh.data?.clusters.map((it) => it.cluster) ?? []}
+        />
+        <NameFilter params={params} name="namespace" label="Namespace" names={peers.map((peer) => peer.namespace)} />
+        <ChoiceFilter
+          params={params}
+          name="show"
+          label="Traffic"
+          choices={[
+            ["", "All traffic"],
+            ["remote", "Between clusters"],
+            ["errors", "Failures and denials"],
+          ]}
+        />
+        <ChoiceFilter
+          params={params}
+          name="group"
+          label="Grouping"
+          choices={[["", "Automatic grouping"], ...Object.entries(GROUPING_NAMES)]}
+        />
+        <div class="legend">
+          <span class="key idle">Within a cluster</span>
+          <span class="key accent">Between clusters</span>
+          <span class="key warn">Some errors</span>
+          <span class="key bad">Failing</span>
+        </div>
+      </div>
+      <Loaded from={traffic}>
+        {({ edges }) => (
+          <View key={JSON.stringify([cluster, namespace, search, show, group])} edges={edges} params={params} />
+        )}
+      </Loaded>
+    </>
+  );
+}
+
+/** The graph for one choice of filters. It remembers its grouping and arrows, so that refreshes do not move it. */
+function View({ edges, params }: { edges: Edge[]; params: Params }) {
+  const { cluster, namespace, search, show, group } = params;
+  const memory = useRef<{ grouping?: Grouping; drawn: Arrow[] }>({ drawn: [] });
+  const { grouping, all, drawn } = useMemo(() => {
+    const filtered = filterEdges(edges, { cluster, namespace, search, show });
+    const grouping = GROUPINGS.find((name) => name === group) ?? memory.current.grouping ?? fittingGrouping(filtered);
+    const all = arrows(filtered, grouping);
+    const drawn = retain(memory.current.drawn, all);
+    if (drawn.length > 0) memory.current = { grouping, drawn };
+    return { grouping, all, drawn };
+  }, [edges, cluster, namespace, search, show, group]);
+
+  if (drawn.length === 0) {
+    return (
+      <div class="card canvas graph">
+        {edges.length === 0 ? (
+          <Empty title="No traffic in this time window">Workloads appear a few seconds after they send requests.</Empty>
+        ) : (
+          <Empty title="No traffic to draw with these filters">
+            <a href={href("graph")}>Clear the filters</a>
+          </Empty>
+        )}
+      </div>
+    );
+  }
+  const node = nodesOf(drawn).find(({ id }) => id === params.node);
+  const notes = [
+    grouping !== "workload" && !group && `Grouped ${GROUPING_NAMES[grouping].toLowerCase()} to fit.`,
+    all.length > ARROWS_MAX &&
+      `Showing ${ARROWS_MAX} of ${all.length} connections: failing ones first, then the busiest.`,
+  ].filter(Boolean);
+  return (
+    <div class="with-panel graph">
+      <Drawing
+        arrows={drawn}
+        all={all}
+        selected={node?.id}
+        note={notes.length > 0 ? `${notes.join(" ")} Use the filters to see more detail.` : ""}
+      />
+      {node && <NodePanel node={node} arrows={all} grouping={grouping} />}
+    </div>
+  );
+}

@@ -1,0 +1,35 @@
+import type { TapEvent } from "../../api";
+import { Badge, Facts, Panel, PeerName, ServiceLink } from "../../components/basics";
+import { href } from "../../data/useLocation";
+import { bytes, millis, reason } from "../../logic/format";
+import { explainQuery, outcome } from "../../logic/tap";
+
+export function RequestPanel({ request, onClose }: { request: TapEvent; onClose: () => void }) {
+  const { text, tone } = outcome(request);
+  const explain = explainQuery(request);
+  const title = `${request.method ?? request.protocol.toUpperCase()} ${request.path || request.authority}`;
+  return (
+    <Panel kind="Request" title={title} onClose={onClose}>
+      <Facts
+        facts={{
+          Status: <Badge tone={tone}>{text}</Badge>,
+          "Denied by": request.deniedBy,
+          "Response flags": request.flags === "-" ? "" : request.flags,
+          Client: <PeerName peer={request.source} />,
+          Server: <PeerName peer={request.destination} />,
+          Service: <ServiceLink service={request.service} />,
+          Authority: request.authority,
+          "Left its cluster": request.reason && reason(request.reason),
+          Security: request.mtls ? "Mutual TLS" : "No mutual TLS",
+          Duration: millis(request.durationMs),
+          "Request size": bytes(request.requestBytes),
+          "Response size": bytes(request.responseBytes),
+          "Trace ID": request.traceId,
+          "Reported by": request.pod,
+          Time: request.time,
+        }}
+      />
+      <div class="actions">{explain && <a href={href("explain", { ...explain })}>Explain this request</a>}</div>
+    </Panel>
+  );
+}

@@ -1,0 +1,140 @@
+// A made-up mesh of any size, for sizes and states that a fleet on one machine cannot provide.
+
+import type { Cluster, Edge, Link, Peer, Rates, Routes, Service } from "../../src/api";
+import { groupBy } from "../../src/logic/collections";
+import { crossesClusters, sumRates } from "../../src/logic/rates";
+
+export type Documents = { [Route in keyof Routes]?: Routes[Route]["response"] };
+
+export interface Size {
+  clusters: number;
+  services: number;
+}
+
+export const LARGE: Size = { clusters: 20, services: 500 };
+
+const REGIONS = ["eu-west", "us-east", "ap-south", "eu-north", "us-west"];
+const TEAMS = ["storefront", "checkout", "catalog", "payments", "shipping"];
+const ROLES = ["web", "api", "cart", "search", "pricing", "stock", "orders", "ledger", "cache", "store"];
+const SERVICES_PER_NAMESPACE = 20;
+
+export function rates(requestsPerSecond: number, overrides: Partial<Rates> = {}): Rates {
+  const requests = Math.round(requestsPerSecond * 60);
+  const successRate = overrides.successRate ?? 1;
+  return {
+    requestsPerSecond,
+    requests,
+    failures: Math.round(requests * (1 - successRate)),
+    denied: 0,
+    successRate,
+    p50Ms: 4,
+    p95Ms: 12,
+    p99Ms: 30,
+    connections: 0,
+    requestBytesPerSecond: requestsPerSecond * 200,
+    responseBytesPerSecond: requestsPerSecond * 3000,
+    requestBytes: requests * 200,
+    responseBytes: requests * 3000,
+    mtlsShare: 1,
+    ...overrides,
+  };
+}
+
+/** An edge between two `cluster/namespace/workload` names, to the service of the destination. */
+export function edge(from: string, to: string, measured: Rates = rates(1)): Edge {
+  const peer = (name: string): Peer => {
+    const [cluster = "", namespace = "", workload = ""] = name.split("/");
+    return { cluster, namespace, workload };
+  };
+  const ends = { source: peer(from), destination: peer(to) };
+  const service = `${ends.destination.namespace}/${ends.destination.workload}`;
+  return {
+    ...ends,
+    service,
+    protocol: "http",
+    reason: crossesClusters(ends) ? "no-local-endpoint" : null,
+    rates: measured,
+  };
+}
+
+/** `tick` changes the rates, but not which workloads call which. */
+export function generate(size: Size, tick = 0): Documents {
+  const names = Array.from({ length: size.clusters }, (_, index) => numbered(REGIONS, index));
+  const homes = (service: number) => [
+    ...new Set([0, 3, 7].map((step) => names[(service + step) % names.length] ?? "")),
+  ];
+  const services = Array.from({ length: size.services }, (_, index): Service => ({
+    service: `${numbered(TEAMS, Math.floor(index / SERVICES_PER_NAMESPACE))}/${numbered(ROLES, index % SERVICES_PER_NAMESPACE)}`,
+    clusters: homes(index).map((cluster) => ({ cluster, endpoints: 3, ready: 3, exported: true })),
+  }));
+  const edges = services.flatMap(({ service }, index) =>
+    homes(index).flatMap((cluster) =>
+      callees(index, size).map((callee) => {
+        const target = homes(callee).includes(cluster) ? cluster : homes(callee)[0];
+        const measured = rates(wave(index + callee, tick), { successRate: callee % 97 === 5 ? 0.8 : 1 });
+        return edge(`${cluster}/${service}`, `${target ?? ""}/${services[callee]?.service ?? ""}`, measured);
+      }),
+    ),
+  );
+  const points = Array.from({ length: size.services > 0 ? 90 : 0 }, (_, step) => ({
+    time: 1_800_000_000 + 10 * (tick + step),
+    rates: rates(300 + wave(1, (tick + step) / 5)),
+  }));
+  const problems: [] = [];
+  return {
+    "/api/mesh": { meshId: "generated", version: "0", hubAvailable: true, clusters: names.map(member), problems },
+    "/api/traffic": { windowSeconds: 60, edges, problems },
+    "/api/links": { links: links(edges), problems },
+    "/api/history": { stepSeconds: 10, points, problems },
+    "/api/services": { services, problems },
+    "/api/service": {
+      service: "",
+      clusters: services[0]?.clusters ?? [],
+      ports: [],
+      routes: [],
+      policies: [],
+      problems,
+    },
+    "/api/pods": { pods: [], problems },
+    "/api/findings": { findings: [], problems },
+    "/api/hub": { nodes: [], certificates: [], authorities: [], problems },
+  };
+}
+
+/** The services of a namespace form a tree, and so do the namespaces. */
+function callees(index: number, size: Size): number[] {
+  const position = index % SERVICES_PER_NAMESPACE;
+  const first = index - position;
+  const within = [2 * position + 1, 2 * position + 2].filter((child) => child < SERVICES_PER_NAMESPACE);
+  const beyond = position === 1 || position === 2 ? [2 * first + position * SERVICES_PER_NAMESPACE] : [];
+  return [...within.map((child) => first + child), ...beyond].filter((callee) => callee < size.services);
+}
+
+function links(edges: Edge[]): Link[] {
+  const groups = groupBy(edges.filter(crossesClusters), (it) => `${it.source.cluster} ${it.destination.cluster}`);
+  return [...groups.values()].map((group, index) => ({
+    from: group[0].source.cluster,
+    to: group[0].destination.cluster,
+    state: index % 50 === 7 ? "down" : index % 50 === 4 ? "degraded" : "up",
+    transport: "quic",
+    rttMs: 10 + (index % 90),
+    lossShare: 0,
+    sentBytesPerSecond: sumRates(group).requestBytesPerSecond,
+    receivedBytesPerSecond: sumRates(group).responseBytesPerSecond,
+    paths: [],
+    services: [...groupBy(group, (it) => it.service)].map(([service, own]) => ({ service, rates: sumRates(own) })),
+  }));
+}
+
+function member(cluster: string, index: number): Cluster {
+  const state = index === 11 ? "stale" : "live";
+  return { cluster, trustDomain: `${cluster}.generated`, state, unreachableFrom: [], connected: true };
+}
+
+function numbered(words: string[], index: number): string {
+  return `${words[index % words.length] ?? ""}-${Math.floor(index / words.length) + 1}`;
+}
+
+function wave(seed: number, tick: number): number {
+  return 60 + 50 * Math.sin(seed * 1.7 + tick);
+}
