@@ -16,10 +16,18 @@ pub(crate) struct Hop {
     http2: Option<[bool; 2]>,
     /// Both write an access log, and the server's checks a policy.
     is_guarded: bool,
+    /// Both report a span of every request.
+    is_traced: bool,
 }
 
-pub(crate) const HTTP1: Hop =
-    Hop { name: "Envoy", client_port: 8001, app_port: 9080, http2: Some([false; 2]), is_guarded: false };
+pub(crate) const HTTP1: Hop = Hop {
+    name: "Envoy",
+    client_port: 8001,
+    app_port: 9080,
+    http2: Some([false; 2]),
+    is_guarded: false,
+    is_traced: false,
+};
 pub(crate) const HTTP1_OVER_HTTP2: Hop =
     Hop { name: "Envoy over HTTP/2", client_port: 8002, http2: Some([true, false]), ..HTTP1 };
 pub(crate) const GUARDED: Hop = Hop { client_port: 8003, is_guarded: true, ..HTTP1 };
@@ -27,7 +35,10 @@ pub(crate) const GUARDED_OVER_HTTP2: Hop = Hop { client_port: 8004, is_guarded: 
 pub(crate) const HTTP2: Hop = Hop { client_port: 8005, app_port: 9081, http2: Some([true; 2]), ..HTTP1 };
 pub(crate) const GRPC: Hop = Hop { client_port: 8006, app_port: 9082, ..HTTP2 };
 pub(crate) const TCP: Hop = Hop { client_port: 8007, app_port: 9000, http2: None, ..HTTP1 };
-const HOPS: [Hop; 7] = [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP];
+pub(crate) const TRACED: Hop = Hop { client_port: 8008, is_traced: true, ..HTTP1 };
+pub(crate) const TRACED_OVER_HTTP2: Hop = Hop { client_port: 8009, is_traced: true, ..HTTP1_OVER_HTTP2 };
+const HOPS: [Hop; 9] =
+    [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP, TRACED, TRACED_OVER_HTTP2];
 
 /// Where the client's Envoy takes requests for the server of the other cluster.
 pub(crate) const FAR_PORT: u16 = 8010;
@@ -108,6 +119,15 @@ fn filter(hop: &Hop, cluster: &str, is_server: bool) -> Value {
         let log = typed("access_loggers.stream.v3.StdoutAccessLog", json!({}));
         filter["typed_config"]["access_log"] = json!([{"name": "log", "typed_config": log}]);
     }
+    if hop.is_traced {
+        let config = json!({
+            "@type": "type.googleapis.com/envoy.config.trace.v3.OpenTelemetryConfig",
+            "service_name": "compare",
+            "http_service": {"http_uri": {"uri": "http://collector/v1/traces", "cluster": "collector", "timeout": "10s"}},
+        });
+        let provider = json!({"name": "envoy.tracers.opentelemetry", "typed_config": config});
+        filter["typed_config"]["tracing"] = json!({"random_sampling": {"value": 100}, "provider": provider});
+    }
     if hop.is_guarded && is_server {
         let get = json!({"header": {"name": ":method", "string_match": {"exact": "GET"}}});
         let policy = json!({
@@ -144,9 +164,10 @@ fn local(port: u16) -> SocketAddr {
 }
 
 /// The client's.
-pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4Addr) -> Value {
+pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4Addr, collector: SocketAddr) -> Value {
     let mut listeners = vec![listener("far", local(FAR_PORT), http("far"), None)];
-    let mut clusters = vec![cluster("far", (gateway, GATEWAY).into(), upstream(certificates))];
+    let mut clusters =
+        vec![cluster("far", (gateway, GATEWAY).into(), upstream(certificates)), cluster("collector", collector, None)];
     for hop in &HOPS {
         let (name, server) = (hop.client_port.to_string(), (near, hop.client_port + SERVER_OFFSET).into());
         listeners.push(listener(&name, local(hop.client_port), filter(hop, &name, false), None));
@@ -159,10 +180,10 @@ pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4A
 }
 
 /// A server's.
-pub(crate) fn server(certificates: &Certificates) -> Value {
+pub(crate) fn server(certificates: &Certificates, collector: SocketAddr) -> Value {
     let context = json!({"common_tls_context": tls(certificates), "require_client_certificate": true});
     let downstream = typed("transport_sockets.tls.v3.DownstreamTlsContext", context);
-    let (mut listeners, mut clusters) = (Vec::new(), Vec::new());
+    let (mut listeners, mut clusters) = (Vec::new(), vec![cluster("collector", collector, None)]);
     for hop in &HOPS {
         let (name, own) = (hop.client_port.to_string(), everywhere(hop.client_port + SERVER_OFFSET));
         listeners.push(listener(&name, own, filter(hop, &name, true), Some(downstream.clone())));

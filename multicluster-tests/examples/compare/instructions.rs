@@ -11,6 +11,7 @@ use super::arguments::Arguments;
 use super::load::{self, Client};
 use super::report::{Report, Table};
 use super::setup::OUR_CLIENT;
+use super::tracing;
 
 const SIDECAR: &str = "isthmus-sidecar";
 
@@ -41,34 +42,50 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     let mut table = Table::new("for one request, 64 in flight");
     let ends = [("client's", "east/web-1/sidecar"), ("server's", "east/near-1/sidecar")];
     let ends = ends.map(|(end, name)| (end, scenario.fleet.record(name).expect("it runs").pid));
-    let traffic = [("HTTP/1.1", Client::Http1, 9080), ("gRPC", Client::Grpc, 9082), ("TCP", Client::Http1, 9000)];
+    let traffic = [
+        ("HTTP/1.1", Client::Http1, 9080, None),
+        ("gRPC", Client::Grpc, 9082, None),
+        ("TCP", Client::Http1, 9000, None),
+        ("HTTP/1.1, 1 % traced", Client::Http1, 9080, Some(1)),
+        ("HTTP/1.1, 100 % traced", Client::Http1, 9080, Some(100)),
+    ];
     let mut dumps = 0;
-    for (name, client, port) in traffic.into_iter().filter(|(name, ..)| arguments.wants(name)) {
+    for (name, client, port, percent) in traffic.into_iter().filter(|(name, ..)| arguments.wants(name)) {
         step(&format!("instructions: {name}"));
         let url = format!("http://near:{port}/");
-        // Connections are opened, and valgrind translates the code.
-        load::saturate(scenario, (OUR_CLIENT, &url), client, 3).await;
-        for _ in 0..arguments.rounds {
-            ends.iter().for_each(|(_, pid)| control(*pid, "zero"));
-            let run = load::saturate(scenario, (OUR_CLIENT, &url), client, arguments.seconds).await;
-            dumps += 1;
-            for (end, pid) in ends {
-                control(pid, "dump");
-                let dump =
-                    std::fs::read_to_string(binaries().join(format!("callgrind.{pid}.{dumps}"))).expect("a dump");
-                let case = format!("{name}: {end} sidecar");
-                table.add(&case, "instructions", instructions(&dump).expect("a total") / run.requests);
-                table.add(&case, "allocations", calls(&dump, &["malloc", "calloc", "posix_memalign"]) / run.requests);
-                table.add(&case, "reallocations", calls(&dump, &["realloc"]) / run.requests);
-                // The standard library and tokio reach futex(2) through syscall(2), and hardly anything else.
-                table.add(&case, "futex calls", calls(&dump, &["syscall"]) / run.requests);
-                if arguments.profile {
-                    let file =
-                        format!("{}-{}.callgrind", name.replace('/', "").to_lowercase(), end.trim_end_matches("'s"));
-                    std::fs::write(arguments.output().join(file), dump).expect("written");
+        let rounds = async {
+            // Connections are opened, and valgrind translates the code.
+            load::saturate(scenario, (OUR_CLIENT, &url), client, 3).await;
+            for _ in 0..arguments.rounds {
+                ends.iter().for_each(|(_, pid)| control(*pid, "zero"));
+                let run = load::saturate(scenario, (OUR_CLIENT, &url), client, arguments.seconds).await;
+                dumps += 1;
+                for (end, pid) in ends {
+                    control(pid, "dump");
+                    let dump =
+                        std::fs::read_to_string(binaries().join(format!("callgrind.{pid}.{dumps}"))).expect("a dump");
+                    let case = format!("{name}: {end} sidecar");
+                    table.add(&case, "instructions", instructions(&dump).expect("a total") / run.requests);
+                    table.add(
+                        &case,
+                        "allocations",
+                        calls(&dump, &["malloc", "calloc", "posix_memalign"]) / run.requests,
+                    );
+                    table.add(&case, "reallocations", calls(&dump, &["realloc"]) / run.requests);
+                    // The standard library and tokio reach futex(2) through syscall(2), and hardly anything else.
+                    table.add(&case, "futex calls", calls(&dump, &["syscall"]) / run.requests);
+                    if arguments.profile {
+                        let file = format!(
+                            "{}-{}.callgrind",
+                            name.replace(['/', ',', ' ', '%'], "").to_lowercase(),
+                            end.trim_end_matches("'s")
+                        );
+                        std::fs::write(arguments.output().join(file), dump).expect("written");
+                    }
                 }
             }
-        }
+        };
+        Box::pin(tracing::sampling(scenario, percent, rounds)).await;
     }
     Report { tables: vec![table], svg: None }
 }

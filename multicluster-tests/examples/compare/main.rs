@@ -15,6 +15,7 @@ mod pair;
 mod plot;
 mod report;
 mod setup;
+mod tracing;
 mod usage;
 mod wan_link;
 

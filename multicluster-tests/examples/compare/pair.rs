@@ -9,6 +9,7 @@ use super::open_loop::{self, Schedule};
 use super::plot;
 use super::report::{Report, Table};
 use super::setup::{ENVOY_CLIENT, EnvoySetup, OUR_CLIENT};
+use super::tracing;
 use super::usage::{self, Profile, Proxy, Usage};
 
 const REQUESTS: &str = "requests/s";
@@ -22,9 +23,13 @@ type Traffic = (&'static str, Client, &'static str, &'static [Hop]);
 
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, "near:9080", &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
 const TCP: Traffic = ("TCP", Client::Http1, "near:9000", &[envoy::TCP]);
-const TRAFFIC: [Traffic; 5] = [
+/// Every request is sampled.
+const TRACED: Traffic =
+    ("HTTP/1.1 with tracing", Client::Http1, "near:9080", &[envoy::TRACED, envoy::TRACED_OVER_HTTP2]);
+const TRAFFIC: [Traffic; 6] = [
     HTTP1,
     ("HTTP/1.1 with policy", Client::Http1, "guarded:9080", &[envoy::GUARDED, envoy::GUARDED_OVER_HTTP2]),
+    TRACED,
     ("HTTP/2", Client::Http2, "near:9081", &[envoy::HTTP2]),
     ("gRPC", Client::Grpc, "near:9082", &[envoy::GRPC]),
     TCP,
@@ -129,8 +134,15 @@ async fn saturate(setup: &EnvoySetup<'_>, arguments: &Arguments, profile: bool, 
         let url = format!("http://{}/", case.authority);
         let profile = profile.then(|| Profile::start(&case.proxies, &arguments.output(), &case.name));
         let run = load::saturate(setup.scenario, (case.from, &url), client, arguments.seconds);
-        let (run, used) = usage::during(&case.proxies, run).await;
+        let percent = case.name.starts_with(TRACED.0).then_some(100);
+        let dropped = async || tracing::dropped_spans(setup.scenario, &["east/web-1", "east/near-1"]).await;
+        let dropped_before = dropped().await;
+        let (run, used) = Box::pin(tracing::sampling(setup.scenario, percent, usage::during(&case.proxies, run))).await;
         drop(profile);
+        // Dropping a span costs less than exporting it.
+        if percent.is_some() && case.from == OUR_CLIENT {
+            tables.saturated.add(&case.name, "spans dropped", dropped().await - dropped_before);
+        }
         tables.saturated.add(&case.name, REQUESTS, run.per_second);
         if !used.is_empty() {
             tables.saturated.add(&case.name, CPU, cpu_seconds(&used) * 1e6 / run.requests);

@@ -15,6 +15,7 @@ use tempfile::TempDir;
 
 use super::arguments::{Arguments, Part};
 use super::envoy;
+use super::tracing;
 use super::usage::Proxy;
 
 /// The client behind our sidecar.
@@ -122,6 +123,7 @@ clusters:
     workloads:
       - {{name: web}}
       - {{name: near, {app}}}
+      - {{name: collector, mesh: false, ports: [{{name: http, port: 4318, protocol: http}}]}}
 "
     );
     let others = format!(
@@ -170,11 +172,12 @@ impl<'a> EnvoySetup<'a> {
         }
         let (near, far, gateway) =
             (setup.address("east/enear"), setup.address("west/efar"), setup.address("west/egateway"));
-        let certificates = &setup.certificates;
+        let (certificates, collector) =
+            (&setup.certificates, (setup.address(tracing::COLLECTOR), tracing::PORT).into());
         let configs = [
-            ("east/eweb", envoy::client(certificates, near, gateway), None),
-            ("east/enear", envoy::server(certificates), Some(near)),
-            ("west/efar", envoy::server(certificates), Some(far)),
+            ("east/eweb", envoy::client(certificates, near, gateway, collector), None),
+            ("east/enear", envoy::server(certificates, collector), Some(near)),
+            ("west/efar", envoy::server(certificates, collector), Some(far)),
             ("west/egateway", envoy::gateway(far), Some(gateway)),
         ];
         for (name, resources, listens) in configs {
@@ -206,7 +209,9 @@ impl<'a> EnvoySetup<'a> {
 
     fn start(&self, pod: &str, resources: &Value, workers: u8) -> Child {
         let envoy = python_package_binary(&python(&PACKAGES), "envoy");
-        let config = json!({"static_resources": resources}).to_string();
+        // Batches of about the size of ours. By default Envoy exports every five spans.
+        let batches = json!({"name": "batches", "static_layer": {"tracing.opentelemetry.min_flush_spans": 128}});
+        let config = json!({"static_resources": resources, "layered_runtime": {"layers": [batches]}}).to_string();
         let log = std::fs::File::options().create(true).append(true).open(self.log_of(pod)).expect("a log");
         let mut command = in_pod(self.scenario, pod);
         command.arg(envoy);
