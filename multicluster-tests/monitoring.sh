@@ -25,6 +25,24 @@ need_prometheus() {
   rm -rf "$work"
 }
 
+# Puts otelcol on the PATH: the one that is there, or the OpenTelemetry Collector of otel-collector/, which needs Go.
+need_otel_collector() {
+  local prefix=$tools/otel-collector
+  command -v otelcol >/dev/null && return
+  PATH=$PATH:$prefix
+  # Without optimization the first build takes a few minutes. Go's cache makes later ones quick.
+  CGO_ENABLED=0 go build -C multicluster-tests/otel-collector -buildvcs=false -gcflags='all=-N -l' -o "$prefix/otelcol" .
+}
+
+# Puts jaeger-all-in-one on the PATH: the one that is there, or conda-forge's.
+need_jaeger() {
+  local prefix=$tools/jaeger
+  PATH=$PATH:$prefix/bin
+  command -v jaeger-all-in-one >/dev/null || micromamba create -q -y -p "$prefix" -c conda-forge jaeger-all-in-one=1.31 >&2
+}
+
 need_prometheus
+need_otel_collector
+need_jaeger
 
 cargo test --workspace --test monitoring -- "$@"

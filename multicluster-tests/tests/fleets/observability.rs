@@ -1,1 +1,3 @@
 //! What the mesh reports about itself: metrics, access logs, traces and live traffic.
+
+mod tracing;
