@@ -11,7 +11,7 @@ use hint::Hint;
 use hub_client::OperatorCredential;
 use injection::Revision;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::Namespace;
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::Client;
 use kube::api::{Api, ObjectMeta};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
@@ -37,7 +37,7 @@ const TOKEN_TTL_SECONDS: u64 = 3600;
 
 pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8> {
     let files = if options.files.is_empty() { Vec::new() } else { manifests::read(&options.files)? };
-    let request = profile::read(&files, &options.settings)?;
+    let mut request = profile::read(&files, &options.settings)?;
     for (path, hint) in &request.without_effect {
         note(&format!("warning: {path} has no effect in Isthmus\n  hint: {hint}"));
     }
@@ -49,6 +49,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     };
     let client = connect(&name).await?;
     neighbours::refuse_helm(&client, "agent", "change it with `helm upgrade`").await?;
+    keep_unmanaged_mesh_config(&client, &mut request).await?;
     let facts = Facts::gather(&client).await?;
     let recorded = recorded_member(&client).await?;
     let is_new = recorded.is_none();
@@ -88,6 +89,22 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
     plan.execute(&client, &member, Instant::now() + Duration::from_secs(options.timeout)).await?;
     note(&format!("{} is up to date", member.cluster));
     Ok(0)
+}
+
+/// An operator who sets no `meshConfig` may manage its ConfigMap, so a built-in profile must not claim it.
+async fn keep_unmanaged_mesh_config(client: &Client, request: &mut Request) -> Result<()> {
+    if !request.has_built_in_mesh_config() {
+        return Ok(());
+    }
+    let live = Api::<ConfigMap>::namespaced(client.clone(), ROOT_NAMESPACE).get_opt("istio").await.map_err(explain)?;
+    if live.is_some_and(|live| !changes::is_ours(&live)) {
+        request.profile.mesh_config.clear();
+        note(&format!(
+            "warning: the profile's telemetry providers are not installed, because hubctl does not manage the ConfigMap \
+             {ROOT_NAMESPACE}/istio\n  hint: add the providers to that ConfigMap; see docs/config/telemetry.md"
+        ));
+    }
+    Ok(())
 }
 
 /// Applies the command line to what is installed. Flags that are about something else leave the profile alone.

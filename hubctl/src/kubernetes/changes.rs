@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Service, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
 use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
-use kube::{Client, ResourceExt as _};
+use kube::{Client, ResourceExt};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -63,6 +63,11 @@ impl fmt::Display for Change {
     }
 }
 
+/// Whether hubctl installed an object.
+pub(crate) fn is_ours(live: &impl ResourceExt) -> bool {
+    live.labels().get(MANAGED_BY.0).is_some_and(|it| it == MANAGED_BY.1)
+}
+
 /// The objects that are missing or differ. Fails if the API server would reject one, or if one is somebody else's.
 pub(crate) async fn of_applying(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let mut changes = Vec::new();
@@ -77,7 +82,6 @@ pub(crate) async fn of_applying(client: &Client, objects: &[Object]) -> Result<V
 async fn compare(client: &Client, object: &Object) -> Result<Option<Change>> {
     let api = api(client, object);
     let live = api.get_opt(&object.name).await.map_err(explain)?;
-    let is_ours = |live: &DynamicObject| live.labels().get(MANAGED_BY.0).is_some_and(|it| it == MANAGED_BY.1);
     // Only these are in namespaces that others use too, such as Istio.
     let is_of_profile = object.content["metadata"]["labels"][OF_PROFILE.0] == OF_PROFILE.1;
     if is_of_profile && live.as_ref().is_some_and(|live| !is_ours(live)) {

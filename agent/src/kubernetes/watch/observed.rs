@@ -181,7 +181,8 @@ impl Observed {
         all.map(|(watch, watched)| (watch.clone(), std::mem::take(&mut watched.changed))).collect()
     }
 
-    /// Whether everything that these watches read is known. Secrets that nobody lets the agent read count as absent.
+    /// Whether everything that these watches read is known. Secrets and Telemetry objects that the agent may not read
+    /// count as absent.
     pub(super) fn is_complete<'a>(&self, mut watches: impl Iterator<Item = &'a Watch>) -> bool {
         watches
             .all(|watch| self.watches.get(watch).is_some_and(|watched| watched.is_known(watch) || watched.is_overdue))
@@ -267,7 +268,9 @@ impl Watched {
     }
 
     fn is_denied(&self, watch: &Watch) -> bool {
-        watch.is_secret() && self.lost.as_ref().is_some_and(|(_, loss)| loss.forbidden)
+        // A cluster may have Istio's Telemetry CRD and a role from before Isthmus read that kind.
+        let is_optional = watch.is_secret() || *watch == Watch::Manifests(Kind::Telemetry);
+        is_optional && self.lost.as_ref().is_some_and(|(_, loss)| loss.forbidden)
     }
 }
 

@@ -167,6 +167,23 @@ async fn a_kind_is_read_once_its_crd_is_there_in_the_version_that_the_server_pre
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_role_from_before_the_telemetry_kind_does_not_stop_the_agent() {
+    const TELEMETRIES: &str = "/apis/telemetry.istio.io/v1/telemetries";
+    let server = ApiServer::default();
+    server.set(SERVICES, service("web"));
+    server.set(DEFINITIONS, definition("telemetries", "telemetry.istio.io", &["v1alpha1", "v1"]));
+    let metadata = json!({"name": "logs", "namespace": "shop"});
+    let telemetry =
+        json!({"apiVersion": "telemetry.istio.io/v1", "kind": "Telemetry", "metadata": metadata, "spec": {}});
+    server.set(TELEMETRIES, telemetry);
+    server.forbid(TELEMETRIES, true);
+    let mut source = start_on(server);
+    assert_eq!(source.until_names(&["Service shop/web"]).await.lost_since, None);
+    source.server.forbid(TELEMETRIES, false);
+    source.until_names(&["Service shop/web", "Telemetry shop/logs"]).await;
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_refused_object_keeps_its_previous_content_and_is_shown() {
     let server = ApiServer::default();
     server.set(DEFINITIONS, definition("gateways", "networking.istio.io", &["v1"]));

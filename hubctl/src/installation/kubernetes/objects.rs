@@ -56,6 +56,8 @@ async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<
         match Api::<DynamicObject>::all_with(client.clone(), &resource).list(selected).await {
             Ok(found) => return Ok(found.items),
             Err(kube::Error::Api(status)) if status.code == 404 => {}
+            // Roles that were written before Isthmus read this kind do not allow it.
+            Err(kube::Error::Api(status)) if status.code == 403 && kind == Kind::Telemetry => {}
             Err(error) => {
                 return Err(client::explain(error)).with_context(|| format!("{kind} objects cannot be listed"));
             }

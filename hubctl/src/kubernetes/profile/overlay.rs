@@ -2,6 +2,7 @@
 
 use anyhow::Result;
 use hint::Hint;
+use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::{Value, json};
 
 use crate::manifests::SourceText;
@@ -54,10 +55,25 @@ fn profile(name: &str) -> Result<Value> {
             spec["components"]["ingressGateways"][0]["k8s"] = one;
             spec["components"]["ingressGateways"][0]["k8s"]["service"] = json!({"ports": ports});
             spec["values"] = json!({"global": {"proxy": {"resources": small}}});
+            spec["meshConfig"] = demo_mesh_config();
             Ok(spec)
         }
         other => Err(Hint::error(format!("profile: there is no profile {other:?}"), PROFILES)),
     }
+}
+
+/// The providers that Istio's tasks expect. None is in use until a Telemetry names it.
+pub(super) fn demo_mesh_config() -> Value {
+    let collector = json!({"service": "opentelemetry-collector.observability.svc.cluster.local", "port": 4317});
+    let jaeger = json!({"service": format!("jaeger-collector.{SYSTEM_NAMESPACE}.svc.cluster.local"), "port": 4317});
+    json!({
+        "defaultConfig": {"tracing": {"sampling": 100}},
+        "extensionProviders": [
+            {"name": "otel", "envoyOtelAls": collector},
+            {"name": "otel-tracing", "opentelemetry": collector},
+            {"name": "jaeger", "opentelemetry": jaeger},
+        ],
+    })
 }
 
 fn specs_of(file: &SourceText) -> Result<Vec<Value>> {

@@ -55,6 +55,13 @@ pub(crate) struct Request {
     pub(crate) without_effect: Vec<(String, String)>,
 }
 
+impl Request {
+    /// Whether all of MeshConfig comes from the built-in profile, and none of it from the operator.
+    pub(crate) fn has_built_in_mesh_config(&self) -> bool {
+        overlay::demo_mesh_config().as_object() == Some(&self.profile.mesh_config)
+    }
+}
+
 /// Reads IstioOperator files, and the paths and values of `--set`.
 pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Result<Request> {
     let mut spec = Fields { path: "spec".to_owned(), value: overlay::spec(files, settings)? };

@@ -68,14 +68,23 @@ fn values_stay_what_they_were_written_as() {
 }
 
 #[test]
+fn the_demo_profile_defines_the_providers_of_istios_tasks() {
+    let demo = request("{profile: demo}", "").unwrap();
+    let providers = demo.profile.mesh_config["extensionProviders"].as_array().unwrap();
+    assert_eq!(providers.iter().map(|it| &it["name"]).collect::<Vec<_>>(), ["otel", "otel-tracing", "jaeger"]);
+    assert!(demo.without_effect.is_empty() && demo.has_built_in_mesh_config());
+    assert!(!request("{profile: demo}", "meshConfig.enableAutoMtls=false").unwrap().has_built_in_mesh_config());
+}
+
+#[test]
 fn what_means_nothing_here_is_named() {
-    let spec = "{tag: 1.24.0, meshConfig: {enableTracing: true}, values: {pilot: {traceSampling: 1}}, components: {
+    let spec = "{tag: 1.24.0, meshConfig: {enableEnvoyAccessLogService: true}, values: {pilot: {traceSampling: 1}}, components: {
         pilot: {k8s: {env: [{name: A}]}},
         ingressGateways: [{k8s: {service: {ports: [{port: 80, targetPort: 8080, hostPort: 81}]}}}]}}";
     let request = request(&spec.replace('\n', " "), "").unwrap();
     let paths: Vec<_> = request.without_effect.iter().map(|(path, _)| path.as_str()).collect();
     let expected = [
-        "spec.meshConfig.enableTracing",
+        "spec.meshConfig.enableEnvoyAccessLogService",
         "spec.components.pilot.k8s.env[0].name",
         "spec.tag",
         "spec.values.pilot.traceSampling",

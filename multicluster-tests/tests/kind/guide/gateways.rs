@@ -91,7 +91,7 @@ pub(super) async fn other_profiles(scenario: &KindScenario) {
         "+ Deployment istio-system/istio-egressgateway",
         r#"spec.type: "LoadBalancer" -> "ClusterIP""#,
         "- HorizontalPodAutoscaler istio-system/istio-ingressgateway",
-        "- ConfigMap istio-system/istio\n",
+        "~ ConfigMap istio-system/istio\n",
     ] {
         assert!(shown.contains(expected), "{expected}: {shown}");
     }
@@ -108,9 +108,12 @@ pub(super) async fn other_profiles(scenario: &KindScenario) {
 
 pub(super) async fn removal(scenario: &KindScenario) {
     step("an object of others is not taken over, and nothing is half applied");
+    scenario.sh(&format!("{ISTIO} delete configmap istio")).await;
     scenario.sh(&format!("{ISTIO} create configmap istio --from-literal=mesh=")).await;
     let refused = scenario.try_sh("hubctl install --set profile=minimal --set meshConfig.enableAutoMtls=true").await;
     assert!(refused.as_ref().is_err_and(|error| error.contains("was not installed by hubctl")), "{refused:?}");
+    let demo = scenario.sh("hubctl install --set profile=demo --dry-run 2>&1").await;
+    assert!(demo.contains("telemetry providers are not installed"), "{demo}");
     let ours =
         format!("{ISTIO} get deployments,services,serviceaccounts,roles -l app.kubernetes.io/part-of=isthmus -o name");
     assert!(scenario.sh(&ours).await.contains("deployment.apps/istio-egressgateway"));
