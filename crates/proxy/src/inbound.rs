@@ -31,7 +31,7 @@ use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
 use crate::policy::open_flow::UntilDenied;
-use crate::records::access::{INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
+use crate::records::access::{Downstream, INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
@@ -326,6 +326,7 @@ impl Engine {
         record.reasons.reserve(decision.reasons.len() + 1);
         record.reasons.extend_from_slice(&decision.reasons);
         record.attempts = 1;
+        record.set_downstream_port(decision.outcome.as_ref().ok().map(|port| port.number));
     }
 
     fn ends(&self, view: &Arc<View>, caller: &Caller) -> Arc<Ends> {
@@ -357,6 +358,8 @@ impl Engine {
             record.service = workload.parse_host(host).service().cloned();
         }
         record.set_downstream_address(Some(caller.source), None);
+        let mutual_tls = caller.peer.authenticated().is_some();
+        record.set_telemetry(view, || Downstream { ip: caller.destination_ip, mutual_tls, ..Downstream::default() });
         record.mutual_tls = caller.peer.authenticated().is_some();
     }
 }

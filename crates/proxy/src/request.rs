@@ -71,6 +71,7 @@ pub fn start(
         }
     }
     record.request_id.push_str(headers::ensure_request_id(fields));
+    record.keep_request(&request);
     let record = recorder.open(record);
     match admitted {
         Ok(authority) => Ok(StartedRequest { request, authority, record }),

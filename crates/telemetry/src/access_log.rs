@@ -1,16 +1,22 @@
-//! The access log: one JSON object a line on stdout, for every request or connection.
+//! The access log: one line for every request or connection, on stdout or in other files.
 
 use std::cell::RefCell;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError, RwLock};
 use std::time::Duration;
 
 use prometheus_client::metrics::counter::Counter;
 use serde::Serialize;
 use tokio::sync::oneshot;
 
+use crate::log_file::LogFile;
 use crate::registry::Registry;
 
+/// The path that [`AccessLog::record_to`] takes for the process's standard error.
+pub const STDERR_PATH: &str = "/dev/stderr";
+/// How many other files a process writes to in its lifetime. Each has a thread; lines for more files are dropped.
+const FILES_MAX: usize = 32;
 /// How many bytes wait for a slow reader before lines are dropped.
 const PENDING_MAX: usize = 2 << 20;
 /// The longest line, in bytes; longer ones are dropped.
@@ -30,6 +36,8 @@ thread_local! {
 #[derive(Debug, Clone)]
 pub struct AccessLog {
     writer: Option<Arc<WriterHandle>>,
+    /// The writers of other files, by path.
+    files: Arc<RwLock<BTreeMap<String, Arc<WriterHandle>>>>,
     dropped: Counter,
 }
 
@@ -58,6 +66,17 @@ impl Shared {
     }
 }
 
+impl WriterHandle {
+    fn start(writer: impl Write + Send + 'static, lost: Counter) -> io::Result<Arc<Self>> {
+        let shared = Arc::new(Shared::default());
+        let of_thread = Arc::clone(&shared);
+        std::thread::Builder::new()
+            .name("access-log".to_owned())
+            .spawn(move || write_lines(writer, &of_thread, &lost))?;
+        Ok(Arc::new(Self(shared)))
+    }
+}
+
 impl Drop for WriterHandle {
     fn drop(&mut self) {
         self.0.lock().is_closed = true;
@@ -74,17 +93,12 @@ impl AccessLog {
     /// Writes to anything, from a thread of its own.
     pub fn to_writer(writer: impl Write + Send + 'static, registry: &Registry) -> io::Result<Self> {
         let dropped: Counter = registry.make("isthmus_access_log_dropped", "Access log lines dropped");
-        let shared = Arc::new(Shared::default());
-        let (of_thread, lost) = (Arc::clone(&shared), dropped.clone());
-        std::thread::Builder::new()
-            .name("access-log".to_owned())
-            .spawn(move || write_lines(writer, &of_thread, &lost))?;
-        Ok(Self { writer: Some(Arc::new(WriterHandle(shared))), dropped })
+        Ok(Self { writer: Some(WriterHandle::start(writer, dropped.clone())?), files: Arc::default(), dropped })
     }
 
     /// Writes nothing.
     pub fn disabled() -> Self {
-        Self { writer: None, dropped: Counter::default() }
+        Self { writer: None, files: Arc::default(), dropped: Counter::default() }
     }
 
     /// Logs a line, which is written within some milliseconds; never waits for that.
@@ -92,9 +106,37 @@ impl AccessLog {
         self.record_with(|line| serde_json::to_writer(line, entry));
     }
 
-    /// The same for an entry that `write` appends as one JSON object, without a line break.
+    /// The same for an entry that `write` appends, without a final line break.
     pub fn record_with(&self, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
-        let Some(WriterHandle(shared)) = self.writer.as_deref() else { return };
+        if let Some(writer) = &self.writer {
+            self.append(writer, write);
+        }
+    }
+
+    /// The same for the file at `path`, which has its own buffer, so that a slow file does not hold up other logs.
+    pub fn record_to(&self, path: &str, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
+        match self.file(path) {
+            Some(writer) => self.append(&writer, write),
+            None => _ = self.dropped.inc(),
+        }
+    }
+
+    fn file(&self, path: &str) -> Option<Arc<WriterHandle>> {
+        if let Some(known) = self.files.read().unwrap_or_else(PoisonError::into_inner).get(path) {
+            return Some(Arc::clone(known));
+        }
+        let mut files = self.files.write().unwrap_or_else(PoisonError::into_inner);
+        if !files.contains_key(path) && files.len() < FILES_MAX {
+            let started = match path {
+                STDERR_PATH => WriterHandle::start(io::stderr(), self.dropped.clone()),
+                _ => WriterHandle::start(LogFile::new(path), self.dropped.clone()),
+            };
+            files.insert(path.to_owned(), started.ok()?);
+        }
+        files.get(path).cloned()
+    }
+
+    fn append(&self, WriterHandle(shared): &WriterHandle, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
         let is_taken = LINE.with_borrow_mut(|line| {
             line.clear();
             line.shrink_to(LINE_MAX);
@@ -126,11 +168,20 @@ impl AccessLog {
     /// Waits until all that was recorded before is written, at most for `limit`; returns whether it is. Called once at
     /// the end of a process.
     pub async fn flush(&self, limit: Duration) -> bool {
-        let Some(WriterHandle(shared)) = self.writer.as_deref() else { return true };
-        let (done, written) = oneshot::channel();
-        shared.lock().flushes.push(done);
-        shared.wake.notify_one();
-        matches!(tokio::time::timeout(limit, written).await, Ok(Ok(())))
+        let files: Vec<_> = self.files.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect();
+        let request = |writer: &Arc<WriterHandle>| {
+            let (done, written) = oneshot::channel();
+            writer.0.lock().flushes.push(done);
+            writer.0.wake.notify_one();
+            written
+        };
+        let requests: Vec<_> = self.writer.iter().chain(&files).map(request).collect();
+        let deadline = tokio::time::Instant::now() + limit;
+        let mut is_written = true;
+        for written in requests {
+            is_written &= matches!(tokio::time::timeout_at(deadline, written).await, Ok(Ok(())));
+        }
+        is_written
     }
 }
 

@@ -21,6 +21,7 @@ mod documents;
 mod exit;
 mod exposition;
 mod listen;
+mod log_file;
 mod logging;
 mod process;
 mod readiness;
@@ -30,7 +31,7 @@ mod shutdown;
 mod workers;
 
 pub use accept_errors::warn_accept_failed;
-pub use access_log::AccessLog;
+pub use access_log::{AccessLog, STDERR_PATH};
 pub use admin::{Admin, AdminError, Query, STATUS_PORT};
 pub use bind_retry::{BIND_RETRY_TIMEOUT, bind_with_retry};
 pub use descriptors::raise_descriptor_limit;

@@ -17,7 +17,7 @@ use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
-use proxy::records::access::{ClosedBy, Record, Reporter, WorkloadMetadata};
+use proxy::records::access::{ClosedBy, Downstream, Record, Reporter, WorkloadMetadata};
 use proxy::request::{self, Entry, Sender, StartedRequest};
 use proxy::transport::hbone::Incoming;
 use proxy::transport::peers::{self, PeerHandler};
@@ -176,6 +176,12 @@ impl Edge {
         record.mutual_tls = connection.peer.is_some();
         record.revision = view.revision;
         record.set_downstream_address(Some(connection.source), None);
+        record.set_telemetry(view, || Downstream {
+            ip: connection.destination_ip,
+            port: Some(connection.port),
+            server_name: connection.sni.as_deref().map(str::to_owned),
+            mutual_tls: connection.peer.is_some(),
+        });
     }
 
     /// Serves mesh mTLS until draining.

@@ -95,7 +95,10 @@ pub(crate) async fn forward_upgrade(
         Err(error) => return Err((error, record)),
     };
     let status = response.status();
-    record.update(|record| record.status = status.as_u16());
+    record.update(|record| {
+        record.status = status.as_u16();
+        record.keep_response_headers(response.headers());
+    });
     let agreed = response.headers().get(UPGRADE).cloned().filter(|_| status == StatusCode::SWITCHING_PROTOCOLS);
     let reason = response.extensions().get().map_or(&[][..], hyper::ext::ReasonPhrase::as_bytes);
     let switched = match switch {

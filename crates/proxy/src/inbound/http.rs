@@ -120,6 +120,7 @@ impl Engine {
                     record.upstream.clone_from(&admitted.upstream);
                     record.reasons.extend(reasons);
                     record.audit = audit;
+                    record.keep_request_headers(request.headers());
                 });
                 (response_headers, permit)
             }
@@ -143,6 +144,7 @@ impl Engine {
                 response_headers.apply(&mut head.headers);
                 record.update(|record| {
                     record.status = head.status.as_u16();
+                    record.keep_response_headers(&head.headers);
                     record.grpc_status = body::grpc_status(&head.headers);
                 });
                 let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {

@@ -9,7 +9,7 @@ use identity::PeerIdentity;
 use mesh::model::{Reason, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
 
-use crate::records::access::Record;
+use crate::records::access::{Downstream, Record};
 
 /// What a gateway knows about a connection that it accepted.
 #[derive(Debug, Clone)]
@@ -221,6 +221,13 @@ impl IngressKind {
                 udp: false,
             },
         }
+    }
+
+    /// The client's connection, for telemetry settings.
+    pub(super) fn downstream(&self) -> Downstream {
+        let ConnectionFacts { destination_ip: ip, sni, .. } = self.facts();
+        let port = Some(self.port()).filter(|port| *port != 0);
+        Downstream { ip, port, server_name: sni.map(str::to_owned), mutual_tls: self.peer().is_some() }
     }
 
     /// The client behind trusted hops, at a gateway.

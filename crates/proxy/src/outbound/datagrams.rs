@@ -43,6 +43,7 @@ impl Outbound {
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
         record.source = self.0.source(&view, &ingress);
+        record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let mut local = LocalEndpoint::Queue(from, to);
         let established =

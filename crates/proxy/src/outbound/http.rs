@@ -87,6 +87,7 @@ impl Outbound {
         let describe = |record: &mut Record| {
             record.source = self.0.source(&view, &ingress);
             record.set_downstream_address(ingress.source(), None);
+            record.set_telemetry(&view, || ingress.downstream());
         };
         match crate::request::start(request, entry, &self.0.config.recorder, dialled, describe) {
             Ok(mut started) => {
@@ -122,7 +123,10 @@ impl Outbound {
     async fn route_request(self, request: AdmittedRequest) -> Response<Body> {
         let AdmittedRequest { mut view, ref ingress, mut head, body, authority, switch, mut record } = request;
         let decision = self.0.decide_http(&mut view, &head, &authority, ingress).await;
-        record.update(|record| ingress.record_decision(record, &decision));
+        record.update(|record| {
+            ingress.record_decision(record, &decision);
+            record.set_downstream_port(Some(ingress.host_and_port(&authority).1));
+        });
         headers::strip_steering(&mut head.headers);
         let mut answers = ResponseEdits::of(&decision, &head, &authority, ingress);
         if let Some(response) = answers.preflight() {
@@ -140,6 +144,7 @@ impl Outbound {
             return local_reply(response, record, flag::NONE);
         }
         let authority = edits::edit(&decision, &answers, &mut head, authority, ingress.scheme());
+        record.update(|record| record.keep_request_headers(&head.headers));
         if !head_size::may_send_request(&head, authority.as_str()) {
             return refuse_edited_head(&head, record);
         }
@@ -177,8 +182,7 @@ impl Outbound {
         body.mark_response_started();
         match outcome {
             Ok(answered) => {
-                let mut response = forward_response(answered, record);
-                edits::service_time(response.headers_mut(), sent.elapsed());
+                let response = forward_response(answered, record, sent);
                 match decision.timeout {
                     // The time since the request was sent counts.
                     Some(timeout) => {
@@ -241,7 +245,7 @@ impl Outbound {
 }
 
 /// Passes a response on; the record is finished when its body has ended.
-fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord) -> Response<Body> {
+fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sent: Instant) -> Response<Body> {
     let ForwardedResponse { flag, attempts, why, exchange: Exchange { server, .. }, .. } = &answered;
     let (flag, attempts, server) = (*flag, *attempts, server.clone());
     let error = why.map(|why| format!("the server is not available; not retried: {why}"));
@@ -249,8 +253,10 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord) -> 
     let (response, hold) = answered.into_parts();
     let (mut head, body) = response.into_parts();
     headers::strip_hop_by_hop(&mut head.headers);
+    edits::service_time(&mut head.headers, sent.elapsed());
     record.update(|record| {
         record.status = head.status.as_u16();
+        record.keep_response_headers(&head.headers);
         record.grpc_status = body::grpc_status(&head.headers);
         record.set_server(&server);
         record.attempts = attempts;

@@ -44,7 +44,9 @@ impl Outbound {
     /// Records a malformed request of the workload, after the error response.
     pub fn record_malformed_request(&self, source: Option<SocketAddr>, why: Http1ParseError) {
         let mut record = Record::begin(Reporter::Source, "http", String::new());
-        record.source = self.0.source(&self.0.view(), &IngressKind::ExplicitHost(source));
+        let (view, ingress) = (self.0.view(), IngressKind::ExplicitHost(source));
+        record.source = self.0.source(&view, &ingress);
+        record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(source, None);
         self.0.config.recorder.http1_parse_error(record, why);
     }
@@ -85,6 +87,7 @@ impl Engine {
         let mut record = Record::begin(Reporter::Source, "http", authority_of(&host, port));
         ingress.record_decision(&mut record, &decision);
         record.source = self.source(&view, ingress);
+        record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let service =
             decision.service.as_ref().and_then(|name| view.services.get(name).or(view.service_entries.get(name)));
@@ -114,6 +117,7 @@ impl Engine {
         let mut record = Record::begin(Reporter::Source, "tcp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
         record.source = self.source(&view, ingress);
+        record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), ingress.remote_ip());
         let established = Box::pin(self.establish((&view, &decision), &host, ingress, &mut early)).await;
         record.retriable = established.is_err() && !early.is_in_doubt;

@@ -1,12 +1,16 @@
 //! One record per request or connection: a line of the access log, and the source of the standard metrics.
 
+mod attributes;
 mod grpc_messages;
 mod istio_keys;
 mod json;
+mod keep;
+mod logs;
 mod open;
 mod outcome;
 mod party;
 pub(crate) mod record;
+mod record_telemetry;
 pub(crate) mod workload_metadata;
 
 use std::borrow::Cow;
@@ -19,11 +23,12 @@ use crate::records::metrics::Metrics;
 use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
 
-pub use istio_keys::log_sink;
+pub use logs::log_sink;
 pub use open::OpenRecord;
 pub use party::Party;
 pub use record::{ClosedBy, GatewayPath, Record, Reporter, Timestamp, unmeshed};
 pub(crate) use record::{INBOUND_PASSTHROUGH, Server, host_of};
+pub use record_telemetry::Downstream;
 pub use workload_metadata::WorkloadMetadata;
 
 /// Takes finished records. The sink is the access log in processes and a list in tests.

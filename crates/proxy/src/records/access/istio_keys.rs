@@ -1,36 +1,17 @@
 //! The access log with the keys of Istio's JSON encoding, for pipelines that were built on them.
 
-use std::sync::Arc;
-
-use mesh::model::View;
 use serde_json::{Value, json};
-use telemetry::AccessLog;
-use tokio::sync::watch;
 
-use super::json;
 use super::record::Record;
 
-/// Writes records to a log, with the keys that the workload's configuration asks for at that moment.
-pub fn log_sink(log: AccessLog, views: watch::Receiver<Arc<View>>) -> impl Fn(&Record) + Send + Sync + 'static {
-    move |record| {
-        let istio = views.borrow().workload.as_ref().is_some_and(|workload| workload.config.istio_access_log);
-        if istio { log.record(&istio_line(record)) } else { log.record_with(|line| json::write(record, line)) }
-    }
-}
-
 /// Every key is there, as in Envoy; what does not apply or is not recorded is null.
-fn istio_line(record: &Record) -> Value {
+pub(super) fn istio_line(record: &Record) -> Value {
     let text = |text: &str| if text.is_empty() { Value::Null } else { text.into() };
-    let protocol = record.http_version.map(|version| match version {
-        http::Version::HTTP_10 => "HTTP/1.0",
-        http::Version::HTTP_2 => "HTTP/2",
-        _ => "HTTP/1.1",
-    });
     json!({
         "start_time": record.time,
         "method": record.method.as_ref().map(http::Method::as_str),
         "path": text(&record.path),
-        "protocol": protocol,
+        "protocol": record.http_protocol(),
         "response_code": record.status,
         "response_flags": record.flags,
         "response_code_details": text(&record.response_code_details),

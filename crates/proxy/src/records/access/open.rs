@@ -83,6 +83,7 @@ impl OpenRecord {
     pub fn local_reply(mut self, response: Response<Body>) -> Response<Body> {
         self.update(|record| {
             record.status = response.status().as_u16();
+            record.keep_response_headers(response.headers());
             record.grpc_status = body::grpc_status(response.headers());
             record.closed_by = ClosedBy::Us;
         });

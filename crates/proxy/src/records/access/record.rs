@@ -14,6 +14,7 @@ use mesh::request::{RouteDecision, RouteOutcome};
 use serde::{Serialize, Serializer};
 
 use super::party::Party;
+use super::record_telemetry::RecordTelemetry;
 use crate::error::flag;
 use crate::io::copy::Side;
 use crate::records::trace::context::TraceId;
@@ -214,6 +215,9 @@ pub struct Record {
     /// The bytes sent and received that the metrics have counted already, while the connection ran.
     #[serde(skip)]
     pub(super) counted: [u64; 2],
+    /// Set if the workload has access log or metric settings.
+    #[serde(skip)]
+    pub(crate) telemetry: Option<Box<RecordTelemetry>>,
 }
 
 fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::Ok, S::Error> {
@@ -310,6 +314,7 @@ impl Record {
             http_version: None,
             started: Instant::now(),
             counted: [0; 2],
+            telemetry: None,
         }
     }
 
@@ -433,7 +438,7 @@ fn copy_header<B>(request: &http::Request<B>, name: &HeaderName, text: &mut Stri
 }
 
 /// The first so many characters.
-fn cut(text: &str, most: usize) -> &str {
+pub(crate) fn cut(text: &str, most: usize) -> &str {
     if text.len() <= most { text } else { text.char_indices().nth(most).map_or(text, |(end, _)| &text[..end]) }
 }
 

@@ -1,0 +1,100 @@
+use std::fs::File;
+use std::path::PathBuf;
+use std::time::Duration;
+
+use serde_json::{Value, json};
+
+use super::*;
+use crate::records::access::{Downstream, Reporter};
+
+/// A client's proxy with access logs in a temporary directory. `DIR` in the settings stands for that directory.
+struct Proxy {
+    directory: tempfile::TempDir,
+    view: Arc<View>,
+    stdout: AccessLog,
+}
+
+impl Proxy {
+    fn with(logs: &Value) -> Self {
+        let directory = tempfile::tempdir().unwrap();
+        let config = json!({"telemetry": {"client": {"access_logs": logs}}}).to_string();
+        let workload = mesh::model::Workload {
+            namespace: "shop".parse().unwrap(),
+            name: "web-1".to_owned(),
+            service_account: "web".to_owned(),
+            labels: Default::default(),
+            ports: Vec::new(),
+            mtls: Default::default(),
+            locality: String::new(),
+            config: serde_json::from_str(&config.replace("DIR", directory.path().to_str().unwrap())).unwrap(),
+        };
+        let file = File::create(directory.path().join("stdout")).unwrap();
+        let stdout = AccessLog::to_writer(file, &telemetry::Registry::default()).unwrap();
+        Self { directory, view: Arc::new(View { workload: Some(Arc::new(workload)), ..View::default() }), stdout }
+    }
+
+    fn log(&self, reporter: Reporter, protocol: &'static str, finish: impl FnOnce(&mut Record)) {
+        let mut record = Record::begin(reporter, protocol, "books:80".to_owned());
+        let ip = "10.0.0.1".parse().ok();
+        record.set_telemetry(&self.view, || Downstream { ip, port: Some(80), ..Downstream::default() });
+        finish(&mut record);
+        log_sink(self.stdout.clone(), watch::channel(Arc::clone(&self.view)).1)(&record);
+    }
+
+    fn request(&self, reporter: Reporter, status: u16) {
+        self.log(reporter, "http", |record| {
+            let request = http::Request::get("/books?key=1").header("x-team", "t".repeat(5000)).body(()).unwrap();
+            record.set_request(&request);
+            record.keep_request(&request);
+            record.keep_response_headers(http::Response::builder().header("server", "a").headers_ref().unwrap());
+            (record.status, record.flags) = (status, "UF,URX");
+        });
+    }
+
+    fn path(&self, file: &str) -> PathBuf {
+        self.directory.path().join(file)
+    }
+
+    async fn read(&self, file: &str) -> String {
+        self.stdout.flush(Duration::from_secs(30)).await;
+        std::fs::read_to_string(self.path(file)).unwrap()
+    }
+}
+
+#[tokio::test]
+async fn a_disabled_mode_logs_nothing_and_the_other_mode_keeps_the_default_log() {
+    let proxy = Proxy::with(&json!([]));
+    proxy.request(Reporter::Source, 200);
+    proxy.request(Reporter::Destination, 204);
+    let line: Value = serde_json::from_str(&proxy.read("stdout").await).unwrap();
+    assert_eq!(json!([line["status"], line["path"]]), json!([204, "/books"]));
+}
+
+#[tokio::test]
+async fn each_log_has_its_own_filter_format_and_file() {
+    let text = "%RESPONSE_CODE% %PROTOCOL% %REQ(:PATH)% %RESP(SERVER)% %DOWNSTREAM_LOCAL_ADDRESS%";
+    let labels =
+        json!({"team": "%CEL(size(request.headers['x-team']))%", "flags": "%CEL(response.flags)%", "a": "%REQ(a)%"});
+    let proxy = Proxy::with(&json!([
+        {"output": "stdout", "format": {"text": text}},
+        {"output": {"file": "DIR/errors"}, "format": {"json": labels}, "omit_empty_values": true, "filter": "response.code != 200"},
+    ]));
+    proxy.request(Reporter::Source, 200);
+    proxy.request(Reporter::Source, 503);
+    proxy.log(Reporter::Source, "tcp", |_| ());
+    let rest = "HTTP/1.1 /books?key=1 a 10.0.0.1:80";
+    assert_eq!(proxy.read("stdout").await, format!("200 {rest}\n503 {rest}\n0 - - - 10.0.0.1:80\n"));
+    assert_eq!(proxy.read("errors").await, format!("{{\"flags\":{},\"team\":1024}}\n", 0x8020));
+}
+
+#[tokio::test]
+async fn a_file_is_created_again_after_rotation_and_an_unwritable_file_only_drops_its_lines() {
+    let log = |file: &str| json!({"output": {"file": file}, "format": {"text": "%RESPONSE_CODE%"}});
+    let proxy = Proxy::with(&json!([log("DIR/missing/access"), log("DIR/access")]));
+    proxy.request(Reporter::Source, 200);
+    assert_eq!(proxy.read("access").await, "200\n");
+    std::fs::rename(proxy.path("access"), proxy.path("rotated")).unwrap();
+    proxy.request(Reporter::Source, 404);
+    assert_eq!([proxy.read("rotated").await, proxy.read("access").await], ["200\n", "404\n"]);
+    assert_eq!(proxy.stdout.dropped(), 2);
+}
