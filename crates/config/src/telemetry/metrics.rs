@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use federation_crds::istio::telemetry::{IstioMetric, MetricsOverride, MetricsRule, TagOperation, WorkloadMode};
 use mesh::model::{Expression, MetricLabel, MetricOverride, StandardMetric};
 
-use super::rule_reader::RuleReader;
+use super::rule_reader::{RuleReader, header_name};
 use crate::analyze::codes;
 use crate::mesh_config::Provider;
 
@@ -70,6 +70,8 @@ fn read_override(
             *upserts += 1;
             let parsed = Expression::new(tag.value.as_str());
             let value = reader.expression(&format!("{path}.value"), parsed, "the label is not set");
+            let value = value
+                .filter(|it| !reader.reads_credentials(&path, it.attributes().into_iter().filter_map(header_name)));
             labels.extend(value.map(|value| (name, Some(value))));
         }
     }

@@ -1,11 +1,14 @@
 //! Looks up the providers of one Telemetry object and records its findings.
 
-use mesh::model::{Expression, ExpressionError, ObjectRef};
+use mesh::model::{Attribute, Expression, ExpressionError, ObjectRef};
 
 use crate::analyze::codes;
 use crate::finding::{Code, Finding};
 use crate::mesh_config::{MeshConfig, Provider};
 use crate::object;
+
+/// Headers that never become labels or tags: metrics are served without authentication, and traces are widely shared.
+const CREDENTIALS: [&str; 4] = ["authorization", "proxy-authorization", "cookie", "set-cookie"];
 
 pub(super) struct RuleReader<'a> {
     pub(super) origin: &'a ObjectRef,
@@ -20,6 +23,14 @@ impl RuleReader<'_> {
 
     pub(super) fn without_effect(&mut self, path: &str, hint: &str) {
         self.note(path, codes::WITHOUT_EFFECT, "has no effect in Isthmus".to_owned(), hint);
+    }
+
+    /// Whether a label or tag reads one of these headers that carries credentials, which is a finding.
+    pub(super) fn reads_credentials<'a>(&mut self, path: &str, mut headers: impl Iterator<Item = &'a str>) -> bool {
+        let Some(name) = headers.find(|name| CREDENTIALS.contains(name)) else { return false };
+        let message = format!("the header {name} carries credentials, so it is not reported");
+        self.note(path, codes::WITHOUT_EFFECT, message, "copy a claim to a header with a RequestAuthentication");
+        true
     }
 
     /// The provider with this name, if `accept` takes it. `types` names the providers that it takes.
@@ -57,5 +68,13 @@ impl RuleReader<'_> {
         let hint = "docs/config/telemetry.md lists the supported attributes, operators and functions";
         let note = |error| self.note(path, codes::UNSUPPORTED_EXPRESSION, format!("{error}; {otherwise}"), hint);
         parsed.map_err(note).ok()
+    }
+}
+
+/// The name of the header that an attribute reads, if it reads one.
+pub(super) fn header_name(attribute: &Attribute) -> Option<&str> {
+    match attribute {
+        Attribute::RequestHeader(name) | Attribute::ResponseHeader(name) => Some(name.as_str()),
+        _ => None,
     }
 }

@@ -200,6 +200,11 @@ fn whatever_has_no_effect_is_a_finding() {
             "ISM0001 a spec.metrics[0].overrides[0].match.customMetric",
         ),
         (&label("le: {value: '1'}"), "ISM0001 a spec.metrics[0].overrides[0].tagOverrides[\"le\"]"),
+        (&label("a: {value: request.headers.cookie}"), "ISM0001 a spec.metrics[0].overrides[0].tagOverrides[\"a\"]"),
+        (
+            "tracing: [{customTags: {a: {formatter: {value: '%REQ(Authorization)%'}}}}]",
+            "ISM0001 a spec.tracing[0].customTags[\"a\"]",
+        ),
         (&label("a: {value: production}"), "ISM0014 a spec.metrics[0].overrides[0].tagOverrides[\"a\"].value"),
     ];
     for (spec, expected) in cases {

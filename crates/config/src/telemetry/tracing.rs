@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use federation_crds::istio::telemetry::{TracingRule, WorkloadMode};
 use mesh::model::{Attribute, CustomTag, Tracing, TracingProvider};
 
-use super::rule_reader::RuleReader;
+use super::rule_reader::{RuleReader, header_name};
 use crate::analyze::codes;
 use crate::mesh_config::{MeshTelemetry, Provider, custom_tag, unsupported_operators};
 
@@ -46,11 +46,16 @@ pub(super) fn read<'a>(rules: &'a [TracingRule], reader: &mut RuleReader<'_>) ->
 fn permitted(tag: CustomTag, path: &str, reader: &mut RuleReader<'_>) -> Option<CustomTag> {
     let (variables, default) = match &tag {
         CustomTag::Environment { name, default } => (vec![name], default.as_str()),
+        CustomTag::Header { name, .. } if reader.reads_credentials(path, std::iter::once(name.as_str())) => {
+            return None;
+        }
         CustomTag::Formatter(template) => {
+            if reader.reads_credentials(path, template.attributes().filter_map(header_name)) {
+                return None;
+            }
             if let Some((message, hint)) = unsupported_operators([template]) {
                 reader.note(path, codes::WITHOUT_EFFECT, message, hint);
             }
-            let variable = |it| if let &Attribute::Environment(ref name) = it { Some(name) } else { None };
             (template.attributes().filter_map(variable).collect(), "")
         }
         _ => return Some(tag),
@@ -61,6 +66,10 @@ fn permitted(tag: CustomTag, path: &str, reader: &mut RuleReader<'_>) -> Option<
     let hint = "use HOSTNAME, NODE_NAME, or a variable that starts with POD_ or ISTIO_META_";
     reader.note(path, codes::WITHOUT_EFFECT, message, hint);
     (!default.is_empty()).then(|| CustomTag::Literal(default.to_owned()))
+}
+
+fn variable(attribute: &Attribute) -> Option<&String> {
+    if let Attribute::Environment(name) = attribute { Some(name) } else { None }
 }
 
 fn is_public(variable: &str) -> bool {

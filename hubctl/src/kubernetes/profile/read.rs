@@ -32,7 +32,8 @@ const SPEC_FIELDS: [&str; 13] = [
 const COMPONENTS: [&str; 7] = ["base", "cni", "egressGateways", "ingressGateways", "istiodRemote", "pilot", "ztunnel"];
 
 /// What to know instead, by the beginning of a field's path.
-const HINTS: [(&str, &str); 6] = [
+const HINTS: [(&str, &str); 7] = [
+    ("spec.values.pilot.traceSampling", "set meshConfig.defaultConfig.tracing.sampling"),
     ("spec.hub", "Isthmus uses a single image; set it with --image"),
     ("spec.tag", "Isthmus uses a single image; set it with --image"),
     ("spec.namespace", "the control plane runs in isthmus-system"),
