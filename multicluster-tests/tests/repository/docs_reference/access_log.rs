@@ -11,7 +11,8 @@ const INTRODUCTION: &str = "\
 # Access log
 
 Sidecars and gateways write one JSON object per line to standard output when a request, connection or UDP flow ends. The
-access log is always enabled. All other log messages go to standard error.
+log can be [disabled, filtered and formatted](../observability/access-logs.md). All other log messages go to standard
+error.
 
 In a fleet, both streams are stored under `logs/` in the fleet's directory. To print them, pass a process name from
 `hubctl fleet status`, for example `hubctl fleet logs east/web-1/sidecar`.
