@@ -29,7 +29,7 @@ use prometheus_client::metrics::family::Family;
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
-use proxy::records::access::Recorder;
+use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
 use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::tls::ServerConfigs;
@@ -169,7 +169,8 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let access = AccessLog::stdout(&registry).map_err(RunError::AccessLog)?;
     let metrics = Metrics::default();
     metrics.register(&registry);
-    let log = access.clone();
+    let logs = AccessLogs::new(access.clone(), client.view(), &registry);
+    let log_records = logs.exporter.clone();
     let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
     let spans = tracer.exporter.clone();
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended());
@@ -178,7 +179,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         views: client.view(),
         credentials: client.credentials(),
         resolver: resolver(listen_config.dns)?,
-        recorder: Recorder::new(metrics, proxy::records::access::log_sink(log, client.view())).with_tracer(tracer),
+        recorder: Recorder::new(metrics, move |record| logs.record(record)).with_tracer(tracer),
         life: life.clone(),
         namespace,
         bind: listen_config.bind,
@@ -187,6 +188,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         registry: registry.clone(),
     });
     edge.outbound.export(spans.clone());
+    edge.outbound.export(log_records.clone());
     let admin = edge.admin(Admin::new(registry, readiness));
     tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
@@ -202,7 +204,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
         life.drain(drain).await;
     });
     shutdown.finish(drain + FLUSH).await;
-    spans.flush(FLUSH).await;
+    tokio::join!(spans.flush(FLUSH), log_records.flush(FLUSH));
     access.flush(FLUSH).await;
     match serving.await {
         Ok(served) => Ok(served?),

@@ -16,7 +16,7 @@ use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::io::workers::Workers;
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
 use proxy::policy::enforcer::PolicyEnforcer;
-use proxy::records::access::Recorder;
+use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
 use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::transport::resolve::{Resolve, SystemResolver};
@@ -123,8 +123,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let access_log = AccessLog::stdout(&registry).map_err(RunError::AccessLog)?;
     let metrics = Metrics::default();
     metrics.register(&registry);
-    let log = access_log.clone();
-    let recorder = Recorder::new(metrics, proxy::records::access::log_sink(log, client.view()));
+    let logs = AccessLogs::new(access_log.clone(), client.view(), &registry);
+    let log_records = logs.exporter.clone();
+    let recorder = Recorder::new(metrics, move |record| logs.record(record));
     let tracer = Tracer::new(ProxyRole::Sidecar, config.bind, &registry);
     let spans = tracer.exporter.clone();
     let recorder = recorder.with_tracer(tracer);
@@ -143,6 +144,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         dialer,
     });
     outbound.export(spans.clone());
+    outbound.export(log_records.clone());
     let inbound = Inbound::start(InboundConfig {
         unmeshed_server: None,
         directory,
@@ -174,7 +176,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     });
     shutdown.finish(drain + Duration::from_secs(1)).await;
     workers.stop(Duration::from_secs(1)).await;
-    spans.flush(Duration::from_secs(1)).await;
+    tokio::join!(spans.flush(Duration::from_secs(1)), log_records.flush(Duration::from_secs(1)));
     access_log.flush(Duration::from_secs(1)).await;
     Ok(())
 }

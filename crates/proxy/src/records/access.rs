@@ -7,6 +7,7 @@ mod json;
 mod keep;
 mod logs;
 mod open;
+mod otlp;
 mod outcome;
 mod party;
 pub(crate) mod record;
@@ -23,7 +24,7 @@ use crate::records::metrics::Metrics;
 use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
 
-pub use logs::log_sink;
+pub use logs::AccessLogs;
 pub use open::OpenRecord;
 pub use party::Party;
 pub use record::{ClosedBy, GatewayPath, Record, Reporter, Timestamp, unmeshed};
@@ -109,4 +110,20 @@ impl Recorder {
         self.metrics.tcp_closed(&mut record);
         (self.sink)(&record);
     }
+}
+
+/// The view of a workload whose configuration is this JSON document.
+#[cfg(test)]
+pub(crate) fn view_with(config: &str) -> mesh::model::View {
+    let workload = mesh::model::Workload {
+        namespace: "shop".parse().unwrap(),
+        name: "web-1".to_owned(),
+        service_account: "web".to_owned(),
+        labels: mesh::model::Labels::new(),
+        ports: Vec::new(),
+        mtls: mesh::model::MtlsMode::default(),
+        locality: String::new(),
+        config: Arc::new(serde_json::from_str(config).unwrap()),
+    };
+    mesh::model::View { workload: Some(Arc::new(workload)), ..Default::default() }
 }

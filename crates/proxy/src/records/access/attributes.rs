@@ -71,7 +71,7 @@ impl Attributes for Record {
             Attribute::Upstream => text(&*self.upstream),
             Attribute::UpstreamCluster => text(&self.upstream_cluster),
             Attribute::Route => text(&self.route),
-            Attribute::TraceId => None,
+            Attribute::TraceId => text(self.trace_id?.to_string()),
             Attribute::Source(field) => workload(&self.source, *field),
             Attribute::Destination(field) => workload(&self.destination, *field),
             Attribute::Local(field) if self.reporter == Reporter::Source => workload(&self.source, *field),

@@ -4,26 +4,37 @@ use std::sync::Arc;
 
 use mesh::model::{AccessLogSettings, LogFormat, LogOutput, View};
 use mesh::request::{write_json_entry, write_text_entry};
+use prometheus_client::metrics::counter::Counter;
+use prometheus_client::metrics::family::Family;
 use telemetry::AccessLog;
 use tokio::sync::watch;
 
 use super::istio_keys::istio_line;
-use super::json;
 use super::record::Record;
+use super::{json, otlp};
+use crate::records::export::{DropLabels, Exporter, Signal};
 
-/// The sink of a sidecar or an edge gateway. `stdout` is the default log, from which the other files are opened.
-pub fn log_sink(stdout: AccessLog, views: watch::Receiver<Arc<View>>) -> impl Fn(&Record) + Send + Sync + 'static {
-    let logs = Logs { stdout, views };
-    move |record| logs.record(record)
-}
-
-struct Logs {
+/// The access logs of a sidecar or an edge gateway.
+pub struct AccessLogs {
+    /// The default log, from which other files are opened.
     stdout: AccessLog,
     views: watch::Receiver<Arc<View>>,
+    /// Holds the entries for collectors until they are sent.
+    pub exporter: Exporter,
 }
 
-impl Logs {
-    fn record(&self, record: &Record) {
+impl AccessLogs {
+    /// The logs of the workload in `views`.
+    pub fn new(stdout: AccessLog, views: watch::Receiver<Arc<View>>, registry: &telemetry::Registry) -> Self {
+        let exported: Counter =
+            registry.make("isthmus_log_records_exported", "Access log entries that a collector accepted");
+        let dropped: Family<DropLabels, Counter> =
+            registry.make("isthmus_log_records_dropped", "Access log entries that did not reach a collector");
+        Self { stdout, views, exporter: Exporter::new(Signal::Logs, exported, dropped) }
+    }
+
+    /// Writes a finished record to each log whose filter selects it.
+    pub fn record(&self, record: &Record) {
         let Some(logs) = record.telemetry.as_ref().and_then(|telemetry| telemetry.settings.access_logs.as_ref()) else {
             return self.stdout.record_with(|line| self.write_default(record, line));
         };
@@ -33,7 +44,14 @@ impl Logs {
                 LogOutput::Stdout => self.stdout.record_with(write),
                 LogOutput::Stderr => self.stdout.record_to(telemetry::STDERR_PATH, write),
                 LogOutput::File(path) => self.stdout.record_to(path, write),
-                LogOutput::Collector { .. } => {}
+                LogOutput::Collector { collector, log_name, attributes } => {
+                    let mut body = Vec::with_capacity(1024);
+                    if write(&mut body).is_ok() {
+                        // Encoded before the batch is locked, so that workers do not wait for each other.
+                        let entry = otlp::log_record(record, &body, attributes);
+                        self.exporter.push(collector, &otlp::resource(record, log_name), |batch| batch.extend(entry));
+                    }
+                }
             }
         }
     }

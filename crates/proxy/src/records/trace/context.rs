@@ -24,7 +24,7 @@ impl TraceId {
         NonZeroU128::new(u128::from(high) << 64 | u128::from(parse_hex(low)?)).map(Self)
     }
 
-    pub(super) fn bytes(self) -> [u8; 16] {
+    pub(crate) fn bytes(self) -> [u8; 16] {
         self.0.get().to_be_bytes()
     }
 

@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::{Value, json};
 
 use super::*;
-use crate::records::access::{Downstream, Reporter};
+use crate::records::access::{Downstream, Reporter, view_with};
 
 /// A client's proxy with access logs in a temporary directory. `DIR` in the settings stands for that directory.
 struct Proxy {
@@ -18,19 +18,10 @@ impl Proxy {
     fn with(logs: &Value) -> Self {
         let directory = tempfile::tempdir().unwrap();
         let config = json!({"telemetry": {"client": {"access_logs": logs}}}).to_string();
-        let workload = mesh::model::Workload {
-            namespace: "shop".parse().unwrap(),
-            name: "web-1".to_owned(),
-            service_account: "web".to_owned(),
-            labels: Default::default(),
-            ports: Vec::new(),
-            mtls: Default::default(),
-            locality: String::new(),
-            config: serde_json::from_str(&config.replace("DIR", directory.path().to_str().unwrap())).unwrap(),
-        };
+        let view = Arc::new(view_with(&config.replace("DIR", directory.path().to_str().unwrap())));
         let file = File::create(directory.path().join("stdout")).unwrap();
         let stdout = AccessLog::to_writer(file, &telemetry::Registry::default()).unwrap();
-        Self { directory, view: Arc::new(View { workload: Some(Arc::new(workload)), ..View::default() }), stdout }
+        Self { directory, view, stdout }
     }
 
     fn log(&self, reporter: Reporter, protocol: &'static str, finish: impl FnOnce(&mut Record)) {
@@ -38,7 +29,8 @@ impl Proxy {
         let ip = "10.0.0.1".parse().ok();
         record.set_telemetry(&self.view, || Downstream { ip, port: Some(80), ..Downstream::default() });
         finish(&mut record);
-        log_sink(self.stdout.clone(), watch::channel(Arc::clone(&self.view)).1)(&record);
+        let views = watch::channel(Arc::clone(&self.view)).1;
+        AccessLogs::new(self.stdout.clone(), views, &telemetry::Registry::default()).record(&record);
     }
 
     fn request(&self, reporter: Reporter, status: u16) {
