@@ -1,3 +1,4 @@
 //! What the mesh reports about itself: metrics, access logs, traces and live traffic.
 
+mod telemetry;
 mod tracing;

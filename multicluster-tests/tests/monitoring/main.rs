@@ -7,6 +7,7 @@
 
 mod mixed_traffic;
 mod prometheus;
+mod telemetry;
 mod tracing;
 
 /// The path of a program on the `PATH`.
