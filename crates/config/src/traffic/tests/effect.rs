@@ -145,11 +145,21 @@ const CASES: &[(&str, &str, &[&str])] = &[
          protocol: HTTP}], endpoints: [{address: 127.0.0.9, network: net}]}",
         &["spec.endpoints[0].network", "spec.ports[0].protocol"],
     ),
+    (
+        "Telemetry",
+        "{tracing: [{useRequestIdForTraceSampling: true}], metrics: [{reportingInterval: 5s, overrides: [{match: {customMetric: a}}]}]}",
+        &[
+            "spec.metrics[0].overrides[0].match.customMetric",
+            "spec.metrics[0].reportingInterval",
+            "spec.tracing[0].useRequestIdForTraceSampling",
+        ],
+    ),
 ];
 
 fn object(kind: &str, spec: &str) -> String {
     let (kind, name) = (kind, kind.to_ascii_lowercase());
-    format!("---\napiVersion: networking.istio.io/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n")
+    let group = if kind == "Telemetry" { "telemetry" } else { "networking" };
+    format!("---\napiVersion: {group}.istio.io/v1\nkind: {kind}\nmetadata: {{name: {name}}}\nspec: {spec}\n")
 }
 
 fn without_effect(text: &str) -> Vec<String> {
