@@ -32,6 +32,7 @@ mod revisions;
 mod run;
 mod shares;
 mod state;
+mod traffic;
 
 pub use config::Config;
 pub use run::{Listeners, RunError, run, serve};

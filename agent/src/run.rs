@@ -13,16 +13,17 @@ mod wiring;
 use std::time::{Duration, Instant};
 
 use discovery::server::Server;
-use telemetry::{Readiness, Registry, Shutdown};
+use telemetry::{Control, Readiness, Registry, Shutdown};
 
 use crate::admin::admin;
 use crate::config::{Config, Source};
 use crate::kubernetes::probes::answer_probes;
 use crate::kubernetes::start::Cluster;
 use crate::metrics::Metrics;
+use crate::traffic::RecentTraffic;
 use crate::trust::revocations;
 use sendable::sendable;
-use serving::{listen, serve_all};
+use serving::{Services, listen, serve_all};
 use wiring::Wiring;
 
 pub use error::RunError;
@@ -78,8 +79,10 @@ pub async fn serve(config: Config, mut listeners: Listeners, shutdown: Shutdown)
     }
     let authority = trust_tasks::ca_service(&wiring);
     let admin = admin(registry, Readiness::new(), debug_state, wiring.receivers.trust.clone(), federation);
+    let traffic = RecentTraffic::new(config.cluster.clone());
+    let admin = Control::start(config.listen.admin, None, &shutdown).announce_on(traffic.serve_on(admin));
     // From here on, only the tasks and the servers hold receivers.
     drop(wiring);
     drop(starting);
-    Box::pin(serve_all(listeners, credentials, authority, server, admin, shutdown)).await
+    Box::pin(serve_all(listeners, credentials, Services { authority, server, traffic, admin }, shutdown)).await
 }

@@ -9,7 +9,7 @@ use admin_api::dns::GetPodResolver;
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
 use mesh::request::Zones;
-use telemetry::{Admin, Readiness, Registry, Shutdown};
+use telemetry::{Admin, Control, Readiness, Registry, Shutdown};
 use tokio::net::UdpSocket;
 
 use crate::admin;
@@ -82,6 +82,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     });
     let admin_api = admin::routes(Admin::new(registry, readiness), &client, zones, kept);
     let admin_api = admin_api.document(|GetPodResolver| pod_resolver::check(system_name_servers()));
+    let admin_api = Control::start(config.listen_admin, None, &shutdown).announce_on(admin_api);
     let admin_shutdown = shutdown.clone();
     tokio::spawn(async move {
         if let Err(error) = admin_api.serve(admin, admin_shutdown).await {

@@ -34,7 +34,7 @@ use proxy::records::metrics::Metrics;
 use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::tls::ServerConfigs;
 use proxy::transport::resolve::{Resolve, ShimResolver, SystemResolver};
-use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
+use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
 use tokio::sync::{Semaphore, watch};
 
 use crate::config::Config;
@@ -189,7 +189,10 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     });
     edge.outbound.export(spans.clone());
     edge.outbound.export(log_records.clone());
-    let admin = edge.admin(Admin::new(registry, readiness));
+    let live = Arc::clone(&edge.recorder.live);
+    let control = Control::start(config.admin, Some(live.tap_opener()), &shutdown);
+    let admin = edge.admin(control.announce_on(Admin::new(registry, readiness)));
+    let reporter = client.report_traffic(move || live.take());
     tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
     tokio::spawn(edge.serve_mesh(mtls));
@@ -205,6 +208,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     });
     shutdown.finish(drain + FLUSH).await;
     tokio::join!(spans.flush(FLUSH), log_records.flush(FLUSH));
+    reporter.finish().await;
     access.flush(FLUSH).await;
     match serving.await {
         Ok(served) => Ok(served?),

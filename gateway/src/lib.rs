@@ -43,6 +43,7 @@ mod edge;
 
 mod clusters;
 mod datagrams;
+mod path_traffic;
 mod paths;
 mod renewal;
 mod side_channel;

@@ -4,20 +4,21 @@ use std::future::ready;
 use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use admin_api::gateway::{GetClusters, GetListeners, GetPaths, GetView};
-use discovery::{Client, ClientConfig, Role};
+use discovery::{Client, ClientConfig, Role, TrafficReporter};
 use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE, TrustDomain, View};
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::records::access::Recorder;
+use proxy::records::live::Live;
 use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
-use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
+use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
@@ -25,6 +26,7 @@ use crate::config::{self, Config};
 use crate::context::{Context, Dial, dial_tcp};
 use crate::endpoints::Endpoints;
 use crate::metrics::{Metrics, SocketLabels};
+use crate::path_traffic::PathTraffic;
 use crate::paths::{Paths, PathsContext};
 use crate::quota::{PeerQuotas, Quota};
 use crate::run_error::{RunError, bind};
@@ -74,6 +76,8 @@ pub struct RunningGateway {
     endpoint: Endpoint,
     hbone: SocketAddr,
     pub(crate) listeners: Arc<UnmeshedClientListeners>,
+    /// The traffic of unmeshed clients and servers.
+    live: Arc<Live>,
 }
 
 /// Starts the listeners and the tunnels; must be called inside a runtime.
@@ -113,7 +117,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let ended = parts.shutdown.ended();
     let states = clusters::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     tokio::spawn(states);
-    let (unmeshed_servers, listeners) = start_unmeshed_engines(&parts, hbone.ip());
+    let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip());
     let views = parts.view.clone();
     let current_view = move || Arc::clone(&views.borrow());
     let context = Arc::new(Context {
@@ -148,18 +152,19 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     if let Some(tcp) = parts.tcp {
         tokio::spawn(destination::tcp::listen(Arc::clone(&context), tcp));
     }
-    Ok(RunningGateway { context, endpoint, hbone, listeners })
+    Ok(RunningGateway { context, endpoint, hbone, listeners, live })
 }
 
 /// Starts what serves unmeshed clients and servers, with the engines of the sidecars.
 fn start_unmeshed_engines(
     parts: &GatewayComponents,
     bind: IpAddr,
-) -> (Arc<UnmeshedServers>, Arc<UnmeshedClientListeners>) {
+) -> (Arc<UnmeshedServers>, Arc<UnmeshedClientListeners>, Arc<Live>) {
     let metrics = proxy::records::metrics::Metrics::default();
     metrics.register(&parts.registry);
     let access = parts.access.clone();
     let recorder = Recorder::new(metrics, move |record| access.record(record));
+    let live = Arc::clone(&recorder.live);
     let life = Lifecycle::new(parts.shutdown.draining(), parts.shutdown.ended());
     let outbound = Outbound::start(OutboundConfig {
         directory: Arc::new(parts.view.clone()),
@@ -183,7 +188,7 @@ fn start_unmeshed_engines(
     });
     let listeners =
         UnmeshedClientListeners::new(unmeshed_clients::ListenerContext { views, outbound, life, bind, name });
-    (Arc::new(UnmeshedServers::new(listen_config)), Arc::new(listeners))
+    (Arc::new(UnmeshedServers::new(listen_config)), Arc::new(listeners), live)
 }
 
 impl RunningGateway {
@@ -211,6 +216,16 @@ impl RunningGateway {
         let _ = tokio::time::timeout(CLOSE_TIMEOUT, closing).await;
         self.context.access.flush(CLOSE_TIMEOUT).await;
         idle
+    }
+
+    /// Starts to report the traffic of the paths and of unmeshed workloads to the agent.
+    fn report_traffic(&self, client: &Client) -> TrafficReporter {
+        let (context, live) = (Arc::clone(&self.context), Arc::clone(&self.live));
+        let paths = Mutex::new(PathTraffic::default());
+        client.report_traffic(move || {
+            let mut paths = paths.lock().unwrap_or_else(PoisonError::into_inner);
+            [paths.take(&context.name, &context.paths.rows()), live.take()].concat()
+        })
     }
 
     /// Adds the gateway's debug pages.
@@ -281,7 +296,9 @@ async fn run_east_west(
         namespace: Namespace::new(SYSTEM_NAMESPACE)?,
         identities: Arc::new(client.unmeshed_identities()),
     })?;
-    let admin = running.admin(Admin::new(registry, readiness));
+    let control = Control::start(config.admin, Some(running.live.tap_opener()), &shutdown);
+    let admin = running.admin(control.announce_on(Admin::new(registry, readiness)));
+    let reporter = running.report_traffic(&client);
     tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
     let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
     tokio::spawn(async move {
@@ -289,6 +306,7 @@ async fn run_east_west(
         drop(waiting);
     });
     let drained = running.finish(config.drain).await;
+    reporter.finish().await;
     tracing::info!(drained, "gateway stopped");
     match serving.await {
         Ok(served) => Ok(served?),

@@ -10,6 +10,7 @@ mod hub;
 mod hub_nodes;
 mod inject;
 mod kubernetes;
+pub(crate) mod live;
 mod peer_trust;
 mod quota;
 mod register;
@@ -112,6 +113,16 @@ pub(crate) enum Command {
         #[arg(long)]
         listeners: bool,
     },
+    /// Show recent request rates, success rates, latencies and bytes by workload, service or cluster
+    Stat(live::Stat),
+    /// Show the busiest traffic in a view that refreshes
+    Top(live::Top),
+    /// Show the links between clusters: transport, round-trip time, loss, throughput and services
+    Links(live::Links),
+    /// Stream requests and connections as proxies complete them, including denials
+    Tap(live::Tap),
+    /// Show or change the log level of running proxies, agents and DNS shims
+    LogLevel(live::LogLevel),
     /// Probe every hop from both ends and report which hop fails
     Check,
     /// Analyze configuration for problems: in files, in clusters, or in clusters with files applied on top

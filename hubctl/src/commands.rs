@@ -14,6 +14,7 @@ mod inject;
 mod install;
 mod install_profile;
 mod join;
+mod live;
 mod mesh;
 mod peer_trust;
 mod plain_text;
@@ -78,6 +79,11 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Exports => mesh::exports(context).await,
         Command::Gateways { listeners: false } => mesh::gateways(context).await,
         Command::Gateways { listeners: true } => mesh::listeners(context).await,
+        Command::Stat(options) => Box::pin(live::stat::run(context, options)).await,
+        Command::Top(options) => Box::pin(live::top::run(context, options)).await,
+        Command::Links(options) => Box::pin(live::links::run(context, options)).await,
+        Command::Tap(options) => Box::pin(live::tap::run(context, options)).await,
+        Command::LogLevel(options) => Box::pin(live::log_level::run(context, options)).await,
         Command::Check => check::run(context).await,
         Command::Analyze(options) => analyze::run(context, &options).await,
         Command::Explain(options) => explain::run(context, options).await,

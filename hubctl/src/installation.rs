@@ -3,6 +3,7 @@
 //! Commands read an [`Installation`], whatever it runs on. A fleet's directory describes one (`fleet`), and so do the
 //! contexts of a kubeconfig (`kubernetes`) and a file about processes that were started by hand (`hosts`).
 
+mod control;
 mod find;
 mod fleet;
 mod forward;
@@ -26,6 +27,7 @@ use hint::Hint;
 
 use crate::manifests;
 
+pub(crate) use control::{Controlled, Role};
 pub(crate) use find::Proxy;
 pub(crate) use kubernetes::NamedContext;
 pub(crate) use listener::Listener;

@@ -19,6 +19,7 @@ mod findings;
 mod hub_nodes;
 mod installation;
 mod kubernetes;
+mod live;
 mod manifests;
 mod output;
 mod reexec;

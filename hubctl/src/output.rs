@@ -48,7 +48,7 @@ impl Table {
     }
 
     /// Columns as wide as their widest cell; cells wrap where the terminal has fewer than `width` columns.
-    fn render_within(&self, width: Option<u16>) -> String {
+    pub(crate) fn render_within(&self, width: Option<u16>) -> String {
         let mut table = comfy_table::Table::new();
         table.load_style(comfy_table::presets::NOTHING);
         if let Some(width) = width {
@@ -81,7 +81,7 @@ pub(crate) fn document(format: Format, value: &impl Serialize) -> Result<()> {
     text(&render_document(format, value)?)
 }
 
-fn render_document(format: Format, value: &impl Serialize) -> Result<String> {
+pub(crate) fn render_document(format: Format, value: &impl Serialize) -> Result<String> {
     // Through a value, so that both have the same names and no type has its own YAML form.
     let value = serde_json::to_value(value)?;
     let mut text = match format {

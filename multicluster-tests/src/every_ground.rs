@@ -5,7 +5,7 @@ use std::time::Duration;
 use fleet::load::{LoadProcess, RequestRecord, recovery, summarize};
 use serde_json::Value;
 
-use crate::{LOCAL_SERVICE, REVIEWS, Scenario, assert_only_in_flight_failed, baseline};
+use crate::{LOCAL_SERVICE, REVIEWS, Scenario, assert_only_in_flight_failed, baseline, eventually};
 
 /// A request that takes longer was disturbed.
 const SLOW: Duration = Duration::from_millis(500);
@@ -97,6 +97,47 @@ pub async fn commands_reach_the_fleet(scenario: &Scenario) {
     }
     scenario.ok(&["fleet", "delete", "east", "-f", &teapot]).await;
     scenario.ok(&["fleet", "call", "east/web", &url]).await;
+    live_commands_reach_the_fleet(scenario).await;
     scenario.ok(&["analyze", "--cluster", "east"]).await;
     scenario.ok(&["check"]).await;
+}
+
+/// `tap`, `log-level`, `stat` and `links`. West exports `reviews`.
+pub async fn live_commands_reach_the_fleet(scenario: &Scenario) {
+    let url = format!("http://{REVIEWS}:9080/tapped?token=secret");
+    let tapped = tap_one(scenario, &["west/reviews", "--path", "/tapped"], async || {
+        scenario.ok(&["fleet", "call", "east/web", &url]).await;
+    })
+    .await;
+    assert_eq!(
+        [&tapped["path"], &tapped["reporter"], &tapped["source"]["cluster"]],
+        ["/tapped", "destination", "east"]
+    );
+    for process in ["east/web", "east/gateway", "east/agent", "east/dns"] {
+        let level =
+            async |change| scenario.json(&["log-level", process, change, "-o", "json"]).await["processes"][0].clone();
+        assert_eq!(level("warn").await["level"], "warn", "{process}");
+        let reset = level("--reset").await;
+        assert_eq!(reset["level"], reset["initial"], "{process}");
+    }
+    for command in [&["stat", "edge", "--from", "east/web"][..], &["links", "east"]] {
+        eventually("the agents have the traffic", Duration::from_secs(30), async || {
+            let printed = scenario.ok(command).await;
+            if printed.contains("default/reviews") { Ok(()) } else { Err(printed) }
+        })
+        .await;
+    }
+}
+
+/// The first event of `hubctl tap` with these arguments. `send` is repeated, because the tap may not have started yet.
+pub async fn tap_one(scenario: &Scenario, arguments: &[&str], send: impl AsyncFn()) -> Value {
+    let arguments = [&["tap", "--count", "1", "--duration", "1m", "-o", "json"], arguments].concat();
+    let sending = eventually::<()>("the tap shows an event", Duration::from_secs(60), async || {
+        send().await;
+        Err(format!("{arguments:?}"))
+    });
+    tokio::select! {
+        item = scenario.json(&arguments) => item["event"].clone(),
+        () = sending => Value::Null,
+    }
 }

@@ -20,7 +20,7 @@ use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
 use proxy::records::trace::{ProxyRole, Tracer};
 use proxy::transport::resolve::{Resolve, SystemResolver};
-use telemetry::{AccessLog, Admin, Readiness, Registry, Shutdown};
+use telemetry::{AccessLog, Admin, CONTROL_PORT, Control, Readiness, ReadyBlock, Registry, Shutdown};
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -129,6 +129,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let tracer = Tracer::new(ProxyRole::Sidecar, config.bind, &registry);
     let spans = tracer.exporter.clone();
     let recorder = recorder.with_tracer(tracer);
+    let live = Arc::clone(&recorder.live);
+    let control = Control::start(config.listen_admin, Some(live.tap_opener()), &shutdown);
+    let reporter = client.report_traffic(move || live.take());
     let workers = Workers::start(telemetry::worker_threads()).map_err(RunError::Workers)?;
     let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers);
     tokio::spawn(await_pod_termination(life.clone()));
@@ -158,17 +161,14 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         dialer,
     });
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
-    let admin = admin_api(&client, (&inbound, &outbound), scope, registry, readiness);
+    let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry, readiness));
     let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer), dialer, &shutdown).await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);
     serve(listeners, Handlers { inbound, explicit, transparent, datagrams }, admin, &shutdown);
     tracing::info!(workload = %workload, mtls = %config.listen_mtls, "serving");
-    tokio::spawn(async move {
-        client.ready().await;
-        drop(waiting);
-    });
+    tokio::spawn(become_ready(client, control, waiting));
     let drain = config.drain;
     shutdown.spawn(async move {
         life.draining.cancelled().await;
@@ -177,8 +177,19 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     shutdown.finish(drain + Duration::from_secs(1)).await;
     workers.stop(Duration::from_secs(1)).await;
     tokio::join!(spans.flush(Duration::from_secs(1)), log_records.flush(Duration::from_secs(1)));
+    reporter.finish().await;
     access_log.flush(Duration::from_secs(1)).await;
     Ok(())
+}
+
+/// The application starts once the sidecar is ready, so the control listener must leave the application's ports first.
+async fn become_ready(client: Client, control: Control, waiting: ReadyBlock) {
+    client.ready().await;
+    let workload = client.view().borrow().workload.clone();
+    if workload.is_some_and(|workload| workload.ports.iter().any(|port| port.number == CONTROL_PORT)) {
+        control.release_usual_port().await;
+    }
+    drop(waiting);
 }
 
 /// Starts what only an application in the same network namespace uses: DNS, and Istio's routes to wait for the sidecar and

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 
 use super::error::RunError;
 use crate::config::Config;
+use crate::traffic::RecentTraffic;
 use crate::trust::ca::CaService;
 
 /// ALPN of gRPC.
@@ -32,6 +33,14 @@ pub struct Listeners {
     pub admin: TcpListener,
     /// The webhooks that add sidecars to pods and validate configuration.
     pub webhook: Option<TcpListener>,
+}
+
+/// What the listeners serve.
+pub(super) struct Services {
+    pub(super) authority: CaService,
+    pub(super) server: Server,
+    pub(super) traffic: RecentTraffic,
+    pub(super) admin: telemetry::Admin,
 }
 
 /// Opens the listeners on the configured addresses.
@@ -59,9 +68,7 @@ pub(super) async fn listen(config: &Config) -> Result<Listeners, RunError> {
 pub(super) async fn serve_all(
     listeners: Listeners,
     credentials: Credentials,
-    authority: CaService,
-    server: Server,
-    admin: telemetry::Admin,
+    Services { authority, server, traffic, admin }: Services,
     shutdown: Shutdown,
 ) -> Result<(), RunError> {
     let Some(own) = credentials.svid() else { return Ok(()) };
@@ -72,7 +79,8 @@ pub(super) async fn serve_all(
     let open = open.server_config_without_client_cert(ALPN).map_err(RunError::Tls)?;
     let draining = shutdown.draining();
     let standby = server.standby_service(draining.clone());
-    let discovery = grpc_server().add_service(standby).add_service(server.into_service()).serve_with_incoming_shutdown(
+    let services = grpc_server().add_service(standby).add_service(traffic.service()).add_service(server.into_service());
+    let discovery = services.serve_with_incoming_shutdown(
         accept_mtls(listeners.discovery, mutual, credentials, draining.clone()),
         draining.clone().cancelled_owned(),
     );

@@ -76,12 +76,27 @@ pub struct ConnectionRow {
     pub congestion_window: Option<u64>,
     /// Packets lost since it connected; QUIC only.
     pub lost_packets: Option<u64>,
+    /// What it has carried since it connected; QUIC only.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub carried: Option<Carried>,
     /// How often the peer's window for the whole connection was used up; QUIC only.
     pub blocked: Option<u64>,
     /// The largest UDP payload, in bytes; QUIC only.
     pub mtu: Option<u16>,
     /// Why it last failed.
     pub last_error: Option<String>,
+}
+
+/// The totals of a QUIC connection, with retransmissions and acknowledgements.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Carried {
+    /// Packets sent.
+    pub sent_packets: u64,
+    /// Bytes of UDP payload sent.
+    pub sent_bytes: u64,
+    /// Bytes of UDP payload received.
+    pub received_bytes: u64,
 }
 
 /// Another cluster, as this gateway sees it.

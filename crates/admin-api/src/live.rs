@@ -7,11 +7,11 @@ mod edge;
 mod summary;
 mod tap;
 
-pub use control::{CONTROL_PATH, ControlAddress, INSTANCE_HEADER, LOG_LEVEL_PATH, LogLevel, LogLevelChange, TAP_PATH};
+pub use control::{ControlAddress, GetControl, INSTANCE_HEADER, LOG_LEVEL_PATH, LogLevel, LogLevelChange, TAP_PATH};
 pub use counts::{Counts, LATENCY_BUCKETS, Latency};
 pub use edge::{
-    AgentHistory, AgentTraffic, EdgeCounts, EdgeKey, HISTORY_PATH, HISTORY_SECONDS, OTHER, Observer, Peer, Protocol,
-    REPORT_SECONDS, STEP_SECONDS, StepCounts, TRAFFIC_PATH,
+    AgentHistory, AgentTraffic, EdgeCounts, EdgeKey, GetHistory, GetTraffic, HISTORY_SECONDS, OTHER, Observer, Peer,
+    Protocol, REPORT_SECONDS, STEP_SECONDS, StepCounts,
 };
 pub use summary::{
     Edge, History, Link, LinkService, LinkState, LinkTransport, Links, Path, Point, Problem, Rates, Traffic,

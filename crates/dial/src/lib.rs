@@ -8,6 +8,7 @@
 //! **Invariant:** a socket has its mark before its first packet leaves. `clippy.toml` of the crates that run next to a
 //! workload forbids every other way to open one.
 
+mod private;
 mod source;
 
 use std::io;
@@ -16,6 +17,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket, lookup_host};
 
+pub use private::PrivateListener;
 pub use source::{PLACEHOLDER_V6, Source};
 
 /// Opens sockets, marked or not.
@@ -52,6 +54,7 @@ impl Dialer {
 
     /// Connects to an application, which sees `source` as its client.
     pub async fn connect_from(&self, source: Source, address: SocketAddr) -> io::Result<TcpStream> {
+        private::check(address)?;
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
         self.mark(&socket)?;
         source.bind(&socket, address.ip())?;

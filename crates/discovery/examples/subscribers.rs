@@ -4,19 +4,28 @@
 //!
 //! It prints `ready`, and then a line whenever a client sees a new first endpoint of `load/s0`: its address, and the Unix
 //! time in microseconds.
+//!
+//! After a line on standard input, the clients also report traffic: four of them are one workload, which calls ten
+//! workloads and is called by ten. With 0 services they subscribe to nothing, so that any agent can serve them.
 
 use std::error::Error;
 use std::io::Write;
 use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
+use admin_api::live::{Counts, EdgeCounts, EdgeKey, Observer, Peer};
 use discovery::{Client, ClientConfig, ResourcePresence, Role};
 use identity::bootstrap::Credential;
 use mesh::model::{ServiceName, View};
+use tokio::io::AsyncReadExt;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 const SUBSCRIPTIONS: usize = 20;
+/// The pods of a workload.
+const REPLICAS: usize = 4;
+/// The edges of a workload in each direction.
+const NEIGHBORS: usize = 10;
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
@@ -28,6 +37,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
     let (credential, services) = (Credential::load(Path::new(credential))?, services.parse::<usize>()?);
     let name = |number| format!("load/s{number}").parse::<ServiceName>();
     let (lines, mut to_print) = mpsc::unbounded_channel();
+    let mut started = Vec::new();
     for number in 0..clients.parse::<usize>()? {
         let cache_dir = Path::new(directory).join(number.to_string());
         let config = ClientConfig {
@@ -37,6 +47,11 @@ async fn main() -> Result<(), Box<dyn Error>> {
             dialer: dial::Dialer::unmarked(),
         };
         let client = Client::start(config, CancellationToken::new(), &telemetry::Registry::default())?;
+        started.push(client.clone());
+        if services == 0 {
+            client.ready().await;
+            continue;
+        }
         for other in number * SUBSCRIPTIONS..(number + 1) * SUBSCRIPTIONS {
             client.keep_service(&name(1 + other % (services - 1))?);
         }
@@ -46,6 +61,7 @@ async fn main() -> Result<(), Box<dyn Error>> {
         tokio::spawn(report(client, name(0)?, lines.clone()));
     }
     println!("ready");
+    tokio::spawn(report_traffic(started));
     let mut batch = Vec::new();
     while to_print.recv_many(&mut batch, usize::MAX).await > 0 {
         std::io::stdout().write_all(std::mem::take(&mut batch).concat().as_bytes())?;
@@ -61,4 +77,31 @@ async fn report(client: Client, service: ServiceName, lines: mpsc::UnboundedSend
         known = first(&views.wait_for(|view| first(view) != known).await.ok()?.clone());
         lines.send(format!("{} {}\n", known?, UNIX_EPOCH.elapsed().ok()?.as_micros())).ok()?;
     }
+}
+
+async fn report_traffic(clients: Vec<Client>) {
+    if tokio::io::stdin().read_u8().await.is_ok() {
+        for (number, client) in clients.iter().enumerate() {
+            let edges = edges_of(number / REPLICAS, clients.len().div_ceil(REPLICAS));
+            client.report_traffic(move || edges.clone());
+        }
+    }
+}
+
+/// One report: on each edge 100 requests, whose durations differ by a factor of four.
+fn edges_of(workload: usize, workloads: usize) -> Vec<EdgeCounts> {
+    let name = |number: usize| format!("workload-{}", number % workloads);
+    let peer = |number| Peer { cluster: "east".to_owned(), namespace: "load".to_owned(), workload: name(number) };
+    let mut counts =
+        Counts { requests: 100, failures: 1, request_bytes: 30_000, response_bytes: 400_000, ..Counts::default() };
+    [2, 8, 20, 30, 20, 10, 6, 4].into_iter().zip(20..).for_each(|(count, bucket)| counts.latency.add(bucket, count));
+    let edge = |observer, from, to| {
+        let (source, destination, service) = (peer(from), peer(to), format!("load/{}", name(to)));
+        let edge = EdgeKey { observer, source, destination, service, mtls: true, ..EdgeKey::default() };
+        EdgeCounts { edge, counts: counts.clone() }
+    };
+    let own = workload + NEIGHBORS * workloads;
+    (1..=NEIGHBORS)
+        .flat_map(|step| [edge(Observer::Client, own, own + step), edge(Observer::Server, own - step, own)])
+        .collect()
 }

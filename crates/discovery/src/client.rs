@@ -6,6 +6,7 @@ mod cache;
 mod connect;
 mod issue;
 mod metrics;
+mod reports;
 pub(crate) mod resource_name;
 pub(crate) mod session;
 mod shared;
@@ -20,6 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use admin_api::live::EdgeCounts;
 use dial::Dialer;
 use identity::Credentials;
 use identity::bootstrap::Credential;
@@ -29,6 +31,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use crate::types::{NodeId, NodeIdError, Role};
+pub use reports::TrafficReporter;
 pub use unmeshed_identities::UnmeshedIdentities;
 
 use resource_name::ResourceName;
@@ -95,6 +98,7 @@ pub struct Client {
     credentials: Credentials,
     unmeshed_identities: UnmeshedIdentities,
     shared: Arc<Shared>,
+    channel: reports::CurrentChannel,
 }
 
 impl Client {
@@ -143,7 +147,9 @@ impl Client {
         tokio::spawn(issuer.run(shutdown.clone()));
         tokio::spawn(cache.run(saved_rx, shutdown.clone()));
         tokio::spawn(unsubscribe_idle(Arc::clone(&shared), shutdown.clone()));
+        let (channel_tx, channel) = watch::channel(None);
         let follower = stream::StreamTask {
+            channel: channel_tx,
             session,
             standby: standby::start(&config.cache_dir, Arc::clone(&shared), metrics.clone(), shutdown.clone()),
             is_agent_unavailable: false,
@@ -158,7 +164,7 @@ impl Client {
             shutdown,
         };
         tokio::spawn(follower.run());
-        Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared })
+        Ok(Self { role: config.role, view, state: known, credentials, unmeshed_identities, shared, channel })
     }
 
     /// The last good view, and every later one.
@@ -174,6 +180,11 @@ impl Client {
     /// SVIDs of identities under which the proxy serves unmeshed pods; only gateways get any.
     pub fn unmeshed_identities(&self) -> UnmeshedIdentities {
         self.unmeshed_identities.clone()
+    }
+
+    /// Starts to send the agent what `take` returns: the traffic since its previous call.
+    pub fn report_traffic(&self, take: impl Fn() -> Vec<EdgeCounts> + Send + Sync + 'static) -> TrafficReporter {
+        TrafficReporter::start(self.channel.clone(), take)
     }
 
     /// Waits until there is an SVID and a view, be it a cached one.

@@ -23,8 +23,9 @@ mod kind;
 mod resource;
 pub mod server;
 mod standby;
+pub mod traffic;
 pub mod types;
 
-pub use client::{Client, ClientConfig, ResourcePresence, StartError, UnmeshedIdentities};
+pub use client::{Client, ClientConfig, ResourcePresence, StartError, TrafficReporter, UnmeshedIdentities};
 pub use kind::Kind;
 pub use types::Role;

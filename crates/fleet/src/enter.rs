@@ -4,16 +4,41 @@
 //! ([`Fleet::is_outside`], [`Fleet::enter_node`]). Processes of the fleet start inside their own namespaces
 //! ([`Fleet::enter`]).
 
+use std::net::IpAddr;
+use std::os::fd::AsFd;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use hint::Hint;
+use rustix::thread::{LinkNameSpaceType, move_into_link_name_space};
+use tokio::net::TcpSocket;
 
 use crate::handle::Fleet;
-use crate::network::{self, NODE, Namespace};
+use crate::network::{self, NODE, Namespace, NamespaceRole};
 use crate::network_mode::{self, NetworkMode};
 use crate::plan::ProcessPlan;
 use crate::process::PidRecord;
+
+/// The network namespace of a process of a fleet.
+#[derive(Debug, Clone, Copy)]
+pub struct NetworkNamespace {
+    /// The process that keeps it open.
+    holder: i32,
+}
+
+impl NetworkNamespace {
+    /// An IPv4 socket inside the namespace, which reaches its loopback addresses as a forwarded port of a pod does. The
+    /// caller must be in the fleet's management namespace.
+    pub fn socket(self) -> std::io::Result<TcpSocket> {
+        let namespace = std::fs::File::open(format!("/proc/{}/ns/net", self.holder))?;
+        // A socket stays in the namespace in which it was created, so only a short-lived thread has to enter.
+        let entering = std::thread::spawn(move || {
+            move_into_link_name_space(namespace.as_fd(), Some(LinkNameSpaceType::Network))?;
+            TcpSocket::new_v4()
+        });
+        entering.join().map_err(|_| std::io::Error::other("the thread that enters the namespace failed"))?
+    }
+}
 
 impl Fleet {
     /// Whether the calling process is outside of the fleet's network and cannot reach its listeners.
@@ -39,6 +64,17 @@ impl Fleet {
     pub fn enter_here(&self, namespace: &str) -> Result<Vec<String>> {
         let here = std::env::current_dir().context("the working directory does not exist")?;
         self.nsenter(namespace, &["--net", "--mount", &format!("--wdns={}", here.display())])
+    }
+
+    /// The network namespace of the process that has an address. `None` if all processes share the machine's network.
+    pub fn network_of(&self, address: IpAddr) -> Result<Option<NetworkNamespace>> {
+        if self.plan().ground != NetworkMode::Netns {
+            return Ok(None);
+        }
+        let has_address = |it: &Namespace| matches!(it.role, NamespaceRole::Member(own) if own == address);
+        let namespace = network::namespaces(self.plan()).into_iter().find(has_address);
+        let namespace = namespace.with_context(|| format!("no process of the fleet has the address {address}"))?;
+        Ok(Some(NetworkNamespace { holder: self.holder(&namespace.name)?.pid }))
     }
 
     fn nsenter(&self, namespace: &str, parts: &[&str]) -> Result<Vec<String>> {

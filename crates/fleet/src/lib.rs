@@ -46,6 +46,7 @@ pub mod wait;
 
 mod restart;
 
+pub use enter::NetworkNamespace;
 pub use file::FleetFile;
 pub use handle::Fleet;
 pub use network_mode::NetworkMode;

@@ -2,5 +2,6 @@
 
 pub mod access;
 pub mod export;
+pub mod live;
 pub mod metrics;
 pub mod trace;

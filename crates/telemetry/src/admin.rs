@@ -54,7 +54,7 @@ const TEXT: &str = "text/plain; charset=utf-8";
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Query(BTreeMap<String, String>);
 
-type HandlerFuture = Pin<Box<dyn Future<Output = Value> + Send>>;
+type HandlerFuture = Pin<Box<dyn Future<Output = String> + Send>>;
 type Handler = Arc<dyn Fn(Query) -> HandlerFuture + Send + Sync>;
 type SubtreeFuture = Pin<Box<dyn Future<Output = (StatusCode, String)> + Send>>;
 type SubtreeHandler = Arc<dyn Fn(String, HeaderMap) -> SubtreeFuture + Send + Sync>;
@@ -133,10 +133,22 @@ impl Admin {
 
     /// Adds a path, such as `/debug/view`, that answers with JSON.
     #[must_use]
-    pub fn route<F, A>(mut self, path: &'static str, answer: F) -> Self
+    pub fn route<F, A>(self, path: &'static str, answer: F) -> Self
     where
         F: Fn(Query) -> A + Send + Sync + 'static,
         A: Future<Output = Value> + Send + 'static,
+    {
+        self.route_encoded(path, move |query| {
+            let value = answer(query);
+            async move { value.await.to_string() }
+        })
+    }
+
+    /// The same for a handler that returns JSON text.
+    pub(crate) fn route_encoded<F, A>(mut self, path: &'static str, answer: F) -> Self
+    where
+        F: Fn(Query) -> A + Send + Sync + 'static,
+        A: Future<Output = String> + Send + 'static,
     {
         self.routes.insert(path, Arc::new(move |query| Box::pin(answer(query))));
         self
@@ -274,7 +286,7 @@ impl AdminService {
         };
         let query = Query::parse(request.uri().query().unwrap_or_default());
         match tokio::time::timeout(ANSWER_TIMEOUT, handler(query)).await {
-            Ok(value) => json_response(StatusCode::OK, &value),
+            Ok(text) => response(StatusCode::OK, JSON, text + "\n"),
             Err(_) => json_response(StatusCode::GATEWAY_TIMEOUT, &json!({"error": "the request timed out"})),
         }
     }

@@ -19,4 +19,15 @@ impl Admin {
             async move { serde_json::to_value(document.await).unwrap_or_else(|error| json!({"error": error.to_string()})) }
         })
     }
+
+    /// The same for a large document, which the handler encodes itself.
+    #[must_use]
+    pub fn encoded_document<R, F, A>(self, answer: F) -> Self
+    where
+        R: Route,
+        F: Fn(R) -> A + Send + Sync + 'static,
+        A: Future<Output = String> + Send + 'static,
+    {
+        self.route_encoded(R::PATH, move |query| answer(R::from_parameters(|name| query.get(name))))
+    }
 }

@@ -8,6 +8,7 @@
 //! * Nothing here slows the data path: metrics are atomics, and the access log never waits for its reader (it counts what
 //!   it drops).
 //! * The admin listener is bounded in connections, header size and time, and only ever reads.
+//! * Whatever changes a process or shows single requests is on the [`Control`] listener, on loopback.
 //! * Logs go to stderr, data (the access log) to stdout.
 //!
 //! Start reading at [`Shutdown`], which a binary passes to everything it starts, then [`Admin`].
@@ -16,12 +17,14 @@ mod accept_errors;
 mod access_log;
 mod admin;
 mod bind_retry;
+mod control;
 mod descriptors;
 mod documents;
 mod exit;
 mod exposition;
 mod listen;
 mod log_file;
+mod log_level;
 mod logging;
 mod process;
 mod readiness;
@@ -34,6 +37,7 @@ pub use accept_errors::warn_accept_failed;
 pub use access_log::{AccessLog, STDERR_PATH};
 pub use admin::{Admin, AdminError, Query, STATUS_PORT};
 pub use bind_retry::{BIND_RETRY_TIMEOUT, bind_with_retry};
+pub use control::{CONTROL_PORT, Control, OpenTap};
 pub use descriptors::raise_descriptor_limit;
 pub use exit::exit_code;
 pub use listen::{bind_address, listen};

@@ -8,6 +8,8 @@ use tracing_subscriber::fmt::format::{Format, Json, JsonFields, Writer};
 use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields};
 use tracing_subscriber::registry::LookupSpan;
 
+use crate::log_level;
+
 /// The environment variable that sets what is logged, such as `info,gateway=debug`; `info` by default.
 pub const LOG_VARIABLE: &str = "ISTHMUS_LOG";
 
@@ -20,13 +22,20 @@ pub fn init_logging(component: &str) {
     let wanted = std::env::var(LOG_VARIABLE).unwrap_or_default();
     let filter = EnvFilter::try_new(if wanted.is_empty() { DEFAULT_FILTER } else { &wanted });
     let refused = filter.is_err();
+    let initial = if refused || wanted.is_empty() { DEFAULT_FILTER } else { &wanted };
     let format = WithComponent { component: component.to_owned(), inner: Format::default().json().flatten_event(true) };
     let subscriber = tracing_subscriber::fmt()
         .with_env_filter(filter.unwrap_or_else(|_| EnvFilter::new(DEFAULT_FILTER)))
         .with_writer(std::io::stderr)
         .fmt_fields(JsonFields::new())
-        .event_format(format);
-    if subscriber.try_init().is_ok() && refused {
+        .event_format(format)
+        .with_filter_reloading();
+    let handle = subscriber.reload_handle();
+    if subscriber.try_init().is_err() {
+        return;
+    }
+    log_level::install(initial, move |filter| handle.reload(filter).map_err(|error| error.to_string()));
+    if refused {
         tracing::warn!(value = wanted, "{LOG_VARIABLE} is not a valid log filter; logging at level info");
     }
 }

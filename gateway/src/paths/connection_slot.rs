@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use admin_api::gateway::ConnectionRow;
+use admin_api::gateway::{Carried, ConnectionRow};
 use mesh::transport::{PathAction, Transport};
 use tokio::sync::watch;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
@@ -94,6 +94,11 @@ impl ConnectionSlot {
             silent_ms: current.map_or(0, |it| u64::try_from(it.silence(now).as_millis()).unwrap_or(u64::MAX)),
             congestion_window: stats.map(|stats| stats.path.cwnd),
             lost_packets: stats.map(|stats| stats.path.lost_packets),
+            carried: stats.map(|stats| Carried {
+                sent_packets: stats.path.sent_packets,
+                sent_bytes: stats.udp_tx.bytes,
+                received_bytes: stats.udp_rx.bytes,
+            }),
             blocked: stats.map(|stats| stats.frame_tx.data_blocked),
             mtu: stats.map(|stats| stats.path.current_mtu),
             last_error: state.last_error.clone(),

@@ -55,6 +55,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
                 options.name
             ))
         }),
+        Command::LogLevel(options) => (options.level.is_some() || options.reset).then_some(Target::Clusters),
         // The demo reports its own fleet.
         Command::Demo(_)
         | Command::Token(TokenCommand::List)
@@ -68,6 +69,10 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::Services
         | Command::Exports
         | Command::Gateways { .. }
+        | Command::Stat(_)
+        | Command::Top(_)
+        | Command::Links(_)
+        | Command::Tap(_)
         | Command::Check
         | Command::Analyze(_)
         | Command::Explain(_)

@@ -5,15 +5,19 @@ use clap::Command;
 use super::examples::EXAMPLES;
 
 /// Commands by what they are for. The others come last.
-const GROUPS: [(&str, &[&str]); 5] = [
+const GROUPS: [(&str, &[&str]); 6] = [
     ("Try it on this machine", &["demo", "fleet", "sample"]),
     (
         "Install",
         &["preflight", "install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"],
     ),
     ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
+    ("Watch live traffic", &["stat", "top", "links", "tap"]),
     ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "audit"]),
-    ("Troubleshoot", &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "bug-report"]),
+    (
+        "Troubleshoot",
+        &["check", "analyze", "explain", "proxy-status", "routes", "policies", "endpoints", "log-level", "bug-report"],
+    ),
 ];
 
 /// The command line with that help.

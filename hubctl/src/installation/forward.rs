@@ -67,6 +67,14 @@ impl ForwardedPort {
         outcome.map_err(|error| anyhow!("port {} of {}/{}: {error:#}", self.address.port(), self.namespace, self.pod))
     }
 
+    /// Opens a connection to another port of the same pod. It may stay open, so it takes no slot: the caller limits how
+    /// many it opens.
+    pub(super) async fn connect_to_port(&self, port: u16) -> Result<Connection> {
+        let pods = Api::<Pod>::namespaced(self.forwarder.client.clone(), &self.namespace);
+        let mut forwarded = pods.portforward(&self.pod, &[port]).await.map_err(client::explain)?;
+        Ok(Box::new(forwarded.take_stream(port).context("the port is not forwarded")?))
+    }
+
     async fn connect_and_use<F, T>(&self, using: impl FnOnce(Connection) -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,

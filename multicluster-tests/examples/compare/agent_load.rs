@@ -1,10 +1,12 @@
 //! The agent in a large cluster whose endpoints change: what it uses, and how soon sidecars know.
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, UNIX_EPOCH};
 
+use admin_api::live::{GetTraffic, REPORT_SECONDS};
 use fleet::plan::port;
 use multicluster_tests::{ExternalServer, Scenario, binaries, eventually, step};
 use serde_json::{Value, json};
@@ -30,6 +32,7 @@ const SUBSCRIBED: [Case; 3] = [
     ("1,000 sidecars, a change a second for 20 of them", another),
     ("1,000 sidecars, a change a second for all", |_| Some(0)),
 ];
+const REPORTING: [Case; 1] = [("1,000 sidecars, no change, traffic reports", |_| None)];
 
 fn another(number: usize) -> Option<usize> {
     Some(1 + number % (SERVICES - 1))
@@ -54,8 +57,12 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     step("1,000 sidecars subscribe");
     // In memory: real sidecars do not share one disk.
     let caches = tempfile::tempdir_in("/dev/shm").expect("a directory");
-    let _subscribers = subscribe(&credential(scenario, &all.server), caches.path(), &all.arrivals).await;
+    let mut subscribers = subscribe(&credential(scenario, &all.server), caches.path(), &all.arrivals).await;
     all.rounds(&SUBSCRIBED, arguments).await;
+    step("they report traffic");
+    subscribers.0.stdin.as_mut().expect("a pipe").write_all(b"\n").expect("the clients run");
+    wait_for_reports(scenario).await;
+    all.rounds(&REPORTING, arguments).await;
     Report { tables: vec![all.table], svg: None }
 }
 
@@ -190,12 +197,25 @@ fn credential(scenario: &Scenario, server: &ApiServer<'_>) -> String {
     scenario.write_test_file("credential.json", &credential.to_string())
 }
 
+/// Waits until the agent has a report from every client: 20 edges with 100 requests each.
+async fn wait_for_reports(scenario: &Scenario) {
+    let admin = (scenario.fleet.cluster("east").expect("east").agent, port::ADMIN).into();
+    eventually("all have reported", Duration::from_secs(60), async || {
+        tokio::time::sleep(Duration::from_secs(REPORT_SECONDS)).await;
+        let traffic = fleet::http::get_document(admin, &GetTraffic { window: 60 }, Duration::from_secs(10)).await;
+        let edges = traffic.map_err(|error| error.to_string())?.edges;
+        let reports = edges.iter().map(|edge| edge.counts.requests).sum::<u64>() / 2000;
+        if reports >= SIDECARS as u64 { Ok(()) } else { Err(format!("{reports} reports")) }
+    })
+    .await;
+}
+
 /// Starts the clients.
 async fn subscribe(credential: &str, caches: &Path, arrivals: &Path) -> KilledOnDrop {
     let mut command = Command::new(example("subscribers"));
     command.arg(credential).arg(caches);
     command.args([SIDECARS, SERVICES].map(|number| number.to_string()));
-    command.stdin(Stdio::null()).stdout(std::fs::File::create(arrivals).expect("a file"));
+    command.stdin(Stdio::piped()).stdout(std::fs::File::create(arrivals).expect("a file"));
     let mut clients = KilledOnDrop(command.spawn().expect("it starts"));
     eventually("all have subscribed", Duration::from_secs(300), async || {
         assert!(clients.0.try_wait().is_ok_and(|ended| ended.is_none()), "the clients ended");

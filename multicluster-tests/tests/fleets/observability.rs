@@ -1,4 +1,5 @@
 //! What the mesh reports about itself: metrics, access logs, traces and live traffic.
 
+mod live;
 mod telemetry;
 mod tracing;

@@ -9,6 +9,7 @@
 
 mod cases;
 mod ground;
+mod live;
 mod names;
 mod partitions;
 mod privacy;

@@ -4,8 +4,13 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 
-/// The path on the admin listener that answers with a [`ControlAddress`].
-pub const CONTROL_PATH: &str = "/debug/control";
+use crate::route::route;
+
+route! {
+    /// Where the control listener of the process is; null if it has none.
+    GetControl, "/debug/control", Option<ControlAddress>
+}
+
 /// `POST` takes [`super::TapOptions`], and answers with one [`super::TapItem`] a line.
 pub const TAP_PATH: &str = "/tap";
 /// `POST` takes a [`LogLevelChange`], and answers with the [`LogLevel`].

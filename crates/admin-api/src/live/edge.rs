@@ -3,11 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::counts::Counts;
+use crate::route::Route;
 
-/// The path on an agent's admin listener that answers with [`AgentTraffic`]. It takes `window`, in seconds.
-pub const TRAFFIC_PATH: &str = "/debug/traffic";
-/// The path that answers with [`AgentHistory`]. It takes `service`, as in [`EdgeKey::service`].
-pub const HISTORY_PATH: &str = "/debug/traffic-history";
 /// How often a proxy reports, in seconds.
 pub const REPORT_SECONDS: u64 = 5;
 /// The resolution of the history, in seconds.
@@ -16,6 +13,46 @@ pub const STEP_SECONDS: u64 = 15;
 pub const HISTORY_SECONDS: u64 = 15 * 60;
 /// The service of the edge that counts all edges beyond a limit.
 pub const OTHER: &str = "(other)";
+
+/// Asks an agent for the recent traffic of its proxies.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct GetTraffic {
+    /// The length of the window, in seconds; 60 if the query has no valid one.
+    pub window: u64,
+}
+
+impl Route for GetTraffic {
+    const PATH: &'static str = "/debug/traffic";
+    type Document = AgentTraffic;
+
+    fn from_parameters<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Self {
+        Self { window: parameter("window").and_then(|window| window.parse().ok()).unwrap_or(60) }
+    }
+
+    fn parameters(&self) -> Vec<(&'static str, String)> {
+        vec![("window", self.window.to_string())]
+    }
+}
+
+/// Asks an agent for the history of its proxies' traffic.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct GetHistory {
+    /// Only this service, as in [`EdgeKey::service`].
+    pub service: Option<String>,
+}
+
+impl Route for GetHistory {
+    const PATH: &'static str = "/debug/traffic-history";
+    type Document = AgentHistory;
+
+    fn from_parameters<'a>(parameter: impl Fn(&str) -> Option<&'a str>) -> Self {
+        Self { service: parameter("service").map(str::to_owned) }
+    }
+
+    fn parameters(&self) -> Vec<(&'static str, String)> {
+        self.service.iter().map(|service| ("service", service.clone())).collect()
+    }
+}
 
 /// One end of an edge. Empty texts are unknown, as for plain-text clients and hosts outside the mesh.
 #[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]

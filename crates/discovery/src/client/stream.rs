@@ -44,6 +44,8 @@ pub(super) struct StreamTask {
     pub(super) dialer: dial::Dialer,
     pub(super) session: Session,
     pub(super) standby: SharedCopy,
+    /// The connection of the open stream, for traffic reports. It outlasts a shutdown, for the last report.
+    pub(super) channel: watch::Sender<Option<Channel>>,
     /// Set when a connection fails or a lookup times out, until the agent's next response. Meanwhile new subscriptions
     /// are answered from the standby copy.
     pub(super) is_agent_unavailable: bool,
@@ -104,6 +106,9 @@ impl StreamTask {
             let end = self.attempt(attempt, &mut backoff).await;
             self.session.handle_disconnected();
             self.mark_disconnected();
+            if !matches!(end, StreamEnd::Shutdown) {
+                self.channel.send_replace(None);
+            }
             let wait = match end {
                 StreamEnd::Shutdown => return,
                 StreamEnd::Rotated => Duration::ZERO,
@@ -160,6 +165,7 @@ impl StreamTask {
             // A closed stream shows as an error of `responses`.
             let _closed = open.requests.send(request);
         }
+        self.channel.send_replace(Some(open.channel.clone()));
         let rotated = svid_rotated(self.credentials.clone(), open.svid.take());
         tokio::pin!(rotated);
         let mut standby =

@@ -20,6 +20,7 @@ use std::sync::Arc;
 use crate::error::flag;
 use crate::http::serve::Http1ParseError;
 use crate::io::copy::CopyProgress;
+use crate::records::live::Live;
 use crate::records::metrics::Metrics;
 use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
@@ -37,6 +38,8 @@ pub use workload_metadata::WorkloadMetadata;
 pub struct Recorder {
     /// The standard metrics.
     pub metrics: Arc<Metrics>,
+    /// The counts for the agent, and taps.
+    pub live: Arc<Live>,
     sink: Arc<dyn Fn(&Record) + Send + Sync>,
     tracer: Option<Arc<Tracer>>,
 }
@@ -44,7 +47,7 @@ pub struct Recorder {
 impl Recorder {
     /// Records into `metrics` and `sink`.
     pub fn new(metrics: Metrics, sink: impl Fn(&Record) + Send + Sync + 'static) -> Self {
-        Self { metrics: Arc::new(metrics), sink: Arc::new(sink), tracer: None }
+        Self { metrics: Arc::new(metrics), live: Arc::default(), sink: Arc::new(sink), tracer: None }
     }
 
     /// Also traces requests, where the configuration enables it.
@@ -61,6 +64,7 @@ impl Recorder {
         }
         let elapsed = record.elapsed();
         record.duration_ms = u64::try_from(elapsed.as_millis()).unwrap_or(u64::MAX);
+        self.live.request_finished(record, elapsed);
         self.metrics.request(record, elapsed);
         if let (Some(span), Some(tracer)) = (&record.span, &self.tracer) {
             tracer.finish(record, span, elapsed);
@@ -81,6 +85,7 @@ impl Recorder {
 
     /// A connection has opened.
     pub fn connection_opened(&self, record: &Record) {
+        self.live.connection_opened(record);
         self.metrics.tcp_opened(record);
     }
 
@@ -88,6 +93,7 @@ impl Recorder {
     pub(crate) fn connection_progress(&self, record: &mut Record, moved: CopyProgress) {
         record.bytes_received = moved.a_to_b;
         record.bytes_sent = moved.b_to_a;
+        self.live.connection_progress(record);
         self.metrics.tcp_progress(record);
     }
 
@@ -107,6 +113,7 @@ impl Recorder {
     /// A connection has ended.
     pub fn connection_closed(&self, mut record: Record) {
         record.duration_ms = u64::try_from(record.elapsed().as_millis()).unwrap_or(u64::MAX);
+        self.live.connection_closed(&mut record);
         self.metrics.tcp_closed(&mut record);
         (self.sink)(&record);
     }

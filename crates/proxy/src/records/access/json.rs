@@ -49,6 +49,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         http_version: _,
         started: _,
         counted: _,
+        tallied: _,
         telemetry: _,
     } = record;
     let mut line = Line(line);

@@ -99,7 +99,7 @@ impl Timestamp {
         self.0
     }
 
-    pub(super) fn ascii(self) -> [u8; 24] {
+    pub(crate) fn ascii(self) -> [u8; 24] {
         mesh::request::rfc3339_ascii(self.0)
     }
 }
@@ -218,6 +218,9 @@ pub struct Record {
     /// Set if the workload has access log or metric settings.
     #[serde(skip)]
     pub(crate) telemetry: Option<Box<RecordTelemetry>>,
+    /// The bytes received and sent that the live counts include already.
+    #[serde(skip)]
+    pub(crate) tallied: [u64; 2],
 }
 
 fn as_text<S: Serializer>(method: &Option<Method>, serializer: S) -> Result<S::Ok, S::Error> {
@@ -315,6 +318,7 @@ impl Record {
             started: Instant::now(),
             counted: [0; 2],
             telemetry: None,
+            tallied: [0; 2],
         }
     }
 

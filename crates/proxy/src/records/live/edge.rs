@@ -1,0 +1,88 @@
+//! The edge that a record belongs to, and whether the record is a failure. Pure.
+
+use std::hash::{BuildHasher, Hash, Hasher};
+
+use admin_api::live::{EdgeKey, Observer, Peer, Protocol};
+use mesh::model::ServiceName;
+
+use crate::error::flag;
+use crate::records::access::record::{Record, Reporter};
+use crate::records::access::workload_metadata::{WorkloadMetadata, workload_of};
+
+/// The longest DNS name.
+const HOST_MAX: usize = 253;
+
+pub(super) fn key(record: &Record) -> EdgeKey {
+    EdgeKey {
+        observer: if record.reporter == Reporter::Source { Observer::Client } else { Observer::Server },
+        source: peer(&record.source),
+        destination: peer(&record.destination),
+        service: service(record),
+        protocol: Protocol::from_name(record.protocol),
+        reason: record.remote_reason().map(str::to_owned),
+        mtls: record.mutual_tls,
+    }
+}
+
+/// Differs for records with different [`key`]s, and allocates nothing.
+pub(super) fn hash(record: &Record, hasher: &impl BuildHasher) -> u64 {
+    let mut hasher = hasher.build_hasher();
+    (record.source.labels_hash(), record.destination.labels_hash()).hash(&mut hasher);
+    (record.reporter == Reporter::Source, record.mutual_tls, record.protocol).hash(&mut hasher);
+    if let Some(reason) = record.remote_reason() {
+        reason.hash(&mut hasher);
+    }
+    match &record.service {
+        Some(service) => service.hash(&mut hasher),
+        None => outside_host(record).hash(&mut hasher),
+    }
+    hasher.finish()
+}
+
+/// Whether the record is for the service `<namespace>/<name>`, for a service called `<name>`, or for this host.
+pub(super) fn is_for(record: &Record, wanted: &str) -> bool {
+    let is_named = |service: &ServiceName| match wanted.split_once('/') {
+        Some((namespace, name)) => service.namespace().as_str() == namespace && service.name() == name,
+        None => service.name() == wanted,
+    };
+    record.service.as_ref().map_or_else(|| outside_host(record).eq_ignore_ascii_case(wanted), is_named)
+}
+
+fn peer(party: &WorkloadMetadata) -> Peer {
+    Peer {
+        cluster: party.cluster.clone(),
+        namespace: party.namespace.clone(),
+        workload: workload_of(&party.workload).to_owned(),
+    }
+}
+
+fn service(record: &Record) -> String {
+    match &record.service {
+        Some(service) if service.is_service_entry() => service.name().to_owned(),
+        Some(service) => service.to_string(),
+        None => outside_host(record).to_ascii_lowercase(),
+    }
+}
+
+/// The host outside the mesh that the workload called. Hosts that no route matches are left out, because any client of
+/// a gateway could create edges with them.
+fn outside_host(record: &Record) -> &str {
+    if !matches!(record.upstream_cluster.as_str(), "PassthroughCluster" | "BlackHoleCluster") {
+        return "";
+    }
+    let with_port = record.authority.rsplit_once(':').filter(|(_, port)| !port.ends_with(']'));
+    let host = with_port.map_or(record.authority.as_str(), |(host, _)| host);
+    host.get(..HOST_MAX).unwrap_or(host)
+}
+
+/// A server error, or a response that the server broke off. A client that gives up is not a failure.
+pub(super) fn request_failed(record: &Record) -> bool {
+    // UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE and DATA_LOSS, as in OpenTelemetry's conventions.
+    let is_grpc_error = matches!(record.grpc_status.as_deref(), Some("2" | "4" | "12" | "13" | "14" | "15"));
+    record.status >= 500 || is_grpc_error || record.flags == flag::UPSTREAM_CONNECTION_TERMINATION
+}
+
+/// Of a connection that has just been recorded as opened: it could not be established.
+pub(super) fn connection_failed(record: &Record) -> bool {
+    record.flags != flag::NONE
+}

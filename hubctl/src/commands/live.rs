@@ -1,0 +1,8 @@
+//! The commands that show live traffic, and `log-level`, which uses the same listener as `tap`.
+
+pub(super) mod links;
+pub(super) mod log_level;
+pub(super) mod stat;
+pub(super) mod tap;
+mod text;
+pub(super) mod top;

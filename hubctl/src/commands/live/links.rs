@@ -1,0 +1,83 @@
+//! `hubctl links`: the health and the traffic of each pair of clusters.
+
+use std::time::Duration;
+
+use admin_api::live::{Link, LinkState, LinkTransport};
+use anyhow::Result;
+
+use super::text::{self, bytes, bytes_per_second, escaped, milliseconds, percent};
+use crate::cli::live::Links;
+use crate::context::Context;
+use crate::live;
+use crate::output::{self, Table, note};
+
+/// The most services in a row of the table.
+const SERVICES_SHOWN: usize = 3;
+
+/// Exit code 1 if a part of the mesh did not answer.
+pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
+    let installation = context.installation().await?;
+    let mut found = live::links(&installation, Duration::from_secs(options.window)).await;
+    if let Some(cluster) = &options.cluster {
+        found.links.retain(|link| link.from == *cluster || link.to == *cluster);
+        if found.links.is_empty() {
+            installation.cluster(cluster)?;
+        }
+    }
+    let table = if options.paths { paths(&found.links) } else { links(&found.links) };
+    output::print(context.output, &table, &found)?;
+    if found.links.is_empty() && found.problems.is_empty() {
+        note("no links\nhint: gateways connect to the clusters that they import services from; see `hubctl services`");
+    }
+    Ok(text::report(&found.problems))
+}
+
+fn links(links: &[Link]) -> Table {
+    let mut table =
+        Table::new(&["FROM", "TO", "STATE", "PATHS", "TRANSPORT", "RTT", "LOSS", "SENT", "RECEIVED", "SERVICES"]);
+    for link in links {
+        let up = link.paths.iter().filter(|path| path.state == LinkState::Up).count();
+        let mut services: Vec<_> = link.services.iter().take(SERVICES_SHOWN).map(|it| escaped(&it.service)).collect();
+        if link.services.len() > SERVICES_SHOWN {
+            services.push(format!("{} more", link.services.len() - SERVICES_SHOWN));
+        }
+        table.row([
+            escaped(&link.from),
+            escaped(&link.to),
+            state(link.state),
+            format!("{up}/{}", link.paths.len()),
+            transport(link.transport),
+            milliseconds(link.rtt_ms),
+            percent(link.loss_share),
+            bytes_per_second(link.sent_bytes_per_second),
+            bytes_per_second(link.received_bytes_per_second),
+            services.join(", "),
+        ]);
+    }
+    table
+}
+
+fn paths(links: &[Link]) -> Table {
+    let mut table = Table::new(&["FROM", "TO", "STATE", "TRANSPORT", "RTT", "LOSS", "MTU", "WINDOW"]);
+    for (link, path) in links.iter().flat_map(|link| link.paths.iter().map(move |path| (link, path))) {
+        table.row([
+            escaped(&format!("{}/{}", link.from, path.gateway)),
+            escaped(&format!("{}/{}", link.to, path.remote_gateway)),
+            state(path.state),
+            transport(path.transport),
+            milliseconds(path.rtt_ms),
+            percent(path.loss_share),
+            path.mtu.map(|mtu| mtu.to_string()).unwrap_or_default(),
+            path.congestion_window_bytes.map(|window| bytes(window as f64)).unwrap_or_default(),
+        ]);
+    }
+    table
+}
+
+fn state(state: LinkState) -> String {
+    format!("{state:?}").to_lowercase()
+}
+
+fn transport(transport: Option<LinkTransport>) -> String {
+    transport.map(|transport| format!("{transport:?}").to_lowercase()).unwrap_or_default()
+}

@@ -1,0 +1,107 @@
+//! `hubctl top`: the rows of `stat`, busiest first, again and again.
+
+use std::io::IsTerminal as _;
+use std::time::{Duration, Instant};
+
+use admin_api::live::Rates;
+use anyhow::Result;
+use terminal_size::{Height, Width};
+
+use super::stat::{self, Summary};
+use super::text::{self, emit};
+use crate::cli::live::{Grouping, Order, Top};
+use crate::context::Context;
+use crate::live;
+
+/// How often the agents are looked up again: on Kubernetes, their pods get replaced.
+const REDISCOVERY: Duration = Duration::from_secs(30);
+/// The most problems on the screen.
+const PROBLEMS_SHOWN: usize = 3;
+
+/// It changes no mode of the terminal, so it can be interrupted at any time and leaves its last view on the screen.
+pub(crate) async fn run(context: &Context, options: Top) -> Result<u8> {
+    let is_terminal = std::io::stdout().is_terminal();
+    let can_redraw = is_terminal && std::env::var_os("TERM").is_none_or(|name| name != "dumb");
+    let (mut installation, mut discovered) = (context.installation().await?, Instant::now());
+    let mut code = 0;
+    for update in 0..options.count.unwrap_or(if is_terminal { u64::MAX } else { 1 }) {
+        if update > 0 {
+            tokio::time::sleep(Duration::from_secs(options.interval)).await;
+        }
+        if discovered.elapsed() > REDISCOVERY {
+            (installation, discovered) = (context.installation().await.unwrap_or(installation), Instant::now());
+        }
+        let measured = live::measure(&installation, Duration::from_secs(options.window)).await;
+        let mut summary = stat::summarize(measured, options.by, &options.filter);
+        summary.rows.sort_by(|a, b| weight(options.sort, &b.rates).total_cmp(&weight(options.sort, &a.rates)));
+        code = u8::from(!summary.problems.is_empty());
+        let shown = match terminal_size::terminal_size_of(std::io::stdout()).filter(|_| can_redraw) {
+            _ if context.output.is_document() => text::streamed(context.output, &summary)?,
+            Some((Width(width), Height(height))) => redraw(&screen(options.by, &summary, width.into(), height.into())),
+            None => {
+                text::report(&summary.problems);
+                format!("{}{}", if update > 0 { "\n" } else { "" }, stat::table(options.by, &summary.rows).render())
+            }
+        };
+        if !emit(&shown)? {
+            break;
+        }
+    }
+    Ok(code)
+}
+
+fn weight(order: Order, rates: &Rates) -> f64 {
+    match order {
+        Order::Rate => rates.requests_per_second,
+        Order::Errors => rates.failures as f64 + rates.denied as f64,
+        Order::Latency => rates.p99_ms.unwrap_or_default(),
+        Order::Bytes => rates.request_bytes_per_second + rates.response_bytes_per_second,
+    }
+}
+
+/// The lines of a terminal of this size, without its last line, which the cursor needs.
+fn screen(by: Grouping, summary: &Summary, width: usize, height: usize) -> Vec<String> {
+    let problems = summary.problems.iter().take(PROBLEMS_SHOWN).map(text::warning);
+    let rows = &summary.rows[..summary.rows.len().min(height.saturating_sub(4 + problems.len()))];
+    // Not `sum`, which is -0.0 for no rows.
+    let rate = summary.rows.iter().fold(0.0, |rate, row| rate + row.rates.requests_per_second);
+    let title = format!(
+        "{rate:.1} requests/s in the last {}s; {} of {} rows; press Ctrl-C to exit",
+        summary.window_seconds,
+        rows.len(),
+        summary.rows.len()
+    );
+    let table = stat::table(by, rows).render_within(None);
+    let lines = [title].into_iter().chain(problems).chain([String::new()]).chain(table.lines().map(str::to_owned));
+    lines.map(|line| line.chars().take(width.saturating_sub(1)).collect()).collect()
+}
+
+/// Overwrites the screen line by line, because clearing it first would flicker.
+fn redraw(lines: &[String]) -> String {
+    format!("\x1b[H{}\x1b[K\n\x1b[J", lines.join("\x1b[K\n"))
+}
+
+#[cfg(test)]
+mod tests {
+    use admin_api::live::{Counts, Peer, Problem, Protocol};
+
+    use super::*;
+    use crate::cli::live::TrafficFilter;
+    use crate::live::{Flow, Measured, Totals};
+
+    #[test]
+    fn the_view_fits_the_terminal_and_has_no_control_characters() {
+        let mut measured = Measured::default();
+        measured.problems.push(Problem { cluster: "west".to_owned(), message: "no\nanswer".to_owned() });
+        for number in 0..100 {
+            let (source, destination, service) = (Peer::default(), Peer::default(), format!("\x1b[2J{number}"));
+            let flow = Flow { source, destination, service, protocol: Protocol::Http, reason: None };
+            measured.flows.insert(flow, Totals::of(&Counts { requests: 10, ..Counts::default() }, 10));
+        }
+        let summary = stat::summarize(measured, Grouping::Service, &TrafficFilter::default());
+        let lines = screen(Grouping::Service, &summary, 60, 24);
+        assert_eq!(lines.len(), 23);
+        assert!(lines[0].starts_with("100.0 requests/s") && lines[0].contains("19 of 100 rows"), "{}", lines[0]);
+        assert!(lines.iter().all(|line| line.len() < 60 && !line.contains(char::is_control)), "{lines:?}");
+    }
+}

@@ -1,0 +1,99 @@
+//! Taps several proxies and merges their streams.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use admin_api::live::{Problem, TAP_PATH, TAP_SECONDS_MAX, TapItem, TapOptions, TapRequest};
+use anyhow::{Context as _, Result, ensure};
+use hint::Hint;
+use http_body_util::BodyExt as _;
+use tokio::sync::mpsc;
+use tokio::time::Instant;
+
+use crate::installation::{Controlled, Installation, Role};
+
+/// The most proxies in one tap. On Kubernetes, each is a connection to the API server.
+const PROXIES_MAX: usize = 50;
+/// The most items that wait for the reader. Beyond that, proxies drop events and count them.
+const QUEUE: usize = 256;
+/// The longest line from a proxy, in bytes.
+const LINE_MAX: usize = 64 * 1024;
+/// How long after the end of a tap a proxy may take to close it.
+const GRACE: Duration = Duration::from_secs(5);
+
+/// Starts to tap the selected proxies. The tap ends when its time is over, when no proxy is left, or when the receiver
+/// is dropped.
+pub(crate) fn tap(installation: &Installation, request: TapRequest) -> Result<mpsc::Receiver<TapItem>> {
+    request.cluster.as_deref().map(|name| installation.cluster(name)).transpose()?;
+    let mut proxies: Vec<_> = installation.controlled().into_iter().filter(|it| is_selected(&request, it)).collect();
+    if proxies.is_empty() {
+        let hint = "`hubctl proxy-status` lists the proxies; pods without a sidecar cannot be tapped";
+        return Err(Hint::error("no sidecar or gateway matches", hint));
+    }
+    let (items, receiver) = mpsc::channel(QUEUE);
+    let mut skipped: BTreeMap<String, usize> = BTreeMap::new();
+    for proxy in proxies.drain(PROXIES_MAX.min(proxies.len())..) {
+        *skipped.entry(proxy.cluster).or_default() += 1;
+    }
+    for (cluster, count) in skipped {
+        let message =
+            format!("{count} proxies are not tapped: the limit is {PROXIES_MAX}; select a namespace or a workload");
+        let _full = items.try_send(TapItem::Problem { problem: Problem { cluster, message } });
+    }
+    for proxy in proxies {
+        tokio::spawn(follow(proxy, request.options.clone(), items.clone()));
+    }
+    Ok(receiver)
+}
+
+fn is_selected(request: &TapRequest, proxy: &Controlled) -> bool {
+    let is = |wanted: &Option<String>, own: &str| wanted.as_deref().is_none_or(|wanted| wanted == own);
+    proxy.role != Role::Other
+        && is(&request.cluster, &proxy.cluster)
+        && is(&request.namespace, &proxy.namespace)
+        && is(&request.pod, &proxy.name)
+        && (is(&request.workload, &proxy.workload) || is(&request.workload, &proxy.name))
+}
+
+async fn follow(proxy: Controlled, options: TapOptions, items: mpsc::Sender<TapItem>) {
+    let outcome = tokio::select! {
+        () = items.closed() => return,
+        outcome = Box::pin(relay(&proxy, &options, &items)) => outcome,
+    };
+    if let Err(error) = outcome {
+        let message = format!("cannot tap {}/{}: {error:#}", proxy.namespace, proxy.name);
+        let _closed = items.send(TapItem::Problem { problem: Problem { cluster: proxy.cluster, message } }).await;
+    }
+}
+
+async fn relay(proxy: &Controlled, options: &TapOptions, items: &mpsc::Sender<TapItem>) -> Result<()> {
+    let mut body = proxy.post(TAP_PATH, options).await?;
+    let deadline = Instant::now() + Duration::from_secs(options.seconds.min(TAP_SECONDS_MAX)) + GRACE;
+    let (name, mut pending) = (proxy.full_name(), Vec::new());
+    while let Some(frame) = tokio::time::timeout_at(deadline, body.frame()).await.context("it stopped responding")? {
+        let Ok(data) = frame.context("the connection broke")?.into_data() else { continue };
+        for part in data.split_inclusive(|byte| *byte == b'\n') {
+            pending.extend_from_slice(part);
+            ensure!(pending.len() <= LINE_MAX, "it sent a line of more than {LINE_MAX} bytes");
+            if part.ends_with(b"\n")
+                && let Some(item) = parse(&std::mem::take(&mut pending), &name)
+            {
+                items.send(item).await?;
+            }
+        }
+    }
+    Ok(())
+}
+
+/// A proxy cannot speak for another pod. An item that only a newer proxy knows counts as lost.
+fn parse(line: &[u8], name: &str) -> Option<TapItem> {
+    match serde_json::from_slice(line) {
+        Ok(TapItem::Event { mut event }) => {
+            name.clone_into(&mut event.pod);
+            Some(TapItem::Event { event })
+        }
+        Ok(TapItem::Lost { count, .. }) => Some(TapItem::Lost { pod: name.to_owned(), count }),
+        Ok(TapItem::Problem { .. }) => None,
+        Err(_) => Some(TapItem::Lost { pod: name.to_owned(), count: 1 }),
+    }
+}
