@@ -10,6 +10,7 @@ use mesh::request::PortScope;
 use proxy::inbound::Inbound;
 use proxy::outbound::Outbound;
 use proxy::outbound::debug::{self, DebugRequest};
+use proxy::records::redact::without_credentials;
 use telemetry::{Admin, Readiness, Registry};
 
 const EXPLAIN_HINT: &str = "/debug/explain?host=reviews.default&port=9080; more: method=, path=, headers= (one `name: value` a line), sni=, transport=udp";
@@ -41,7 +42,7 @@ pub(crate) fn admin_api(
         })
         .document(move |GetView| {
             let view = viewed.view().borrow().clone();
-            ready(ProxyView { age_ms: Some(age(&viewed)), view: view.as_ref().into() })
+            ready(ProxyView { age_ms: Some(age(&viewed)), view: (&without_credentials(&view)).into() })
         })
         .document(move |GetEndpoints| ready(endpoints.endpoints()))
         .document(move |GetPools| ready(pooled.pools()))

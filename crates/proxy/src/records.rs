@@ -4,4 +4,5 @@ pub mod access;
 pub mod export;
 pub mod live;
 pub mod metrics;
+pub mod redact;
 pub mod trace;

@@ -10,6 +10,7 @@ use admin_api::{Failure, Raw};
 use mesh::model::{Listener, ServerProtocol, ServerTlsMode};
 use proxy::outbound::debug::{self, DebugRequest};
 use proxy::outbound::{PolicyVerdict, RequestContext};
+use proxy::records::redact::without_credentials;
 use telemetry::Admin;
 
 use super::Edge;
@@ -29,7 +30,9 @@ impl Edge {
                 async move { edge.explain(&query).await.into() }
             })
             .document(move |GetListeners| ready(listed.rows()))
-            .document(move |GetView| ready(ProxyView { age_ms: None, view: viewed.view().as_ref().into() }))
+            .document(move |GetView| {
+                ready(ProxyView { age_ms: None, view: (&without_credentials(&viewed.view())).into() })
+            })
             .document(move |GetEndpoints| ready(ranked.outbound.endpoints()))
             .document(move |GetPools| ready(pooled.outbound.pools()))
     }

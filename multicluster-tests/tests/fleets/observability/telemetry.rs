@@ -56,6 +56,19 @@ spec:
           tagOverrides: {team: {value: "request.headers['x-team']"}, source_principal: {operation: REMOVE}}
 "#;
 
+const COLLECTOR: &str = "
+apiVersion: v1
+kind: ConfigMap
+metadata: {name: istio, namespace: istio-system}
+data:
+  mesh: |
+    defaultProviders: {tracing: [spans], accessLogging: [logs]}
+    extensionProviders:
+      - name: spans
+        opentelemetry: &collector {service: books.shop, port: 9080, http: {headers: [{name: api-key, value: open-sesame}]}}
+      - {name: logs, envoyOtelAls: *collector}
+";
+
 const ROUTES: &str = "
 apiVersion: networking.istio.io/v1
 kind: Gateway
@@ -120,6 +133,13 @@ async fn telemetry_objects_filter_and_format_logs_and_change_metrics() {
         assert_eq!(call_once(&Call::get(SocketAddr::from((gateway.ip, 8080)), &url).unwrap()).await.status, status);
     }
     assert_eq!(logged(&scenario, &format!("east/{}", gateway.name), "TEXT ", 1).await, ["TEXT /status/500 500 80 |"]);
+
+    step("the admin listener does not show a collector's credentials");
+    scenario.apply("east", COLLECTOR).await;
+    for admin in [books.admin(), SocketAddr::from((gateway.ip, books.admin().port()))] {
+        let view = fleet::http::get_json(admin, "/debug/view", WITHIN).await.unwrap().to_string();
+        assert!(view.contains(r#""api-key":"[redacted]""#) && !view.contains("open-sesame"), "{view}");
+    }
 
     step("deleting the settings restores the default log");
     scenario.delete("east", SETTINGS).await;
