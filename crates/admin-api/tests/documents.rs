@@ -143,8 +143,12 @@ fn a_recorded_decision_is_read_with_all_its_parts() {
     assert!(matches!(decision.targets().next(), Some(Target::Local(local)) if local.endpoint == "reviews-v2-1"));
     assert!(decision.rule.is_some() && decision.policy.is_some() && decision.policy_origin.is_some());
     assert!(decision.affinity.is_some() && decision.fault.abort.is_some());
-    assert_eq!((decision.timeout, decision.fault.delay, decision.mirrors.len()), (Some(2000), Some(1000), 1));
+    assert_eq!((decision.timeout, decision.fault.delay), (Some(2000), Some(1000)));
     assert_eq!(decision.retry.on, ["5xx", "reset"]);
+    // The recorded request is aborted, so it is not mirrored.
+    let mirror = decision.rule.expect("a rule").mirrors[0].destination.clone();
+    let mirrored: proxy::Decision = serde_json::from_value(json!({"mirrors": [mirror]})).expect("a decision");
+    assert_eq!((decision.mirrors, mirrored.mirrors), (Vec::new(), vec![mirror]));
 }
 
 #[test]
