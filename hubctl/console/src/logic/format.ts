@@ -54,7 +54,7 @@ export const fingerprint = (name: string) => /^sha256:(.{8})/.exec(name)?.[1] ??
 export function ellipsis(text: string, length: number): string {
   if (text.length <= length) return text;
   const tail = Math.floor((length - 1) / 2);
-  return `${text.slice(0, length - 1 - tail)}…${text.slice(-tail)}`;
+  return `${text.slice(0, length - 1 - tail)}…${text.slice(text.length - tail)}`;
 }
 
 export function transport(name: string | null): string {

@@ -68,6 +68,12 @@ export function arrows(edges: Edge[], grouping: Grouping): Arrow[] {
   }));
 }
 
+/** The traffic to each node, by id. It includes traffic within the node, so that a group shows its inner failures. */
+export function servedByNode(edges: Edge[], grouping: Grouping): Map<string, Rates> {
+  const groups = groupBy(edges, (edge) => node(edge.destination, edge.service, grouping).id);
+  return new Map([...groups].map(([id, group]) => [id, sumRates(group)]));
+}
+
 /** A destination without a known workload, such as an external host, is named after its service. */
 function node(peer: Peer, service: string, grouping: Grouping): GraphNode {
   const called = splitService(service);

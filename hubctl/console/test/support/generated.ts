@@ -1,6 +1,6 @@
 // A made-up mesh of any size, for sizes and states that a fleet on one machine cannot provide.
 
-import type { Cluster, Edge, Link, Peer, Rates, Routes, Service } from "../../src/api";
+import type { Cluster, Edge, Link, Peer, Rates, Routes, Service, TapEvent } from "../../src/api";
 import { groupBy } from "../../src/logic/collections";
 import { crossesClusters, sumRates } from "../../src/logic/rates";
 
@@ -54,6 +54,34 @@ export function edge(from: string, to: string, measured: Rates = rates(1)): Edge
     protocol: "http",
     reason: crossesClusters(ends) ? "no-local-endpoint" : null,
     rates: measured,
+  };
+}
+
+export function link(from: string, to: string, overrides: Partial<Link> = {}): Link {
+  const measured = { rttMs: 20, lossShare: 0, sentBytesPerSecond: 0, receivedBytesPerSecond: 0 };
+  return { from, to, state: "up", transport: "quic", ...measured, paths: [], services: [], ...overrides };
+}
+
+export function tapEvent(overrides: Partial<TapEvent> = {}): TapEvent {
+  const { source, destination, service, protocol, reason } = edge("east/shop/web", "west/shop/cart");
+  return {
+    ...{ source, destination, service, protocol, reason },
+    time: "2027-01-15T08:00:00Z",
+    pod: "east/shop/web-1",
+    reporter: "source",
+    method: "GET",
+    authority: "cart.shop:8080",
+    path: "/items",
+    status: 200,
+    grpcStatus: null,
+    flags: "-",
+    durationMs: 4,
+    requestBytes: 0,
+    responseBytes: 512,
+    mtls: true,
+    deniedBy: null,
+    traceId: null,
+    ...overrides,
   };
 }
 
@@ -112,18 +140,15 @@ function callees(index: number, size: Size): number[] {
 
 function links(edges: Edge[]): Link[] {
   const groups = groupBy(edges.filter(crossesClusters), (it) => `${it.source.cluster} ${it.destination.cluster}`);
-  return [...groups.values()].map((group, index) => ({
-    from: group[0].source.cluster,
-    to: group[0].destination.cluster,
-    state: index % 50 === 7 ? "down" : index % 50 === 4 ? "degraded" : "up",
-    transport: "quic",
-    rttMs: 10 + (index % 90),
-    lossShare: 0,
-    sentBytesPerSecond: sumRates(group).requestBytesPerSecond,
-    receivedBytesPerSecond: sumRates(group).responseBytesPerSecond,
-    paths: [],
-    services: [...groupBy(group, (it) => it.service)].map(([service, own]) => ({ service, rates: sumRates(own) })),
-  }));
+  return [...groups.values()].map((group, index) =>
+    link(group[0].source.cluster, group[0].destination.cluster, {
+      state: index % 50 === 7 ? "down" : index % 50 === 4 ? "degraded" : "up",
+      rttMs: 10 + (index % 90),
+      sentBytesPerSecond: sumRates(group).requestBytesPerSecond,
+      receivedBytesPerSecond: sumRates(group).responseBytesPerSecond,
+      services: [...groupBy(group, (it) => it.service)].map(([service, own]) => ({ service, rates: sumRates(own) })),
+    }),
+  );
 }
 
 function member(cluster: string, index: number): Cluster {

@@ -1,30 +1,30 @@
 import { useMemo } from "preact/hooks";
+import type { Rates } from "../../api";
 import { load } from "../../components/basics";
 import { IconButton } from "../../components/Icon";
 import { hrefWith } from "../../data/useLocation";
-import { groupBy } from "../../logic/collections";
 import { ellipsis, percent, reason } from "../../logic/format";
 import { type Arrow, type GraphNode, nodesOf } from "../../logic/graph";
-import { type Box, layOut, NODE } from "../../logic/layout";
+import { layOut, NODE } from "../../logic/layout";
 import { health, isIdle, sumRates } from "../../logic/rates";
+import type { Box } from "../../logic/routing";
 import { useViewport } from "./useViewport";
 
 const COLORS = ["idle", "accent", "warn", "bad"] as const;
 
 interface Props {
   arrows: Arrow[];
-  /** Includes the arrows that did not fit, for the totals of the nodes. */
-  all: Arrow[];
+  /** What each node serves, by id. This includes traffic that has no arrow. */
+  served: Map<string, Rates>;
   selected?: string;
   note: string;
 }
 
-export function Drawing({ arrows, all, selected, note }: Props) {
+export function Drawing({ arrows, served, selected, note }: Props) {
   const topology = arrows.map((arrow) => arrow.id).join("\n");
   // eslint-disable-next-line react-hooks/exhaustive-deps -- The layout depends only on the ids, not on the rates.
   const layout = useMemo(() => layOut(arrows), [topology]);
   const viewport = useViewport(layout.bounds);
-  const inbound = groupBy(all, (arrow) => arrow.to.id);
   const touches = ({ from, to }: Arrow) => selected === undefined || from.id === selected || to.id === selected;
   const near = new Set(nodesOf(arrows.filter(touches)).map((node) => node.id));
   const busiest = Math.max(1, ...arrows.map((arrow) => arrow.rates.requestsPerSecond));
@@ -89,7 +89,7 @@ export function Drawing({ arrows, all, selected, note }: Props) {
                 <Node
                   key={node.id}
                   {...{ node, box, emphasis }}
-                  inbound={inbound.get(node.id)}
+                  rates={served.get(node.id) ?? sumRates([])}
                   onFocus={() => viewport.reveal(box)}
                 />
               )
@@ -97,7 +97,15 @@ export function Drawing({ arrows, all, selected, note }: Props) {
           })}
         </g>
       </svg>
-      {note && <p class="canvas-note">{note}</p>}
+      <div class="canvas-note">
+        {note && <p>{note}</p>}
+        <div class="legend">
+          <span class="key idle">Within a cluster</span>
+          <span class="key accent">Between clusters</span>
+          <span class="key warn">Some errors or denials</span>
+          <span class="key bad">Failing</span>
+        </div>
+      </div>
       <div class="zoom">
         <IconButton icon="plus" label="Zoom in" onClick={() => viewport.zoom(1.3)} />
         <IconButton icon="minus" label="Zoom out" onClick={() => viewport.zoom(1 / 1.3)} />
@@ -135,12 +143,11 @@ interface NodeProps {
   node: GraphNode;
   box: Box;
   emphasis: string;
-  inbound?: Arrow[];
+  rates: Rates;
   onFocus: () => void;
 }
 
-function Node({ node, box, emphasis, inbound = [], onFocus }: NodeProps) {
-  const rates = sumRates(inbound);
+function Node({ node, box, emphasis, rates, onFocus }: NodeProps) {
   const served = isIdle(rates) ? "" : load(rates);
   const name = [node.title, node.cluster].filter(Boolean).join(" in ");
   return (
@@ -155,10 +162,10 @@ function Node({ node, box, emphasis, inbound = [], onFocus }: NodeProps) {
         <rect class="shape" {...NODE} rx="9" />
         <circle class={`dot ${health(rates)}`} cx="16" cy="18" r="4" />
         <text class="title" x="27" y="22.5">
-          {ellipsis(node.title, 20)}
+          {ellipsis(node.title, 16)}
         </text>
         <text x="27" y="40">
-          {ellipsis(node.subtitle, 21 - served.length)}
+          {ellipsis(node.subtitle, 18 - served.length)}
         </text>
         <text x={NODE.width - 11} y="40" text-anchor="end">
           {served}

@@ -16,6 +16,7 @@ import {
   GROUPINGS,
   nodesOf,
   retain,
+  servedByNode,
 } from "../../logic/graph";
 import { type Params, windowSeconds } from "../../logic/location";
 import type { ScreenProps } from "../screen";
@@ -63,12 +64,6 @@ export function Graph({ params, mesh }: ScreenProps) {
           label="Grouping"
           choices={[["", "Automatic grouping"], ...Object.entries(GROUPING_NAMES)]}
         />
-        <div class="legend">
-          <span class="key idle">Within a cluster</span>
-          <span class="key accent">Between clusters</span>
-          <span class="key warn">Some errors</span>
-          <span class="key bad">Failing</span>
-        </div>
       </div>
       <Loaded from={traffic}>
         {({ edges }) => (
@@ -83,13 +78,13 @@ export function Graph({ params, mesh }: ScreenProps) {
 function View({ edges, params }: { edges: Edge[]; params: Params }) {
   const { cluster, namespace, search, show, group } = params;
   const memory = useRef<{ grouping?: Grouping; drawn: Arrow[] }>({ drawn: [] });
-  const { grouping, all, drawn } = useMemo(() => {
+  const { grouping, all, drawn, served } = useMemo(() => {
     const filtered = filterEdges(edges, { cluster, namespace, search, show });
     const grouping = GROUPINGS.find((name) => name === group) ?? memory.current.grouping ?? fittingGrouping(filtered);
     const all = arrows(filtered, grouping);
     const drawn = retain(memory.current.drawn, all);
     if (drawn.length > 0) memory.current = { grouping, drawn };
-    return { grouping, all, drawn };
+    return { grouping, all, drawn, served: servedByNode(filtered, grouping) };
   }, [edges, cluster, namespace, search, show, group]);
 
   if (drawn.length === 0) {
@@ -115,7 +110,7 @@ function View({ edges, params }: { edges: Edge[]; params: Params }) {
     <div class="with-panel graph">
       <Drawing
         arrows={drawn}
-        all={all}
+        served={served}
         selected={node?.id}
         note={notes.length > 0 ? `${notes.join(" ")} Use the filters to see more detail.` : ""}
       />

@@ -1,22 +1,26 @@
 import { useState } from "preact/hooks";
 import { useSize } from "../../data/useSize";
-import type { Box } from "../../logic/layout";
+import type { Box } from "../../logic/routing";
 
-const SCALE = { least: 0.05, fitted: 1.25, most: 2.5 };
+const SCALE = { least: 0.05, legible: 0.45, fitted: 1.25, most: 2.5 };
 const KEY_STEP = 80;
+/** The room below a fitted drawing, for the legend and the zoom buttons. */
+const FOOTER = 32;
 
-/** Pans and zooms a drawing. Until the user moves it, it is fitted to its element. */
+/** Pans and zooms a drawing. Until the user moves it, it is fitted to its element, as far as it stays legible. */
 export function useViewport(bounds: Box) {
   const [ref, size] = useSize();
   const [moved, setMoved] = useState<{ x: number; y: number; scale: number } | null>(null);
-  const fitted = Math.min(size.width / bounds.width, size.height / bounds.height, SCALE.fitted);
-  const view = moved ?? {
-    x: (size.width - bounds.width * fitted) / 2,
-    y: (size.height - bounds.height * fitted) / 2,
-    scale: fitted,
-  };
+  const height = Math.max(0, size.height - FOOTER);
+  const fitted = Math.min(size.width / bounds.width, height / bounds.height, SCALE.fitted);
+  const centered = (scale: number) => ({
+    x: (size.width - bounds.width * scale) / 2,
+    y: (height - bounds.height * scale) / 2,
+    scale,
+  });
+  const view = moved ?? centered(Math.max(fitted, SCALE.legible));
 
-  const fit = () => setMoved(null);
+  const fit = () => setMoved(fitted < SCALE.legible ? centered(fitted) : null);
   const pan = (x: number, y: number) =>
     setMoved((old) => {
       const from = old ?? view;

@@ -1,0 +1,109 @@
+// The paths of the graph's arrows, and the places of their labels.
+
+import { groupBy, sortBy } from "./collections";
+import type { Point } from "./map";
+
+/** `x` and `y` are the top left corner. */
+export interface Box extends Point {
+  width: number;
+  height: number;
+}
+
+/** An arrow between placed nodes. A path through all of the waypoints touches no other node. */
+export interface Connection {
+  id: string;
+  from: Box;
+  to: Box;
+  waypoints: Point[];
+}
+
+export interface Route {
+  path: string;
+  /** The center of the label. */
+  label: Point;
+}
+
+/** The size of a label with two lines. */
+export const LABEL = { width: 76, height: 30 };
+/** The distance between the ends of arrows at one side of a node, if there is room. */
+const PORT_GAP = 11;
+const CLEARANCE = 6;
+/** Places for a label along a curve, best first. */
+const LABEL_PLACES = [0.5, 0.42, 0.58, 0.34, 0.66, 0.26, 0.74];
+
+export function overlap(a: Box, b: Box): boolean {
+  return a.x < b.x + b.width && b.x < a.x + a.width && a.y < b.y + b.height && b.y < a.y + a.height;
+}
+
+export function around({ x, y }: Point, { width, height }: Pick<Box, "width" | "height">): Box {
+  return { x: x - width / 2, y: y - height / 2, width, height };
+}
+
+/** Each arrow is one smooth curve if that avoids the other nodes. Its label avoids nodes and labels where it can. */
+export function route(connections: Connection[], nodes: Box[]): Map<string, Route> {
+  const ends = ports(connections);
+  const taken = [...nodes];
+  // Flat arrows have the fewest places for a label, so they choose first.
+  const routes = sortBy(connections, ({ from, to }) => Math.abs(from.y - to.y)).map(
+    ({ id, from, to, waypoints }): [string, Route] => {
+      const obstacles = nodes.filter((node) => node !== from && node !== to);
+      const [start = from, end = to] = ends.get(id) ?? [];
+      const curves = shortcut(start, [...waypoints, end], obstacles);
+      const widest = sortBy(curves, ([a, b]) => Math.abs(a.x - b.x), "descending");
+      const places = LABEL_PLACES.flatMap((share) => widest.map((curve) => pointOn(curve, share)));
+      const crowding = (place: Point) => taken.filter((box) => overlap(box, around(place, LABEL))).length;
+      const label = sortBy(places, crowding)[0] ?? start;
+      taken.push(around(label, LABEL));
+      return [id, { path: `M${start.x},${start.y}${curves.map(pathOf).join("")}`, label }];
+    },
+  );
+  return new Map(routes);
+}
+
+/** The start and end of each arrow. Those at one side of a node are spread out, in an order that avoids crossings. */
+function ports(connections: Connection[]): Map<string, Point[]> {
+  const ends = connections.flatMap(({ id, from, to }) =>
+    [from, to].map((box, index) => {
+      const other = index === 0 ? to : from;
+      return { id, index, box, other, x: box.x < other.x ? box.x + box.width : box.x };
+    }),
+  );
+  const points = new Map(connections.map(({ id }): [string, Point[]] => [id, []]));
+  for (const side of groupBy(ends, ({ x, box }) => `${x} ${box.y}`).values()) {
+    sortBy(side, ({ other }) => other.y).forEach(({ id, index, box, x }, position) => {
+      const gap = Math.min(PORT_GAP, (box.height - PORT_GAP) / side.length);
+      points.get(id)?.splice(index, 0, { x, y: box.y + box.height / 2 + gap * (position - (side.length - 1) / 2) });
+    });
+  }
+  return points;
+}
+
+/** A cubic Bézier curve that is horizontal at both ends. */
+type Curve = [Point, Point];
+
+/** Curves from `start` to the last point, which skip as many of the other points as the obstacles allow. */
+function shortcut(start: Point, points: Point[], obstacles: Box[]): Curve[] {
+  const next = points.findLastIndex((point, index) => index === 0 || isClear([start, point], obstacles));
+  const end = points[next];
+  return end ? [[start, end], ...shortcut(end, points.slice(next + 1), obstacles)] : [];
+}
+
+function isClear(curve: Curve, obstacles: Box[]): boolean {
+  const [a, b] = curve;
+  const steps = Math.ceil(Math.hypot(a.x - b.x, a.y - b.y) / 16);
+  for (let step = 1; step < steps; step++) {
+    const spot = around(pointOn(curve, step / steps), { width: 2 * CLEARANCE, height: 2 * CLEARANCE });
+    if (obstacles.some((box) => overlap(box, spot))) return false;
+  }
+  return true;
+}
+
+function pointOn([a, b]: Curve, t: number): Point {
+  const u = 1 - t;
+  return { x: a.x + (b.x - a.x) * (1.5 * u * t + t ** 3), y: a.y + (b.y - a.y) * (3 * u * t * t + t ** 3) };
+}
+
+function pathOf([a, b]: Curve): string {
+  const middle = (a.x + b.x) / 2;
+  return `C${middle},${a.y} ${middle},${b.y} ${b.x},${b.y}`;
+}

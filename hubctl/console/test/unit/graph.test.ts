@@ -1,0 +1,125 @@
+// The service graph: filters, grouping and layout.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import {
+  type Arrow,
+  arrows,
+  ARROWS_MAX,
+  filterEdges,
+  fittingGrouping,
+  nodesOf,
+  retain,
+  servedByNode,
+} from "../../src/logic/graph";
+import { layOut } from "../../src/logic/layout";
+import { around, type Box, LABEL, overlap, route } from "../../src/logic/routing";
+import { edge, generate, LARGE, rates } from "../support/generated";
+
+const EDGES = [
+  edge("east/shop/web", "east/shop/cart"),
+  edge("east/shop/cart", "west/bank/ledger", rates(2, { successRate: 0.5 })),
+  edge("west/shop/cart", "west/bank/ledger"),
+];
+
+const ids = (list: Arrow[]) => list.map((arrow) => arrow.id);
+
+test("a filter keeps an edge if one of its ends matches", () => {
+  assert.deepEqual(filterEdges(EDGES, { cluster: "west" }), EDGES.slice(1));
+  assert.deepEqual(filterEdges(EDGES, { search: "web" }), [EDGES[0]]);
+  assert.deepEqual(filterEdges(EDGES, { cluster: "east", namespace: "bank" }), []);
+  assert.deepEqual(filterEdges(EDGES, { show: "errors" }), [EDGES[1]]);
+  assert.deepEqual(filterEdges(EDGES, { show: "remote" }), [EDGES[1]]);
+});
+
+test("grouping adds up rates and hides the traffic within a group", () => {
+  assert.deepEqual(ids(arrows(EDGES, "namespace")), ["east/shop west/bank", "west/shop west/bank"]);
+  assert.deepEqual(
+    arrows(EDGES, "mesh").map((arrow) => [arrow.id, arrow.rates.requestsPerSecond, arrow.remote]),
+    [["/shop /bank", 3, false]],
+  );
+});
+
+test("a group shows the failures within it", () => {
+  const inner = edge("east/shop/web", "east/shop/cart", rates(1, { successRate: 0 }));
+  assert.equal(servedByNode([inner], "namespace").get("east/shop")?.failures, 60);
+});
+
+test("unknown clients and external hosts get a name", () => {
+  const unknown = [edge("//", "east/shop/web"), { ...edge("east/shop/web", "//"), service: "example.com" }];
+  const titles = nodesOf(arrows(unknown, "workload")).map((node) => node.title);
+  assert.deepEqual(titles, ["unknown client", "example.com", "web"]);
+});
+
+test("the automatic grouping is the finest that fits", () => {
+  const large = generate(LARGE)["/api/traffic"]?.edges ?? [];
+  assert.equal(fittingGrouping(EDGES), "workload");
+  assert.equal(fittingGrouping(large), "mesh");
+  assert.ok(arrows(large, "mesh").length <= ARROWS_MAX);
+});
+
+test("an arrow stays when its traffic stops", () => {
+  const all = arrows(EDGES, "workload");
+  const kept = retain(retain([], all), all.slice(1));
+  assert.deepEqual(ids(kept).sort(), ids(all).sort());
+  assert.equal(kept.find((arrow) => arrow.id === all[0]?.id)?.rates.requests, 0);
+});
+
+test("in a full graph, a failing arrow gets a place and a busier healthy arrow does not", () => {
+  const full = Array.from({ length: ARROWS_MAX }, (_, index) => edge("a/a/web", `a/a/server-${index}`));
+  const added = [
+    edge("a/a/web", "a/a/busy", rates(99)),
+    edge("a/a/web", "a/a/failing", rates(0.1, { successRate: 0 })),
+  ];
+  const kept = retain(arrows(full, "workload"), arrows([...full, ...added], "workload"));
+  const titles = kept.map((arrow) => arrow.to.title);
+  assert.deepEqual([titles.length, titles.includes("failing"), titles.includes("busy")], [ARROWS_MAX, true, false]);
+});
+
+const contains = (outer: Box, { x, y, width, height }: Box) =>
+  outer.x <= x && outer.y <= y && x + width <= outer.x + outer.width && y + height <= outer.y + outer.height;
+
+test("each node is in the box of its cluster, and no boxes overlap", () => {
+  const awkward = [
+    ...EDGES,
+    edge("west/bank/ledger", "east/shop/cart"),
+    edge("//", "east/shop/web"),
+    edge("constructor/__proto__/toString", "east/shop/web"),
+  ];
+  const generated = generate({ clusters: 4, services: 20 })["/api/traffic"]?.edges ?? [];
+  for (const edges of [awkward, generated]) {
+    const drawn = retain([], arrows(edges, "workload"));
+    const layout = layOut(drawn);
+    for (const node of nodesOf(drawn)) {
+      const box = layout.nodes.get(node.id);
+      assert.ok(box && contains(layout.bounds, box), node.id);
+      for (const [name, cluster] of layout.clusters) {
+        assert.ok(name === node.cluster ? contains(cluster, box) : !overlap(cluster, box), `${node.id} and ${name}`);
+      }
+    }
+    for (const boxes of [[...layout.nodes.values()], [...layout.clusters.values()]]) {
+      assert.ok(boxes.every((a) => boxes.every((b) => a === b || !overlap(a, b))));
+    }
+    assert.equal(layout.arrows.size, drawn.length);
+    for (const { path } of layout.arrows.values()) assert.doesNotMatch(path, /NaN|undefined/);
+  }
+});
+
+const at = (x: number, y: number): Box => ({ x, y, width: 100, height: 40 });
+
+test("an arrow follows a waypoint only to avoid a node", () => {
+  const [from, between, to] = [at(0, 0), at(200, 0), at(400, 0)];
+  const connection = { id: "a", from, to, waypoints: [{ x: 250, y: 120 }] };
+  assert.equal(route([connection], [from, to]).get("a")?.path, "M100,20C250,20 250,20 400,20");
+  assert.match(route([connection], [from, between, to]).get("a")?.path ?? "", /^M100,20C.* 250,120C.* 400,20$/);
+});
+
+test("the labels of crossing arrows do not cover each other", () => {
+  const nodes = [at(0, 0), at(0, 200), at(300, 0), at(300, 200)] as const;
+  const crossing = [
+    { id: "down", from: nodes[0], to: nodes[3], waypoints: [] },
+    { id: "up", from: nodes[1], to: nodes[2], waypoints: [] },
+  ];
+  const [first, second] = [...route(crossing, [...nodes]).values()].map(({ label }) => around(label, LABEL));
+  assert.ok(first && second && !overlap(first, second));
+});
