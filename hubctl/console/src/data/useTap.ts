@@ -12,6 +12,8 @@ export interface Tap {
   log: TapLog;
   state: "stopped" | "connecting" | "watching" | "ended";
   failure?: Failure;
+  /** Opens the stream again. */
+  restart: () => void;
 }
 
 /**
@@ -21,7 +23,8 @@ export interface Tap {
 export function useTap(query: TapQuery, running: boolean): Tap {
   const url = `/api/tap${queryString(query)}`;
   const [log, setLog] = useState(EMPTY_LOG);
-  const [status, setStatus] = useState<Omit<Tap, "log">>({ state: "stopped" });
+  const [status, setStatus] = useState<Pick<Tap, "state" | "failure">>({ state: "stopped" });
+  const [restarts, setRestarts] = useState(0);
 
   useEffect(() => setLog(EMPTY_LOG), [url]);
   useEffect(() => {
@@ -47,9 +50,9 @@ export function useTap(query: TapQuery, running: boolean): Tap {
       stop.abort();
       clearInterval(timer);
     };
-  }, [url, running]);
+  }, [url, running, restarts]);
 
-  return { log, ...status };
+  return { log, ...status, restart: () => setRestarts(restarts + 1) };
 }
 
 async function readItems(response: Response, receive: (item: TapItem) => void): Promise<void> {

@@ -28,7 +28,7 @@ export function layOut(arrows: Arrow[]): Layout {
     if (node.cluster) graph.setParent(node.id, `cluster ${node.cluster}`);
   }
   // A graph with many nodes is tall, and its arrows are too steep to tell apart unless the columns are far apart.
-  const gap = 80 + 10 * Math.max(0, nodes.length - 16);
+  const gap = Math.min(260, 80 + 10 * Math.max(0, nodes.length - 16));
   for (const { from, to } of arrows) graph.setEdge(from.id, to.id, { width: gap, height: 4, labelpos: "c" });
   layout(graph);
 

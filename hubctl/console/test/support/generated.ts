@@ -1,10 +1,10 @@
 // A made-up mesh of any size, for sizes and states that a fleet on one machine cannot provide.
 
-import type { Cluster, Edge, Link, Peer, Rates, Routes, Service, TapEvent } from "../../src/api";
+import type { Cluster, Edge, Link, Peer, Rates, Routes, Service, TapEvent, TapItem } from "../../src/api";
 import { groupBy } from "../../src/logic/collections";
 import { crossesClusters, sumRates } from "../../src/logic/rates";
 
-export type Documents = { [Route in keyof Routes]?: Routes[Route]["response"] };
+export type Documents = { [Route in keyof Routes]?: Routes[Route]["response"] } & { "/api/tap"?: TapItem[] };
 
 export interface Size {
   clusters: number;
@@ -86,7 +86,7 @@ export function tapEvent(overrides: Partial<TapEvent> = {}): TapEvent {
 }
 
 /** `tick` changes the rates, but not which workloads call which. */
-export function generate(size: Size, tick = 0): Documents {
+export function generate(size: Size, tick = 0) {
   const names = Array.from({ length: size.clusters }, (_, index) => numbered(REGIONS, index));
   const homes = (service: number) => [
     ...new Set([0, 3, 7].map((step) => names[(service + step) % names.length] ?? "")),
@@ -126,7 +126,7 @@ export function generate(size: Size, tick = 0): Documents {
     "/api/pods": { pods: [], problems },
     "/api/findings": { findings: [], problems },
     "/api/hub": { nodes: [], certificates: [], authorities: [], problems },
-  };
+  } satisfies Documents;
 }
 
 /** The services of a namespace form a tree, and so do the namespaces. */

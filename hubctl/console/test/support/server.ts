@@ -23,6 +23,9 @@ export async function serve(
     const type = TYPES[extname(name)];
     if (type) return [200, type, (await files()).get(name) ?? ""];
     const document = (await documents())[path as keyof Documents];
+    if (Array.isArray(document)) {
+      return [200, "text/event-stream", document.map((item) => `data: ${JSON.stringify(item)}\n\n`).join("")];
+    }
     const failure = { error: `no generated data for ${path}`, hint: "use a fleet for this screen" };
     return [document ? 200 : 503, "application/json", JSON.stringify(document ?? failure)];
   };

@@ -52,7 +52,7 @@ test("unknown clients and external hosts get a name", () => {
 });
 
 test("the automatic grouping is the finest that fits", () => {
-  const large = generate(LARGE)["/api/traffic"]?.edges ?? [];
+  const large = generate(LARGE)["/api/traffic"].edges;
   assert.equal(fittingGrouping(EDGES), "workload");
   assert.equal(fittingGrouping(large), "mesh");
   assert.ok(arrows(large, "mesh").length <= ARROWS_MAX);
@@ -86,7 +86,7 @@ test("each node is in the box of its cluster, and no boxes overlap", () => {
     edge("//", "east/shop/web"),
     edge("constructor/__proto__/toString", "east/shop/web"),
   ];
-  const generated = generate({ clusters: 4, services: 20 })["/api/traffic"]?.edges ?? [];
+  const generated = generate({ clusters: 4, services: 20 })["/api/traffic"].edges;
   for (const edges of [awkward, generated]) {
     const drawn = retain([], arrows(edges, "workload"));
     const layout = layOut(drawn);

@@ -65,7 +65,7 @@ export function Clusters({ params, mesh }: ScreenProps) {
             {() =>
               clusters.length === 0 ? (
                 <Empty title="No clusters yet">
-                  Add a cluster with <code>hubctl join</code>.
+                  Add a cluster with <code>hubctl join-cluster</code>.
                 </Empty>
               ) : (
                 <ClusterMap

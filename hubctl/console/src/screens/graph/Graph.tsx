@@ -35,7 +35,7 @@ export function Graph({ params, mesh }: ScreenProps) {
   const { cluster, namespace, search, show, group } = params;
   return (
     <>
-      <Heading title="Service graph" command={command("stat", { cluster, namespace })}>
+      <Heading title="Service graph" command={command("stat edge", { cluster, namespace })}>
         Which workloads call which, in every cluster
       </Heading>
       <Notices of={[traffic]} />

@@ -14,7 +14,7 @@ export function useViewport(bounds: Box) {
   const height = Math.max(0, size.height - FOOTER);
   const fitted = Math.min(size.width / bounds.width, height / bounds.height, SCALE.fitted);
   const centered = (scale: number) => ({
-    x: (size.width - bounds.width * scale) / 2,
+    x: Math.max(0, (size.width - bounds.width * scale) / 2),
     y: (height - bounds.height * scale) / 2,
     scale,
   });

@@ -25,7 +25,10 @@ export function Requests({ params }: ScreenProps) {
   const inScope = pods.filter(
     (it) => (!cluster || it.cluster === cluster) && (!namespace || it.namespace === namespace),
   );
-  const submit = (form: HTMLFormElement) => setParams({ denied: "", ...formParams(form), watch: "1" });
+  const submit = (form: HTMLFormElement) => {
+    setParams({ denied: "", ...formParams(form), watch: "1" });
+    if (tap.state === "ended") tap.restart();
+  };
   return (
     <>
       <Heading title="Live requests" command={command("tap", { ...query, denied: denied === "true" })}>
@@ -86,7 +89,7 @@ export function Requests({ params }: ScreenProps) {
           <input key={denied} type="checkbox" name="denied" value="true" defaultChecked={denied === "true"} /> Only
           denied
         </label>
-        <button class="primary">{watching ? "Apply" : "Start"}</button>
+        <button class="primary">{watching && tap.state !== "ended" ? "Apply" : "Start"}</button>
         <button type="button" disabled={!watching} onClick={() => setParams({ watch: "" })}>
           Stop
         </button>

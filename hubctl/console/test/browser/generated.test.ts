@@ -1,0 +1,278 @@
+// Sizes, states and names that a fleet on one machine cannot provide.
+
+import assert from "node:assert/strict";
+import { after, before, test, type TestContext } from "node:test";
+import type { Browser } from "playwright-core";
+import { bundle } from "../../scripts/bundle";
+import type { Explanation } from "../../src/api";
+import { card, graphNodes, hasNodes, hasRows, launch, newTab, panel, shows, tile, until } from "../support/browser";
+import { type Documents, edge, generate, LARGE, link, rates, tapEvent } from "../support/generated";
+import { serve } from "../support/server";
+
+const SMALL = generate({ clusters: 2, services: 3 });
+
+let browser: Browser | undefined;
+let files: Map<string, string>;
+before(async () => {
+  files = await bundle();
+  browser = await launch();
+});
+after(() => browser?.close());
+
+/** A tab on a server with these documents. The test fails if the page logs an error other than `expected`. */
+async function start(t: TestContext, documents: () => Documents | Promise<Documents>, expected?: RegExp) {
+  assert.ok(browser);
+  const server = await serve(() => Promise.resolve(files), documents);
+  const tab = await newTab(browser, server.url);
+  t.after(async () => {
+    await tab.page.close();
+    server.close();
+    assert.deepEqual(
+      tab.errors.filter((error) => !expected?.test(error)),
+      [],
+    );
+  });
+  return { ...tab, server, main: tab.page.getByRole("main") };
+}
+
+test("20 clusters and 500 services can be filtered, grouped and searched", async (t) => {
+  const large = generate(LARGE);
+  const { page, main, open } = await start(t, () => large);
+  await open("clusters");
+  await shows(tile(page, "Clusters"), /20 54 of 57 links up/);
+  assert.equal(await page.getByRole("link", { name: /^Cluster / }).count(), 20);
+  await shows(card(page, "Links").getByRole("row").nth(1), /down/);
+
+  await page.getByRole("link", { name: "Services" }).click();
+  await shows(main, /500 services.*50 of 500/);
+  await page.getByLabel("Filter by name").fill("payments-2/ ledger");
+  await hasRows(main, ["Service"], [["payments-2/ledger-1"], ["payments-2/ledger-2"]]);
+
+  await page.getByRole("link", { name: "Graph" }).click();
+  await shows(main, /Grouped by namespace, clusters merged/);
+  assert.equal(await graphNodes(page).count(), 25);
+  await page.getByRole("link", { name: "checkout-1", exact: true }).click();
+  await page.getByRole("link", { name: "Show workloads" }).click();
+  await page.getByLabel("Cluster", { exact: true }).selectOption("eu-west-1");
+  await page.getByRole("link", { name: "web-1 in eu-west-1" }).waitFor();
+  assert.equal(await graphNodes(page).count(), 6);
+
+  await open("graph?group=workload");
+  await shows(main, /Showing 80 of 1497 connections/);
+  const failing = large["/api/traffic"].edges.filter((it) => it.rates.failures > 0);
+  assert.equal(await page.getByText("% failed").count(), failing.length);
+
+  await page.getByRole("button", { name: "Search" }).click();
+  await page.getByRole("dialog").getByRole("combobox").fill("shipping-5 store-2");
+  await page.getByRole("option", { name: "shipping-5/store-2" }).click();
+  await shows(main, /store-2 Service in shipping-5/);
+});
+
+test("each screen says what is missing in an empty mesh", async (t) => {
+  const { main, open } = await start(t, () => generate({ clusters: 0, services: 0 }));
+  for (const [screen, text] of Object.entries({
+    clusters: /No clusters yet.*No history yet.*No links/,
+    graph: /No traffic in this time window/,
+    services: /No services yet/,
+    "service?name=a/b": /No cluster has a Service with this name/,
+    requests: /Not watching/,
+    explain: /Choose a client and a URL/,
+    findings: /No findings/,
+    hub: /No node answered/,
+    unknown: /Page not found/,
+  })) {
+    await open(screen);
+    await shows(main, text);
+  }
+});
+
+test("a screen shows that it is loading, and then its data", async (t) => {
+  let answer: (documents: Documents) => void = () => undefined;
+  const documents = new Promise<Documents>((resolve) => (answer = resolve));
+  const { page, main, open } = await start(t, () => documents);
+  await open("services");
+  await shows(main, /Loading…/);
+  await shows(page.getByRole("banner"), /Connecting/);
+  answer(SMALL);
+  await shows(main, /3 services/);
+});
+
+test("partial data is shown with what is missing", async (t) => {
+  const problems = [{ cluster: "us-east-1", message: "the agent did not answer" }];
+  const { page, main, open } = await start(t, () => ({
+    ...SMALL,
+    "/api/traffic": { ...SMALL["/api/traffic"], problems },
+  }));
+  await open("graph");
+  await page.getByText("Some data is missing from us-east-1").click();
+  await shows(main, /us-east-1: the agent did not answer/);
+  assert.equal(await graphNodes(page).count(), 6);
+});
+
+test("an error shows its hint, keeps old data, and clears by itself", async (t) => {
+  let documents: Documents = {};
+  const { page, main, server, open } = await start(t, () => documents, /^Failed to load resource/);
+  const alert = page.getByRole("alert");
+  await open("graph");
+  await shows(alert, /Error: no generated data for \/api\/traffic Hint: use a fleet/);
+  await shows(main, /Not available/);
+  documents = SMALL;
+  await alert.waitFor({ state: "detached" });
+  server.close();
+  await shows(alert, /cannot reach hubctl.*The data below is out of date/);
+  await shows(page.getByRole("banner"), /Disconnected/);
+  assert.equal(await graphNodes(page).count(), 6);
+});
+
+test("a document that cannot be displayed leaves the other screens usable", async (t) => {
+  const { page, main, open } = await start(t, () => ({ ...SMALL, "/api/hub": { problems: [] } as never }), /TypeError/);
+  await open("hub");
+  await shows(page.getByRole("alert"), /cannot display this screen/);
+  await page.getByRole("link", { name: "Services" }).click();
+  await shows(main, /3 services/);
+});
+
+test("the graph follows the rates without moving its nodes", async (t) => {
+  let measured = rates(5);
+  const traffic = () => ({ windowSeconds: 60, edges: [edge("a/shop/web", "b/shop/cart", measured)], problems: [] });
+  const { page, open } = await start(t, () => ({ ...SMALL, "/api/traffic": traffic() }));
+  await open("graph");
+  await hasNodes(page, ["web in a", "cart in b"]);
+  await page.getByText("5/s").first().waitFor();
+  const place = await graphNodes(page).first().boundingBox();
+  measured = rates(70, { successRate: 0.5 });
+  await page.getByText("50% failed").waitFor();
+  assert.deepEqual(await graphNodes(page).first().boundingBox(), place);
+});
+
+test("live requests can be started again after their stream has ended", async (t) => {
+  const { page, open } = await start(t, () => ({ ...SMALL, "/api/tap": [{ type: "event", event: tapEvent() }] }));
+  await open("requests?watch=1");
+  await shows(card(page, "Requests"), /Stream ended 1 request /);
+  await page.getByRole("button", { name: "Start" }).click();
+  await shows(card(page, "Requests"), /Stream ended 2 requests /);
+});
+
+const MARKUP = `<img src=x onerror="alert(1)">'&amp;#?%`;
+
+/** Documents in which every name and message is `text`. */
+function named(text: string): Documents {
+  const call = { ...edge(`${text}/${text}/${text}`, `b/${text}/${text}`), reason: text };
+  const { service, source, destination } = call;
+  const problems = [{ cluster: text, message: text }];
+  const clusters = [{ cluster: text, endpoints: 1, ready: 1, exported: true }];
+  const member = { trustDomain: text, state: "live" as const, unreachableFrom: [text], connected: true };
+  const members = [text, "b"].map((cluster) => ({ cluster, ...member }));
+  const finding = { cluster: text, code: text, object: text, path: text, message: text, hint: text };
+  const decision: Explanation["decision"] = {
+    ...{ host: text, port: 80, request: text, because: [text] },
+    decision: { revision: 1, service, protocol: text, outcome: { outcome: "refuse" } },
+  };
+  return {
+    ...SMALL,
+    "/api/mesh": { meshId: text, version: text, hubAvailable: true, clusters: members, problems },
+    "/api/links": { links: [link(text, "b", { services: [call] })], problems },
+    "/api/traffic": { windowSeconds: 60, edges: [call], problems },
+    "/api/services": { services: [{ service, clusters }], problems },
+    "/api/service": {
+      ...{ service, clusters, ports: [text], problems },
+      routes: [{ cluster: text, host: text, rule: text, matches: text, action: text }],
+      policies: [{ cluster: text, policy: text, object: text, says: text }],
+    },
+    "/api/tap": [{ type: "event", event: tapEvent({ source, destination, service, path: text, deniedBy: text }) }],
+    "/api/explain": { from: text, to: text, text, decision, servers: { [text]: { because: [text] } } },
+    "/api/findings": { findings: [{ ...finding, severity: "error" }], problems },
+    "/api/hub": { nodes: [{ address: text, error: text }], certificates: [], authorities: [], problems },
+  };
+}
+
+test("markup in names is text, and long names do not widen the page", async (t) => {
+  const text = MARKUP + "x".repeat(250);
+  const { page, main, open } = await start(t, () => named(text));
+  const name = encodeURIComponent(text);
+  for (const screen of [
+    `clusters?cluster=${name}`,
+    `graph?node=b/${name}/${name}`,
+    `services?search=${name}`,
+    `service?name=${name}/${name}`,
+    "requests?watch=1",
+    `explain?from=${name}&url=${name}`,
+    "findings",
+    "hub",
+  ]) {
+    await open(screen);
+    await main.locator("td, dd").getByText(text).first().waitFor();
+    await until(async () => assert.equal(await page.getByText("Loading…").count(), 0));
+    assert.equal(await page.locator("[onerror]").count(), 0, screen);
+    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth - innerWidth), 0, screen);
+  }
+  await open("services");
+  await main.getByRole("link").click();
+  await until(async () => assert.equal(await page.getByRole("heading", { level: 1 }).innerText(), text));
+});
+
+test("the keyboard reaches the search, the graph and the details", async (t) => {
+  const { page, open } = await start(t, () => SMALL);
+  const { keyboard } = page;
+  await open("clusters");
+  await shows(tile(page, "Clusters"), /2/);
+  await keyboard.press("/");
+  await page.getByRole("option", { name: "storefront-1 Namespace" }).waitFor();
+  await keyboard.type("east");
+  await keyboard.press("Enter");
+  await shows(panel(page), /Cluster us-east-1/);
+
+  await open("graph");
+  await graphNodes(page).first().waitFor();
+  await keyboard.press("Tab");
+  await shows(page.locator(":focus"), /Skip to content/);
+  await keyboard.press("Enter");
+  // The command, five filters and the drawing come before the first node.
+  for (let stop = 0; stop < 8; stop++) await keyboard.press("Tab");
+  assert.equal(await page.locator(":focus").getAttribute("aria-label"), "api-1 in eu-west-1");
+  await keyboard.press("Enter");
+  await shows(panel(page), /Workload api-1 Cluster eu-west-1/);
+  await keyboard.press("Escape");
+  await panel(page).waitFor({ state: "detached" });
+
+  const width = async () => (await graphNodes(page).first().boundingBox())?.width ?? 0;
+  const before = await width();
+  await keyboard.press("+");
+  await until(async () => assert.ok((await width()) > before * 1.2));
+});
+
+test("the URL restores filters, order, window and selection", async (t) => {
+  const { page, main, open } = await start(t, () => SMALL);
+  await open("services");
+  await page.getByLabel("Time window").selectOption("300");
+  await page.getByLabel("Filter by name").fill("a");
+  await page.getByRole("button", { name: "Service", exact: true }).dblclick();
+  await until(() => assert.equal(new URL(page.url()).hash, "#/services?window=300&search=a&sort=-Service"));
+  await page.reload();
+  await hasRows(main, ["Service"], [["storefront-1/cart-1"], ["storefront-1/api-1"]]);
+
+  await page.getByRole("link", { name: "Graph" }).click();
+  await page.getByRole("link", { name: "cart-1 in us-east-1" }).click();
+  await page.reload();
+  await shows(panel(page), /cart-1 Cluster us-east-1/);
+  assert.equal(await page.getByLabel("Time window").inputValue(), "300");
+  await page.goBack();
+  await panel(page).waitFor({ state: "detached" });
+});
+
+test("the theme follows the system until the user picks one", async (t) => {
+  const { page, open } = await start(t, () => SMALL);
+  const isDark = (expected: boolean) =>
+    until(async () => {
+      const color = await page.evaluate(() => getComputedStyle(document.documentElement).backgroundColor);
+      assert.equal(Number(/\d+/.exec(color)?.[0]) < 128, expected);
+    });
+  await open("hub");
+  await isDark(false);
+  await page.emulateMedia({ colorScheme: "dark" });
+  await isDark(true);
+  await page.getByRole("button", { name: "Switch theme" }).click();
+  await isDark(false);
+  await page.reload();
+  await isDark(false);
+});
