@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::header::{ACCEPT, ALLOW, CONTENT_TYPE};
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode};
-use http_body_util::Full;
+use http_body_util::{BodyExt as _, Full};
 use hyper::body::Incoming;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -21,9 +21,10 @@ use serde_json::{Value, json};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Semaphore;
 
-use crate::exposition::Format;
+use crate::exposition::{Format, joined};
 use crate::readiness::Readiness;
 use crate::registry::Registry;
+use crate::scrape::{self, Body, MetricsText};
 use crate::shed::record_shed_connection;
 use crate::shutdown::Shutdown;
 
@@ -58,6 +59,8 @@ type HandlerFuture = Pin<Box<dyn Future<Output = String> + Send>>;
 type Handler = Arc<dyn Fn(Query) -> HandlerFuture + Send + Sync>;
 type SubtreeFuture = Pin<Box<dyn Future<Output = (StatusCode, String)> + Send>>;
 type SubtreeHandler = Arc<dyn Fn(String, HeaderMap) -> SubtreeFuture + Send + Sync>;
+type MergeFuture = Pin<Box<dyn Future<Output = (Format, MetricsText)> + Send>>;
+type Merge = Arc<dyn Fn(HeaderMap, Format) -> MergeFuture + Send + Sync>;
 
 /// Answers `GET /healthz`, `/readyz`, `/metrics`, `/stats/prometheus`, and the `/debug/…` paths that were added.
 #[derive(Clone)]
@@ -66,6 +69,7 @@ pub struct Admin {
     readiness: Readiness,
     routes: BTreeMap<&'static str, Handler>,
     subtrees: BTreeMap<&'static str, SubtreeHandler>,
+    merge: Option<Merge>,
     access: Access,
 }
 
@@ -103,7 +107,14 @@ impl Query {
 impl Admin {
     /// An admin interface without debug paths.
     pub fn new(registry: Registry, readiness: Readiness) -> Self {
-        Self { registry, readiness, routes: BTreeMap::new(), subtrees: BTreeMap::new(), access: Access::Read }
+        Self {
+            registry,
+            readiness,
+            routes: BTreeMap::new(),
+            subtrees: BTreeMap::new(),
+            merge: None,
+            access: Access::Read,
+        }
     }
 
     /// Lets clients in the same network namespace drain the process with `POST /quitquitquit`.
@@ -164,6 +175,17 @@ impl Admin {
     {
         self.subtrees.insert(prefix, Arc::new(move |path, headers| Box::pin(answer(path, headers))));
         self
+    }
+
+    /// Replaces the text of `/stats/prometheus`. `merge` gets the headers of a request and the format that they prefer, and
+    /// returns the format that it chose and the uncompressed text. It limits its own time.
+    #[must_use]
+    pub fn merge_metrics<F, A>(self, merge: F) -> Self
+    where
+        F: Fn(HeaderMap, Format) -> A + Send + Sync + 'static,
+        A: Future<Output = (Format, MetricsText)> + Send + 'static,
+    {
+        Self { merge: Some(Arc::new(move |headers, format| Box::pin(merge(headers, format)))), ..self }
     }
 
     fn subtree_of(&self, path: &str) -> Option<&SubtreeHandler> {
@@ -254,7 +276,7 @@ struct AdminService {
 }
 
 impl AdminService {
-    async fn answer(&self, request: &Request<Incoming>, is_local: bool) -> Response<Full<Bytes>> {
+    async fn answer(&self, request: &Request<Incoming>, is_local: bool) -> Response<Body> {
         match (request.uri().path(), request.method(), self.admin.access) {
             (STATUS_PATH, &Method::GET | &Method::HEAD, _) => return self.ready(),
             (_, _, Access::Status) => return response(StatusCode::NOT_FOUND, TEXT, "not found\n".to_owned()),
@@ -266,9 +288,9 @@ impl AdminService {
         match request.uri().path() {
             "/healthz" => response(StatusCode::OK, TEXT, "ok\n".to_owned()),
             "/readyz" => self.ready(),
-            "/metrics" => self.metrics(request.headers(), Format::OpenMetrics),
+            "/metrics" => self.metrics(request.headers(), Format::OpenMetrics, None).await,
             // Where Istio has them.
-            "/stats/prometheus" => self.metrics(request.headers(), Format::Prometheus),
+            "/stats/prometheus" => self.metrics(request.headers(), Format::Prometheus, self.admin.merge.as_ref()).await,
             "/debug" | "/debug/" => {
                 json_response(StatusCode::OK, &json!({"paths": self.admin.routes.keys().collect::<Vec<_>>()}))
             }
@@ -276,7 +298,7 @@ impl AdminService {
         }
     }
 
-    async fn answer_added(&self, path: &str, request: &Request<Incoming>) -> Response<Full<Bytes>> {
+    async fn answer_added(&self, path: &str, request: &Request<Incoming>) -> Response<Body> {
         if let Some(handler) = self.admin.subtree_of(path) {
             let (status, text) = handler(path.to_owned(), request.headers().clone()).await;
             return response(status, TEXT, text + "\n");
@@ -291,13 +313,20 @@ impl AdminService {
         }
     }
 
-    fn metrics(&self, headers: &HeaderMap, without_accept: Format) -> Response<Full<Bytes>> {
-        let accept: Vec<&str> = headers.get_all(ACCEPT).iter().filter_map(|value| value.to_str().ok()).collect();
-        let format = if accept.is_empty() { without_accept } else { Format::accepted(&accept.join(",")) };
-        response(StatusCode::OK, format.content_type(), format.render(self.admin.registry.encode()))
+    async fn metrics(&self, headers: &HeaderMap, without_accept: Format, merge: Option<&Merge>) -> Response<Body> {
+        let accept = joined(headers, &ACCEPT);
+        let preferred = if accept.is_empty() { without_accept } else { Format::accepted(&accept) };
+        let (format, text): (_, MetricsText) = match merge {
+            Some(merge) => merge(headers.clone(), preferred).await,
+            None => {
+                let chunks = self.admin.registry.chunks(preferred).map(Bytes::from);
+                (preferred, Box::pin(futures_util::stream::iter(chunks)))
+            }
+        };
+        scrape::response(headers, format, text)
     }
 
-    fn quit(&self, is_local: bool) -> Response<Full<Bytes>> {
+    fn quit(&self, is_local: bool) -> Response<Body> {
         if !is_local {
             return json_response(StatusCode::FORBIDDEN, &json!({"error": "only the pod itself may end its sidecar"}));
         }
@@ -308,7 +337,7 @@ impl AdminService {
         response(StatusCode::OK, TEXT, "OK\n".to_owned())
     }
 
-    fn ready(&self) -> Response<Full<Bytes>> {
+    fn ready(&self) -> Response<Body> {
         let mut blockers = self.admin.readiness.blockers();
         if self.shutdown.draining().is_cancelled() {
             blockers.push("draining");
@@ -318,19 +347,19 @@ impl AdminService {
     }
 }
 
-fn only(method: &'static str) -> Response<Full<Bytes>> {
+fn only(method: &'static str) -> Response<Body> {
     let error = json!({"error": format!("only {method} is allowed")});
     let mut response = json_response(StatusCode::METHOD_NOT_ALLOWED, &error);
     response.headers_mut().insert(ALLOW, HeaderValue::from_static(method));
     response
 }
 
-fn json_response(status: StatusCode, value: &Value) -> Response<Full<Bytes>> {
+fn json_response(status: StatusCode, value: &Value) -> Response<Body> {
     response(status, JSON, format!("{value}\n"))
 }
 
-fn response(status: StatusCode, content_type: &'static str, body: String) -> Response<Full<Bytes>> {
-    let mut response = Response::new(Full::new(Bytes::from(body)));
+fn response(status: StatusCode, content_type: &'static str, body: String) -> Response<Body> {
+    let mut response = Response::new(Full::new(Bytes::from(body)).map_err(|never| match never {}).boxed_unsync());
     *response.status_mut() = status;
     response.headers_mut().insert(CONTENT_TYPE, HeaderValue::from_static(content_type));
     response

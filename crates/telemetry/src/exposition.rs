@@ -2,9 +2,12 @@
 
 use std::collections::HashMap;
 
+use http::{HeaderMap, HeaderName};
+
 /// A text format of metrics.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Format {
+pub enum Format {
+    /// OpenMetrics 1.0, which ends with `# EOF`.
     OpenMetrics,
     /// Version 0.0.4 of Prometheus' own, which every scraper reads.
     Prometheus,
@@ -13,17 +16,8 @@ pub(crate) enum Format {
 impl Format {
     /// OpenMetrics if the header `Accept` names it, and does not prefer plain text.
     pub(crate) fn accepted(accept: &str) -> Self {
-        let accept = accept.to_ascii_lowercase();
-        let quality = |media_type: &str| {
-            let of_range = |range: &str| {
-                let mut parts = range.split(';').map(str::trim);
-                parts.next().filter(|named| *named == media_type)?;
-                Some(parts.find_map(|part| part.strip_prefix("q=")?.parse().ok()).unwrap_or(1.0))
-            };
-            accept.split(',').filter_map(of_range).fold(0.0, f32::max)
-        };
-        let open = quality("application/openmetrics-text");
-        if open > 0.0 && open >= quality("text/plain") { Self::OpenMetrics } else { Self::Prometheus }
+        let open = quality(accept, "application/openmetrics-text");
+        if open > 0.0 && open >= quality(accept, "text/plain") { Self::OpenMetrics } else { Self::Prometheus }
     }
 
     pub(crate) fn content_type(self) -> &'static str {
@@ -40,6 +34,21 @@ impl Format {
             Self::Prometheus => to_prometheus(&open_metrics),
         }
     }
+}
+
+/// All values of a header, as one list.
+pub(crate) fn joined(headers: &HeaderMap, name: &HeaderName) -> String {
+    headers.get_all(name).iter().filter_map(|value| value.to_str().ok()).collect::<Vec<_>>().join(",")
+}
+
+/// The weight that a list such as `Accept` gives to `wanted`; 0 if the list does not name it.
+pub(crate) fn quality(list: &str, wanted: &str) -> f32 {
+    let of_element = |element: &str| {
+        let mut parts = element.split(';').map(str::trim);
+        parts.next().filter(|named| *named == wanted)?;
+        Some(parts.find_map(|part| part.strip_prefix("q=")?.parse().ok()).unwrap_or(1.0))
+    };
+    list.to_ascii_lowercase().split(',').filter_map(of_element).fold(0.0, f32::max)
 }
 
 /// Samples are the same. A family has the name of its samples, there is no type `info`, and no `UNIT` or `EOF`.
