@@ -14,9 +14,9 @@ mod udp;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use ::http::HeaderValue;
+use ::http::{HeaderMap, HeaderValue};
 use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
 use mesh::model::{AppEndpoint, Denial, Protocol, Reason, SpiffeId, View, WorkloadPort};
@@ -31,7 +31,9 @@ use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
 use crate::policy::open_flow::UntilDenied;
-use crate::records::access::{Downstream, INBOUND_PASSTHROUGH, Party, Record, Recorder, Reporter, WorkloadMetadata};
+use crate::records::access::{
+    Downstream, INBOUND_PASSTHROUGH, INTRODUCTION, Party, Record, Recorder, Reporter, WorkloadMetadata,
+};
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
@@ -128,8 +130,10 @@ struct Caller {
     source: SocketAddr,
     /// The original destination.
     destination_ip: Option<IpAddr>,
-    /// The two ends of the connection, cached by the workload's own identity.
-    ends: PerView<Option<SpiffeId>, Arc<Ends>>,
+    /// What the peer's proxy has said about its workload.
+    claimed: OnceLock<WorkloadMetadata>,
+    /// The two ends of the connection, cached by the workload's own identity and by whether there is a claim.
+    ends: PerView<(Option<SpiffeId>, bool), Arc<Ends>>,
     /// Cached decisions, by port number.
     port: PerView<u16, PortDecision>,
 }
@@ -148,7 +152,18 @@ struct Ends {
 
 impl Caller {
     fn new(peer: CallerIdentity, source: SocketAddr, destination_ip: Option<IpAddr>) -> Arc<Self> {
-        Arc::new(Self { peer, source, destination_ip, ends: PerView::default(), port: PerView::default() })
+        let (claimed, ends, port) = Default::default();
+        Arc::new(Self { peer, source, destination_ip, claimed, ends, port })
+    }
+
+    /// Keeps the first introduction. Only the heads of a peer's own streams may be passed: a request inside a flow is
+    /// written by the peer's application.
+    fn note_introduction(&self, headers: &HeaderMap) {
+        if self.claimed.get().is_none()
+            && let Some(header) = headers.get(INTRODUCTION)
+        {
+            self.claimed.get_or_init(|| WorkloadMetadata::claimed(header));
+        }
     }
 
     fn downstream_info(&self, port: u16) -> DownstreamInfo {
@@ -315,8 +330,18 @@ impl Engine {
         self.reauthorizer.until_denied(view, admitted.open_flow(downstream, content))
     }
 
-    /// Copies the decision's fields; a connection to an undeclared port belongs to no service.
-    fn apply_decision(record: &mut Record, decision: &InboundDecision) {
+    /// Copies the decision on the port `requested`, and names the service that owns the port.
+    fn apply_decision(record: &mut Record, view: &View, requested: u16, decision: &InboundDecision) {
+        if let Some(workload) = &view.workload {
+            let port = match &decision.outcome {
+                Ok(port) => Some(port),
+                Err(Denial::MtlsRequired | Denial::MtlsDisabled) => {
+                    workload.port_over(requested, record.protocol == "udp")
+                }
+                Err(_) => None,
+            };
+            record.service = port.and_then(|port| workload.service_of(port, &record.authority)).cloned();
+        }
         if decision.reasons.iter().any(|reason| matches!(reason, Reason::UndeclaredPort { .. })) {
             record.service = None;
             INBOUND_PASSTHROUGH.clone_into(&mut record.upstream_cluster);
@@ -331,10 +356,14 @@ impl Engine {
 
     fn ends(&self, view: &Arc<View>, caller: &Caller) -> Arc<Ends> {
         let own = self.config.credentials.svid().map(|svid| svid.id().clone());
-        caller.ends.get(view, &own, || {
-            let (own, peer) = (own.as_ref(), caller.peer.authenticated());
+        let claimed = caller.claimed.get();
+        let key = (own, claimed.is_some());
+        caller.ends.get(view, &key, || {
+            let (own, peer) = (key.0.as_ref(), caller.peer.authenticated());
             Arc::new(Ends {
-                source: peer.map(|peer| WorkloadMetadata::of_peer(view, &peer.id).into()).unwrap_or_default(),
+                source: peer
+                    .map(|peer| WorkloadMetadata::of_introduced_peer(view, &peer.id, claimed).into())
+                    .unwrap_or_default(),
                 destination: WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), own).into(),
                 xfcc: peer.and_then(|peer| headers::xfcc_element(own, peer)),
                 is_same_trust_domain: own
@@ -353,10 +382,6 @@ impl Engine {
     fn record_ends(&self, record: &mut Record, ends: &Ends, view: &View, caller: &Caller) {
         record.unmeshed_server.clone_from(&self.config.unmeshed_server);
         (record.source, record.destination) = (ends.source.clone(), ends.destination.clone());
-        if let Some(workload) = &view.workload {
-            let host = record.authority.rsplit_once(':').map_or(record.authority.as_str(), |(host, _)| host);
-            record.service = workload.parse_host(host).service().cloned();
-        }
         record.set_downstream_address(Some(caller.source), None);
         let mutual_tls = caller.peer.authenticated().is_some();
         record.set_telemetry(view, || Downstream { ip: caller.destination_ip, mutual_tls, ..Downstream::default() });

@@ -31,9 +31,10 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ::http::HeaderValue;
 use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
-use identity::{Credentials, KeyedSemaphore};
+use identity::{Credentials, KeyedSemaphore, PeerIdentity};
 use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 use tokio::sync::watch;
@@ -41,7 +42,7 @@ use tokio::sync::watch;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::io::stream::BoxFuture;
 use crate::per_view::PerView;
-use crate::records::access::{Party, Recorder, WorkloadMetadata};
+use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
 use crate::transport::balance::{Backoff, LoadTable};
 use crate::transport::hbone::HboneConnection;
 use crate::transport::pool::dial::{LocalKey, RemoteKey};
@@ -55,7 +56,6 @@ use crate::transport::resolve::Resolve;
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
 pub(crate) use stream::note_copy;
 
-use context::IngressKind;
 use destinations::Destinations;
 use dns_cache::DnsCache;
 use mirror::Mirrors;
@@ -183,6 +183,11 @@ fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
 }
 
 impl Outbound {
+    /// Sets the source of a gateway's record; `peer` is its client, if that is in the mesh.
+    pub fn set_source(&self, record: &mut Record, view: &Arc<View>, peer: Option<&PeerIdentity>) {
+        self.0.set_source(record, view, peer);
+    }
+
     /// Counts a datagram of the workload that no flow took.
     pub fn count_dropped_datagram(&self) {
         self.0.config.recorder.metrics.datagrams("source", "to_server", "dropped", 1);
@@ -291,14 +296,20 @@ impl Outbound {
 }
 
 impl Engine {
-    /// The source of a request or flow, for access records: the workload, or the client of a gateway.
-    fn source(&self, view: &Arc<View>, ingress: &IngressKind) -> Party {
-        if let IngressKind::Gateway(_) = ingress {
-            return ingress.peer().map(|peer| WorkloadMetadata::of_peer(view, &peer.id).into()).unwrap_or_default();
-        }
+    /// Sets the source of a record: the proxy's own workload, or `peer`, the authenticated client of a gateway.
+    fn set_source(&self, record: &mut Record, view: &Arc<View>, peer: Option<&PeerIdentity>) {
         let id = self.config.credentials.svid().map(|svid| svid.id().clone());
-        self.own_party
-            .get(view, &id, || WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), id.as_ref()).into())
+        let local = || WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), id.as_ref()).into();
+        let own = self.own_party.get(view, &id, local);
+        (record.source, record.gateway) = match peer {
+            Some(peer) => (WorkloadMetadata::of_peer(view, &peer.id).into(), Some(own)),
+            None => (own, None),
+        };
+    }
+
+    /// The header that tells a server's sidecar about the proxy's workload.
+    fn introduction(view: &View) -> Option<HeaderValue> {
+        WorkloadMetadata::local(view.workload.as_deref(), None, None).introduction()
     }
 
     /// The newest view.
@@ -315,5 +326,6 @@ impl Engine {
         self.destinations.sweep();
         self.dns_cache.sweep();
         self.backoff.sweep();
+        self.config.recorder.metrics.expire(std::time::Instant::now());
     }
 }

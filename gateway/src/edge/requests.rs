@@ -17,7 +17,7 @@ use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
-use proxy::records::access::{ClosedBy, Downstream, Record, Reporter, WorkloadMetadata};
+use proxy::records::access::{ClosedBy, Downstream, Record, Reporter};
 use proxy::request::{self, Entry, Sender, StartedRequest};
 use proxy::transport::hbone::Incoming;
 use proxy::transport::peers::{self, PeerHandler};
@@ -60,7 +60,7 @@ impl Edge {
     fn start_request(
         &self,
         request: Request<Body>,
-        view: &View,
+        view: &Arc<View>,
         connection: &ConnectionInfo,
     ) -> Result<StartedRequest, Box<Response<Body>>> {
         let (rules, sender) = match connection.peer {
@@ -157,22 +157,21 @@ impl Edge {
         self.recorder.connection_closed(record);
     }
 
-    fn begin(&self, protocol: &'static str, authority: String, view: &View, connection: &ConnectionInfo) -> Record {
+    fn begin(
+        &self,
+        protocol: &'static str,
+        authority: String,
+        view: &Arc<View>,
+        connection: &ConnectionInfo,
+    ) -> Record {
         let mut record = Record::begin(Reporter::Source, protocol, authority);
         self.describe(&mut record, view, connection);
         record
     }
 
     /// Adds the client's end of a connection to a record.
-    fn describe(&self, record: &mut Record, view: &View, connection: &ConnectionInfo) {
-        let own = self.credentials.svid();
-        record.source = match &connection.peer {
-            Some(peer) => WorkloadMetadata::of_identity(&peer.id),
-            None => {
-                WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), own.as_ref().map(|svid| svid.id()))
-            }
-        }
-        .into();
+    fn describe(&self, record: &mut Record, view: &Arc<View>, connection: &ConnectionInfo) {
+        self.outbound.set_source(record, view, connection.peer.as_deref());
         record.mutual_tls = connection.peer.is_some();
         record.revision = view.revision;
         record.set_downstream_address(Some(connection.source), None);

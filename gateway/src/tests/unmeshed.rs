@@ -42,6 +42,7 @@ fn unmeshed_west(pod: SocketAddr, allowed: Option<&str>) -> View {
         protocol: Protocol::Tcp,
         service_ports: BTreeSet::from([9080]),
         exports: BTreeMap::from([(9080, ExportPolicy::Everyone)]),
+        services: BTreeSet::new(),
     };
     let authorization = allowed.map(only).into_iter().map(Arc::new).collect();
     let inbound = InboundPolicy { authorization, ..InboundPolicy::default() };

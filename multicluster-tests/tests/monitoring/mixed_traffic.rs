@@ -228,8 +228,8 @@ impl MixedTraffic {
             Some(client) => (self.scenario.proxy(&client.reference()), format!("{}:9080", server.host())),
             None => {
                 let pod = self.scenario.fleet.pod(&server.reference()).expect("the server's pod").1;
-                let address = SocketAddr::from((pod.ip, 9080));
-                (address, address.to_string())
+                // The name of no service: it must not become a label.
+                (SocketAddr::from((pod.ip, 9080)), "made.up.svc.cluster.local".to_owned())
             }
         };
         // The application would answer the guest with 200.

@@ -114,6 +114,7 @@ impl TryFrom<&discovery::Workload> for Workload {
                 protocol: protocol(&port.protocol)?,
                 service_ports: service_ports.collect::<Result<BTreeSet<u16>, WireError>>()?,
                 exports: exports.collect::<Result<BTreeMap<u16, ExportPolicy>, WireError>>()?,
+                services: port.services.iter().map(|name| parse("services", name)).collect::<Result<_, _>>()?,
             })
         };
         let mtls = match workload.mtls.as_str() {
@@ -143,6 +144,7 @@ impl From<&Workload> for discovery::Workload {
             service_ports: port.service_ports.iter().map(|number| (*number).into()).collect(),
             name: port.name.clone(),
             exports: port.exports.iter().map(|(number, policy)| ((*number).into(), policy.into())).collect(),
+            services: port.services.iter().map(ToString::to_string).collect(),
         };
         let mtls = match workload.mtls {
             MtlsMode::Permissive => "permissive",

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use k8s_openapi::api::discovery::v1::EndpointPort;
-use mesh::model::{Protocol, ServicePort, Workload, WorkloadPort};
+use mesh::model::{Protocol, ServiceName, ServicePort, Workload, WorkloadPort};
 
 use super::protocol::{is_supported_protocol, is_udp, protocol_of};
 
@@ -41,17 +41,19 @@ fn number_of(port: &EndpointPort) -> Option<u16> {
 }
 
 /// Adds the ports of a slice to a workload that is in it.
-pub(super) fn add_ports(workload: &mut Workload, service: &[ServicePort], slice: &[EndpointPort]) {
+pub(super) fn add_ports(workload: &mut Workload, name: &ServiceName, service: &[ServicePort], slice: &[EndpointPort]) {
     for port in slice.iter().filter(|port| is_supported_protocol(port.protocol.as_deref())) {
         let Some(number) = number_of(port) else { continue };
         let leading: Vec<&ServicePort> = service.iter().filter(|candidate| same_name(port, candidate)).collect();
         let service_ports: BTreeSet<u16> = leading.iter().map(|port| port.number).collect();
+        let services: BTreeSet<ServiceName> = leading.first().map(|_| name.clone()).into_iter().collect();
         let own = protocol_of(port.protocol.as_deref(), port.name.as_deref(), port.app_protocol.as_deref());
         let protocol = leading.first().map_or(own, |port| port.protocol);
         let same = |known: &&mut WorkloadPort| known.number == number && known.protocol.is_udp() == own.is_udp();
         match workload.ports.iter_mut().find(same) {
             Some(known) => {
                 known.service_ports.extend(service_ports);
+                known.services.extend(services);
                 if known.protocol == Protocol::Auto {
                     known.protocol = protocol;
                 }
@@ -62,6 +64,7 @@ pub(super) fn add_ports(workload: &mut Workload, service: &[ServicePort], slice:
                 protocol,
                 service_ports,
                 exports: BTreeMap::new(),
+                services,
             }),
         }
     }

@@ -79,7 +79,7 @@ fn gather(
             let unmeshed = || UnmeshedWorkload { address, workload: pod.workload(&own_name) };
             &mut local.unmeshed_workloads.entry(key).or_insert_with(unmeshed).workload
         };
-        add_ports(workload, &service.ports, slice_ports);
+        add_ports(workload, &name, &service.ports, slice_ports);
     }
     if let Some(number) = conflicting_target_port(&service.ports, slice_ports) {
         return Err(format!(

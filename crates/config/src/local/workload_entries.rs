@@ -8,7 +8,8 @@ use federation_crds::istio::WorkloadEntry;
 use federation_crds::istio::workload_entry::WorkloadEntrySpec;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use mesh::model::{
-    Endpoint, MtlsMode, Namespace, ServicePort, SpiffeId, TrustDomain, UnmeshedWorkload, Workload, WorkloadPort,
+    Endpoint, MtlsMode, Namespace, ServiceName, ServicePort, SpiffeId, TrustDomain, UnmeshedWorkload, Workload,
+    WorkloadPort,
 };
 
 use super::cluster::LocalCluster;
@@ -30,8 +31,8 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
         {
             continue;
         }
-        let name = service_name(&service.metadata.namespace, &service.metadata.name);
-        let Some(known) = name.and_then(|name| local.services.get_mut(&name)) else { continue };
+        let Some(name) = service_name(&service.metadata.namespace, &service.metadata.name) else { continue };
+        let Some(known) = local.services.get_mut(&name) else { continue };
         let Ok(address) = entry.spec.address.parse::<IpAddr>() else {
             let text = format!(
                 "WorkloadEntry {own_name}: {:?} is not an IP address, so the entry is not an endpoint of any \
@@ -81,7 +82,7 @@ pub(super) fn add(local: &mut LocalCluster, services: &[&Service], entry: &Workl
             let unmeshed = || UnmeshedWorkload { address, workload: fresh() };
             &mut local.unmeshed_workloads.entry(key).or_insert_with(unmeshed).workload
         };
-        add_ports(workload, &known.ports, &ports);
+        add_ports(workload, &name, &known.ports, &ports);
     }
 }
 
@@ -100,19 +101,23 @@ fn workload(entry: &WorkloadEntrySpec, namespace: Namespace, name: String) -> Wo
 }
 
 /// Adds the ports that serve a service.
-fn add_ports(workload: &mut Workload, service: &[ServicePort], ports: &BTreeMap<u16, u16>) {
+fn add_ports(workload: &mut Workload, name: &ServiceName, service: &[ServicePort], ports: &BTreeMap<u16, u16>) {
     for port in service {
         let Some(number) = ports.get(&port.number).copied() else { continue };
         let same =
             |known: &&mut WorkloadPort| known.number == number && known.protocol.is_udp() == port.protocol.is_udp();
         match workload.ports.iter_mut().find(same) {
-            Some(known) => _ = known.service_ports.insert(port.number),
+            Some(known) => {
+                known.service_ports.insert(port.number);
+                known.services.insert(name.clone());
+            }
             None => workload.ports.push(WorkloadPort {
                 number,
                 name: port.name.clone(),
                 protocol: port.protocol,
                 service_ports: BTreeSet::from([port.number]),
                 exports: BTreeMap::new(),
+                services: BTreeSet::from([name.clone()]),
             }),
         }
     }

@@ -234,6 +234,15 @@ impl Workload {
         self.ports_over(udp).find(|port| port.exports.get(&number).is_some_and(|export| export.allows(cluster)))
     }
 
+    /// The service that owns a port. The client chooses `authority`, so it only selects among several owners.
+    pub fn service_of<'a>(&self, port: &'a WorkloadPort, authority: &str) -> Option<&'a ServiceName> {
+        let named = || {
+            let host = authority.rsplit_once(':').map_or(authority, |(host, _)| host);
+            port.services.get(self.parse_host(host).service()?)
+        };
+        (port.services.len() > 1).then(named).flatten().or(port.services.first())
+    }
+
     fn ports_over(&self, udp: bool) -> impl Iterator<Item = &WorkloadPort> {
         self.ports.iter().filter(move |port| port.protocol.is_udp() == udp)
     }
@@ -252,6 +261,9 @@ pub struct WorkloadPort {
     pub service_ports: BTreeSet<u16>,
     /// The exported ones among them, with the clusters that may use them.
     pub exports: BTreeMap<u16, ExportPolicy>,
+    /// The services that send traffic to it.
+    #[serde(skip)]
+    pub services: BTreeSet<ServiceName>,
 }
 
 #[cfg(test)]

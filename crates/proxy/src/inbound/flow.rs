@@ -45,7 +45,7 @@ impl Engine {
         };
         let view = self.config.directory.view();
         let (decision, admitted) = self.authorize_port(&view, &caller, port, false);
-        let record = self.begin_flow(authority.to_string(), &view, &caller, decision);
+        let record = self.begin_flow(authority.to_string(), &view, &caller, (port, decision));
         let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(denial) => {
@@ -96,7 +96,7 @@ impl Engine {
         let caller = Caller::new(CallerIdentity::Plain, source, local.map(|address| address.ip()));
         let (decision, admitted) = self.authorize_port(&view, &caller, number, false);
         let named = local.map(|address| address.to_string()).unwrap_or_default();
-        let record = self.begin_flow(named, &view, &caller, decision);
+        let record = self.begin_flow(named, &view, &caller, (number, decision));
         match admitted {
             Ok(admitted) => {
                 let _open = self.plain_text_clients.open(source.ip(), number);
@@ -112,9 +112,15 @@ impl Engine {
         drop(permit);
     }
 
-    fn begin_flow(&self, authority: String, view: &Arc<View>, caller: &Caller, decision: InboundDecision) -> Record {
+    fn begin_flow(
+        &self,
+        authority: String,
+        view: &Arc<View>,
+        caller: &Caller,
+        (port, decision): (u16, InboundDecision),
+    ) -> Record {
         let mut record = self.begin_record("tcp", authority, view, caller);
-        Self::apply_decision(&mut record, &decision);
+        Self::apply_decision(&mut record, view, port, &decision);
         record
     }
 
@@ -241,7 +247,9 @@ impl Engine {
                 self.config.recorder.connection_closed(record);
             }
             malformed = served => if let Some(why) = malformed {
-                let mut record = self.begin_record("http", record.authority, &view, &caller);
+                let Record { authority, service, .. } = record;
+                let mut record = self.begin_record("http", authority, &view, &caller);
+                record.service = service;
                 if admitted.protocol.is_http() {
                     record.error = why.port_hint("this workload", admitted.port.number, &admitted.port.name);
                 }

@@ -70,7 +70,7 @@ impl Engine {
             let (decision, admitted) = self.authorize_port(&view, caller, port, false);
             (Arc::new(decision), admitted.map(Arc::new))
         });
-        record.update(|record| Self::apply_decision(record, &decision));
+        record.update(|record| Self::apply_decision(record, &view, port, &decision));
         let is_proxy = admitted.as_ref().is_ok_and(|admitted| admitted.port.name.starts_with(FORWARD_PROXY_PORT));
         let switch = Switch::of(&request, is_proxy);
         headers::strip_hop_by_hop(request.headers_mut());

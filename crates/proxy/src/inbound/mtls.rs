@@ -120,6 +120,7 @@ impl Engine {
         caller: &Arc<Caller>,
         side_channel: &Mutex<Option<DatagramChannel>>,
     ) -> Pin<Box<dyn Future<Output = ()> + Send>> {
+        caller.note_introduction(incoming.request.headers());
         let (engine, caller) = (Arc::clone(self), Arc::clone(caller));
         if incoming.is_connect_udp() {
             // They belong to the first flow, the only one.

@@ -33,7 +33,7 @@ impl Engine {
         let view = self.config.directory.view();
         let (decision, admitted) = self.authorize_port(&view, &caller, port, true);
         let mut record = self.begin_record("udp", authority.to_string(), &view, &caller);
-        Self::apply_decision(&mut record, &decision);
+        Self::apply_decision(&mut record, &view, port, &decision);
         let admitted = match admitted {
             Ok(admitted) => admitted,
             Err(denial) => {

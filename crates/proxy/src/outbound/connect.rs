@@ -14,7 +14,7 @@ use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::io::stream::BoxedStream;
 use crate::policy::circuit_breaker::Permit;
-use crate::records::access::{Party, Server};
+use crate::records::access::{INTRODUCTION, Party, Server};
 use crate::records::metrics::MetricEvent;
 use crate::transport::hbone::{H2Io, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings};
@@ -177,7 +177,7 @@ impl Engine {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
-                let io = send_connect(&lease, (&host, address.port()), decision, None, early).await?;
+                let io = send_connect(&lease, (&host, address.port()), (view, decision), None, early).await?;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
@@ -205,7 +205,7 @@ impl Engine {
                     let hbone = HboneConnection::handshake(remote.io, &settings)
                         .await
                         .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = send_connect(&hbone, (&host, key.port), decision, pings, early).await?;
+                    let io = send_connect(&hbone, (&host, key.port), (view, decision), pings, early).await?;
                     Ok((hbone, io))
                 };
                 let (hbone, io) = tokio::select! {
@@ -258,17 +258,19 @@ impl Engine {
 async fn send_connect(
     hbone: &HboneConnection,
     (host, port): (&str, u16),
-    decision: &RouteDecision,
+    (view, decision): (&View, &RouteDecision),
     pings: Option<Pings>,
     early: &mut EarlyData<'_>,
 ) -> Result<H2Io, UpstreamError> {
     // An IPv6 address needs brackets.
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let authority = format!("{host}:{port}");
+    let mut headers = Vec::from_iter(Engine::introduction(view).map(|value| (INTRODUCTION, value)));
     let connecting = match decision.protocol {
-        Protocol::Udp => hbone.connect_udp(&host, port).await,
+        Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
         _ => {
-            hbone.connect(&authority, Vec::from_iter(pings.and_then(Pings::to_header).map(|it| (KEEP_ALIVE, it)))).await
+            headers.extend(pings.and_then(Pings::to_header).map(|value| (KEEP_ALIVE, value)));
+            hbone.connect(&authority, headers).await
         }
     };
     let mut connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &authority))?;

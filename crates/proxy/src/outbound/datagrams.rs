@@ -42,7 +42,7 @@ impl Outbound {
         let decision = self.0.decide_connection(&mut view, &host, ingress.port(), &ingress).await;
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
-        record.source = self.0.source(&view, &ingress);
+        self.0.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let mut local = LocalEndpoint::Queue(from, to);

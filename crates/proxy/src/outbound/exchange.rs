@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::uri::Authority;
-use http::{HeaderName, HeaderValue, Request, Response, request};
+use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, request};
 use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, Target};
 
@@ -20,7 +20,7 @@ use crate::http::head_size;
 use crate::http::headers;
 use crate::http::reply;
 use crate::http::timing::TimingRequest;
-use crate::records::access::{self, GatewayPath, Party, Server, WorkloadMetadata};
+use crate::records::access::{self, GatewayPath, INTRODUCTION, Party, Server, WorkloadMetadata};
 use crate::records::trace::OpenSpan;
 use crate::transport::http2::Pings;
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
@@ -183,10 +183,14 @@ impl Engine {
         server: Arc<Server>,
     ) -> Result<Exchange, UpstreamError> {
         let upstream = &server.upstream;
+        let mut introduces = false;
         let (sent, timing) = {
             let mut request = outgoing.request(Some(port))?;
             headers::to_http2(&mut request, outgoing.authority);
             crate::http::target::write_headers(&mut request);
+            if !lease.is_introduced() {
+                introduces = Self::introduce(outgoing.view, request.headers_mut());
+            }
             let timing = outgoing.span.map(|span| (span, TimingRequest::add(request.headers_mut())));
             (lease.send(request, upstream), timing)
         };
@@ -195,6 +199,10 @@ impl Engine {
             response = sent => response?,
             error = path_down(&lease, outgoing) => return Err(error),
         };
+        // HTTP/2 answers with 431 by itself, before the sidecar has seen the request.
+        if introduces && response.status() != StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE {
+            lease.set_introduced();
+        }
         if let Some((span, timing)) = timing
             && let Some((waited, at_server)) = timing.take_answer(response.headers_mut())
         {
@@ -206,6 +214,12 @@ impl Engine {
             return Err(error);
         }
         Ok(Exchange { response, server, lease: ConnectionLease::Http2(lease) })
+    }
+
+    /// Adds the workload's introduction, in place of any that a header rule has set. Returns whether there is one.
+    fn introduce(view: &View, headers: &mut HeaderMap) -> bool {
+        headers.remove(INTRODUCTION);
+        Self::introduction(view).map(|value| headers.insert(INTRODUCTION, value)).is_some()
     }
 
     /// One exchange with a server that has no sidecar, at the first of its addresses that accepts a connection.

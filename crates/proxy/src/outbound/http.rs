@@ -67,7 +67,7 @@ impl Outbound {
         record.update(|record| {
             authority.as_str().clone_into(&mut record.authority);
             headers::ensure_request_id(request.headers_mut()).clone_into(&mut record.request_id);
-            record.source = self.0.source(&view, &ingress);
+            self.0.set_source(record, &view, ingress.peer());
             // From here on it describes the connection to the server.
             record.mutual_tls = false;
         });
@@ -85,7 +85,7 @@ impl Outbound {
         let entry = Entry { reporter: Reporter::Source, rules, sender: Sender::Workload };
         let dialled = || original.map(|original| authority_of(&original.host, original.port));
         let describe = |record: &mut Record| {
-            record.source = self.0.source(&view, &ingress);
+            self.0.set_source(record, &view, ingress.peer());
             record.set_downstream_address(ingress.source(), None);
             record.set_telemetry(&view, || ingress.downstream());
         };

@@ -45,7 +45,7 @@ impl Outbound {
     pub fn record_malformed_request(&self, source: Option<SocketAddr>, why: Http1ParseError) {
         let mut record = Record::begin(Reporter::Source, "http", String::new());
         let (view, ingress) = (self.0.view(), IngressKind::ExplicitHost(source));
-        record.source = self.0.source(&view, &ingress);
+        self.0.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(source, None);
         self.0.config.recorder.http1_parse_error(record, why);
@@ -86,7 +86,7 @@ impl Engine {
         let decision = self.decide_connection(&mut view, &host, port, ingress).await;
         let mut record = Record::begin(Reporter::Source, "http", authority_of(&host, port));
         ingress.record_decision(&mut record, &decision);
-        record.source = self.source(&view, ingress);
+        self.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let service =
@@ -116,7 +116,7 @@ impl Engine {
         let host = ingress.host();
         let mut record = Record::begin(Reporter::Source, "tcp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
-        record.source = self.source(&view, ingress);
+        self.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), ingress.remote_ip());
         let established = Box::pin(self.establish((&view, &decision), &host, ingress, &mut early)).await;

@@ -2,6 +2,7 @@
 
 mod attributes;
 mod grpc_messages;
+mod introduction;
 mod istio_keys;
 mod json;
 mod keep;
@@ -25,6 +26,7 @@ use crate::records::metrics::Metrics;
 use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
 
+pub(crate) use introduction::INTRODUCTION;
 pub use logs::AccessLogs;
 pub use open::OpenRecord;
 pub use party::Party;

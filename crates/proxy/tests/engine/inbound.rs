@@ -447,12 +447,11 @@ async fn the_client_logs_a_denied_connection_as_denied() {
 async fn another_protocol_on_an_http_port_is_logged_with_the_service_and_the_port_name() {
     const POSTGRES_SSL_REQUEST: [u8; 8] = [0, 0, 0, 8, 4, 210, 22, 47];
     let topology = Topology::start(Protocol::Http).await;
-    let sides = [(&topology.client.records, Some(service("a"))), (&topology.server.records, None)];
-    for (at, (records, service)) in topology.entries.into_iter().zip(sides) {
+    for (at, records) in topology.entries.into_iter().zip([&topology.client.records, &topology.server.records]) {
         let mut response = Vec::new();
         send(at, POSTGRES_SSL_REQUEST).await.read_to_end(&mut response).await.unwrap();
         let record = records.lock().unwrap()[0].clone();
-        assert_eq!((record.flags, &record.service), ("DPE", &service), "{record:?}");
+        assert_eq!((record.flags, &record.service), ("DPE", &Some(service("a"))), "{record:?}");
         assert!(record.error.as_ref().is_some_and(|error| error.contains(r#"port 9080 (named "main")"#)), "{record:?}");
     }
 }

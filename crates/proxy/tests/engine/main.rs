@@ -3,6 +3,8 @@
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
 #[cfg(test)]
+mod callers;
+#[cfg(test)]
 mod destinations;
 #[cfg(test)]
 mod early_data;

@@ -95,6 +95,7 @@ async fn datagrams_cross_clusters_under_the_clients_own_identity() {
     let record = first(&server.records).await;
     assert_eq!((record.protocol, record.source.cluster.as_str()), ("udp", "east"));
     assert_eq!(record.source.identity, "spiffe://east.demo/ns/default/sa/web");
+    assert_eq!(record.source.workload, "web-1");
 }
 
 #[tokio::test]

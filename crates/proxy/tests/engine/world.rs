@@ -201,6 +201,7 @@ impl ViewBuilder {
             protocol,
             service_ports: BTreeSet::from([PORT]),
             exports: BTreeMap::from([(PORT, ExportPolicy::Everyone)]),
+            services: BTreeSet::from([format!("default/{name}").parse().unwrap()]),
         };
         self.0.workload = Some(Arc::new(Workload {
             locality: String::new(),

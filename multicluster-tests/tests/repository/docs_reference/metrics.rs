@@ -14,7 +14,8 @@ const INTRODUCTION: &str = "\
 
 Every process serves metrics on its admin port (15020 in a fleet), at `/metrics` and at Istio's path
 `/stats/prometheus`. The response is in OpenMetrics format if the `Accept` header prefers it, or if a request for
-`/metrics` has no `Accept` header. Otherwise it is in the Prometheus text format 0.0.4.
+`/metrics` has no `Accept` header. Otherwise it is in the Prometheus text format 0.0.4. It is compressed with gzip
+if the `Accept-Encoding` header allows that.
 
 Metric names and labels are [stable](../operations/compatibility.md). Histograms have the suffixes `_bucket`, `_sum` and
 `_count`. A metric with labels appears only after its first value is recorded.
@@ -41,10 +42,12 @@ const SECTIONS: [Section; 8] = [
         title: "Requests and connections",
         introduction: "Sidecars and gateways export Istio's standard metrics, so Istio's dashboards and alerts work. \
                        East-west gateways\nreport these metrics only for connections of \
-                       [unmeshed workloads](../concepts/unmeshed.md). Once a process has\n1000 label sets, new label \
-                       sets have `unknown` in every label that identifies the client or server.",
+                       [unmeshed workloads](../concepts/unmeshed.md).\n\n\
+                       [Metric labels and limits](../observability/metric-labels.md) explains where the labels come \
+                       from, and what happens\nwhen a metric has too many series.",
         files: &[
             "crates/proxy/src/records/metrics.rs",
+            "crates/proxy/src/records/metrics/labels.rs",
             "crates/proxy/src/records/metrics/policy.rs",
             "crates/proxy/src/records/trace/tracer.rs",
             "crates/proxy/src/records/export.rs",
@@ -169,7 +172,8 @@ fn exposed(name: &str, kind: &str) -> String {
 
 /// Names in calls of `make` and `register`, found without parsing the code, to check that no file is missing above.
 pub(crate) fn registered_names() -> Vec<String> {
-    let call = regex::Regex::new(r#"\.(?:make|register)\(\s*"(is(?:thmus|tio)_[a-z_]+)""#).expect("valid");
+    let call =
+        regex::Regex::new(r#"\.(?:make|register|register_streamed)\(\s*"(is(?:thmus|tio)_[a-z_]+)""#).expect("valid");
     let mut names = Vec::new();
     let mut next = vec![root()];
     while let Some(directory) = next.pop() {
@@ -248,7 +252,8 @@ impl<'ast> Visit<'ast> for Finder {
     }
 
     fn visit_expr_method_call(&mut self, call: &'ast ExprMethodCall) {
-        let name = call.args.first().and_then(text).filter(|_| call.method == "make" || call.method == "register");
+        let registers = ["make", "register", "register_streamed"].iter().any(|method| call.method == method);
+        let name = call.args.first().and_then(text).filter(|_| registers);
         let Some(name) = name else { return visit::visit_expr_method_call(self, call) };
         let help = match &call.args[1] {
             Expr::Path(path) => {
@@ -288,7 +293,7 @@ impl Finder {
             "Gauge" => ("gauge", Vec::new()),
             "Histogram" => ("histogram", Vec::new()),
             "Info" => ("info", self.labels(arguments[0])),
-            "Family" => (self.kind(arguments[1]).0, self.labels(arguments[0])),
+            "Family" | "Table" => (self.kind(arguments[1]).0, self.labels(arguments[0])),
             other => panic!("{other} is not a metric"),
         }
     }
@@ -297,7 +302,9 @@ impl Finder {
         let (name, _) = name_of(set);
         let set = self.structs.get(&name).unwrap_or_else(|| panic!("the labels {name} are in no file of the section"));
         let labels = set.fields.iter().flat_map(|field| {
-            if field.attrs.iter().any(|attribute| attribute.path().is_ident("prometheus")) {
+            if name_of(&field.ty).0 == CONNECTION
+                || field.attrs.iter().any(|attribute| attribute.path().is_ident("prometheus"))
+            {
                 return self.labels(&field.ty);
             }
             let label = field.ident.as_ref().expect("a name").to_string();

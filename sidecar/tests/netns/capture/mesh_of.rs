@@ -59,6 +59,7 @@ impl PodKind for Server {
             protocol,
             service_ports: BTreeSet::from([service_port]),
             exports: BTreeMap::new(),
+            services: BTreeSet::from(["default/reviews".parse().unwrap()]),
         };
         let ports = vec![port(9080, Protocol::Http, 80), port(3306, Protocol::TcpServerFirst, 3306)];
         workload("reviews", self.mode, ports)

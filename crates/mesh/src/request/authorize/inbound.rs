@@ -127,9 +127,9 @@ fn inbound(
 fn undeclared(requested: &RequestedPort, reasons: &mut Vec<Reason>) -> WorkloadPort {
     let number = requested.port;
     reasons.push(Reason::UndeclaredPort { port: number });
-    let (name, service_ports, exports) = Default::default();
+    let (name, service_ports, exports, services) = Default::default();
     let protocol = if requested.udp { Protocol::Udp } else { Protocol::Auto };
-    WorkloadPort { number, name, protocol, service_ports, exports }
+    WorkloadPort { number, name, protocol, service_ports, exports, services }
 }
 
 /// Whether the port accepts the peer's transport.
@@ -190,6 +190,7 @@ mod tests {
             protocol: Protocol::Http,
             service_ports: BTreeSet::from([number - 9000]),
             exports,
+            services: BTreeSet::new(),
         };
         let only_west = ExportPolicy::Only(BTreeSet::from([cluster("west")]));
         let workload = Workload {

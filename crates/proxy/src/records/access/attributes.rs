@@ -74,7 +74,7 @@ impl Attributes for Record {
             Attribute::TraceId => text(self.trace_id?.to_string()),
             Attribute::Source(field) => workload(&self.source, *field),
             Attribute::Destination(field) => workload(&self.destination, *field),
-            Attribute::Local(field) if self.reporter == Reporter::Source => workload(&self.source, *field),
+            Attribute::Local(field) if self.reporter == Reporter::Source => workload(self.reported_source(), *field),
             Attribute::Local(field) => workload(&self.destination, *field),
             Attribute::Environment(name) => text(std::env::var(name).ok()?),
         }

@@ -7,13 +7,13 @@ use std::task::{Context, Poll, ready};
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt as _;
-use prometheus_client::metrics::counter::Counter;
 
 use crate::http::body::{Body, BodyError};
+use crate::records::metrics::series::Counter;
 
 /// The messages of one body. Those of a request pass before its server, and so its series, is known.
 #[derive(Clone, Default)]
-pub(super) struct MessageCount(Arc<Mutex<Counter>>);
+pub(super) struct MessageCount(Arc<Mutex<Arc<Counter>>>);
 
 impl MessageCount {
     /// The same body, counted.
@@ -22,9 +22,9 @@ impl MessageCount {
     }
 
     /// Moves what was counted, and all that follows, to a series.
-    pub(super) fn report_to(self, series: Counter) {
+    pub(super) fn report_to(self, series: Arc<Counter>) {
         let mut counter = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        series.inc_by(counter.get());
+        series.add(counter.get());
         *counter = series;
     }
 }
@@ -72,7 +72,7 @@ impl HttpBody for CountedBody {
         let polled = ready!(Pin::new(&mut self.inner).poll_frame(cx));
         if let Some(data) = polled.as_ref().and_then(|frame| frame.as_ref().ok()?.data_ref()) {
             let messages = self.framing.advance(data);
-            self.count.0.lock().unwrap_or_else(PoisonError::into_inner).inc_by(messages);
+            self.count.0.lock().unwrap_or_else(PoisonError::into_inner).add(messages);
         }
         Poll::Ready(polled)
     }
@@ -105,7 +105,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_series_gets_earlier_and_later_messages() {
-        let (count, series) = (MessageCount::default(), Counter::default());
+        let (count, series) = (MessageCount::default(), Arc::<Counter>::default());
         let (earlier, later) = (count.wrap(full(BODY)), count.wrap(full(BODY)));
         assert_eq!(earlier.collect().await.unwrap().to_bytes(), BODY);
         count.report_to(series.clone());

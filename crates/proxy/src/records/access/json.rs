@@ -46,6 +46,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         closed_by,
         retriable,
         error,
+        gateway: _,
         http_version: _,
         started: _,
         counted: _,

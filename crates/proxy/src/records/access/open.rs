@@ -74,7 +74,9 @@ impl OpenRecord {
     fn report_messages(&mut self) {
         if let (Some(counts), Some(record)) = (self.messages.take(), &self.record) {
             for (count, series) in counts.into_iter().zip(self.recorder.metrics.grpc_messages(record)) {
-                count.report_to(series);
+                if let Some(series) = series {
+                    count.report_to(series);
+                }
             }
         }
     }

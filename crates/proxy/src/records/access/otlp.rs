@@ -9,7 +9,7 @@ use crate::records::export::protobuf::Message;
 
 /// The `Resource` of the proxy that wrote a record.
 pub(super) fn resource(record: &Record, log_name: &str) -> Vec<u8> {
-    let own = if record.reporter == Reporter::Source { &record.source } else { &record.destination };
+    let own = if record.reporter == Reporter::Source { record.reported_source() } else { &record.destination };
     let service = if own.app.is_empty() { &own.canonical_service } else { &own.app };
     let mut resource = Vec::with_capacity(256);
     for (name, value) in [

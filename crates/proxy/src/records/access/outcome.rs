@@ -8,7 +8,7 @@ use crate::error::flag;
 impl Record {
     /// Why the request or connection left the client's cluster. `None` if it did not, and at the server's proxy.
     pub fn remote_reason(&self) -> Option<&'static str> {
-        let (from, to) = (&self.source.cluster, &self.destination.cluster);
+        let (from, to) = (&self.reported_source().cluster, &self.destination.cluster);
         let is_remote = self.gateways.is_some() || (!from.is_empty() && !to.is_empty() && from != to);
         if self.reporter != Reporter::Source || !is_remote {
             return None;

@@ -161,7 +161,7 @@ pub struct Record {
     /// `true` if the proxy reports a span of the request.
     #[serde(rename = "trace_sampled", skip_serializing_if = "Option::is_none", serialize_with = "as_flag")]
     pub span: Option<Arc<OpenSpan>>,
-    /// The client's workload, as far as it is known.
+    /// The client's workload, as far as it is known. For a client outside the mesh, an ingress gateway names itself.
     pub source: Party,
     /// The server's workload. It has the same fields as `source`.
     pub destination: Party,
@@ -207,6 +207,9 @@ pub struct Record {
     /// The error message.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
+    /// The ingress or egress gateway that reports, if `source` is its client in the mesh.
+    #[serde(skip)]
+    pub(crate) gateway: Option<Party>,
     /// HTTP version of the request; `None` for connections.
     #[serde(skip)]
     pub(super) http_version: Option<http::Version>,
@@ -314,12 +317,18 @@ impl Record {
             closed_by: ClosedBy::Upstream,
             retriable: false,
             error: None,
+            gateway: None,
             http_version: None,
             started: Instant::now(),
             counted: [0; 2],
             telemetry: None,
             tallied: [0; 2],
         }
+    }
+
+    /// The source in metrics and live traffic. A gateway names itself, as in Istio: its client reports the hop before.
+    pub(crate) fn reported_source(&self) -> &Party {
+        self.gateway.as_ref().unwrap_or(&self.source)
     }
 
     /// Copies the decision's fields.

@@ -72,6 +72,12 @@ impl WorkloadMetadata {
         Self { cluster: cluster.map(ToString::to_string).unwrap_or_default(), ..Self::of_identity(identity) }
     }
 
+    /// The same with what the peer has claimed about itself.
+    pub(crate) fn of_introduced_peer(view: &View, identity: &SpiffeId, claimed: Option<&Self>) -> Self {
+        let Self { namespace, identity, cluster, .. } = Self::of_peer(view, identity);
+        Self { namespace, identity, cluster, ..claimed.cloned().unwrap_or_default() }
+    }
+
     /// A peer of which only the identity is known. Its cluster is the first label of its trust domain by default.
     pub fn of_identity(identity: &SpiffeId) -> Self {
         Self { namespace: identity.namespace().to_string(), identity: identity.to_string(), ..Self::default() }

@@ -15,7 +15,7 @@ const HOST_MAX: usize = 253;
 pub(super) fn key(record: &Record) -> EdgeKey {
     EdgeKey {
         observer: if record.reporter == Reporter::Source { Observer::Client } else { Observer::Server },
-        source: peer(&record.source),
+        source: peer(record.reported_source()),
         destination: peer(&record.destination),
         service: service(record),
         protocol: Protocol::from_name(record.protocol),
@@ -27,7 +27,7 @@ pub(super) fn key(record: &Record) -> EdgeKey {
 /// Differs for records with different [`key`]s, and allocates nothing.
 pub(super) fn hash(record: &Record, hasher: &impl BuildHasher) -> u64 {
     let mut hasher = hasher.build_hasher();
-    (record.source.labels_hash(), record.destination.labels_hash()).hash(&mut hasher);
+    (record.reported_source().labels_hash(), record.destination.labels_hash()).hash(&mut hasher);
     (record.reporter == Reporter::Source, record.mutual_tls, record.protocol).hash(&mut hasher);
     if let Some(reason) = record.remote_reason() {
         reason.hash(&mut hasher);
@@ -48,7 +48,7 @@ pub(super) fn is_for(record: &Record, wanted: &str) -> bool {
     record.service.as_ref().map_or_else(|| outside_host(record).eq_ignore_ascii_case(wanted), is_named)
 }
 
-fn peer(party: &WorkloadMetadata) -> Peer {
+pub(super) fn peer(party: &WorkloadMetadata) -> Peer {
     Peer {
         cluster: party.cluster.clone(),
         namespace: party.namespace.clone(),

@@ -132,13 +132,14 @@ fn reporter_of(record: &Record) -> live::Reporter {
 }
 
 fn event(record: &Record) -> Box<TapEvent> {
-    let EdgeKey { source, destination, service, protocol, reason, mtls, observer: _ } = edge::key(record);
+    let EdgeKey { destination, service, protocol, reason, mtls, source: _, observer: _ } = edge::key(record);
     let cut = |text: &str, most: usize| text.chars().take(most).collect::<String>();
     Box::new(TapEvent {
         time: String::from_utf8_lossy(&record.time.ascii()).into_owned(),
         pod: String::new(),
         reporter: reporter_of(record),
-        source,
+        // At an egress gateway this is the caller, whom a policy may have denied, and not the gateway.
+        source: edge::peer(&record.source),
         destination,
         service,
         protocol,

@@ -224,14 +224,20 @@ impl HboneConnection {
 
     /// Opens a flow of UDP datagrams by CONNECT-UDP (RFC 9298), as capsules. The response shows whether the peer accepts it:
     /// to wait for its settings, as RFC 8441 requires, would cost a round trip, and both ends are ours.
-    pub async fn connect_udp(&self, host: &str, port: u16) -> Result<Connecting, RequestError> {
+    pub async fn connect_udp(
+        &self,
+        host: &str,
+        port: u16,
+        mut headers: Vec<(HeaderName, HeaderValue)>,
+    ) -> Result<Connecting, RequestError> {
         // The colons of an IPv6 address are escaped (RFC 9298, section 2).
         let segment = host.trim_matches(['[', ']']).replace(':', "%3A");
         let target = format!("https://{host}:{port}/.well-known/masque/udp/{segment}/{port}/");
         let request = Request::builder().method(http::Method::CONNECT).uri(&target).body(());
         let mut request = request.map_err(|_| RequestError::Target(target))?;
         request.extensions_mut().insert(h2::ext::Protocol::from_static(super::CONNECT_UDP));
-        self.open(request, vec![(super::CAPSULE_PROTOCOL, HeaderValue::from_static("?1"))]).await
+        headers.push((super::CAPSULE_PROTOCOL, HeaderValue::from_static("?1")));
+        self.open(request, headers).await
     }
 
     async fn open(

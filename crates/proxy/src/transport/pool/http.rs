@@ -41,6 +41,8 @@ pub struct HttpConnection {
     pub endpoint: String,
     /// What records say about the server, as a member of this service.
     pub(crate) server: PerView<Option<mesh::model::ServiceName>, Arc<Server>>,
+    /// Whether the peer has answered a request that introduced this proxy's workload.
+    introduced: AtomicBool,
     /// The underlying flow, through a local gateway.
     hold: Option<Arc<TunnelLease>>,
     /// Counts its bytes on high-latency paths.
@@ -201,6 +203,7 @@ impl HttpConnection {
             via,
             endpoint,
             server: PerView::default(),
+            introduced: AtomicBool::new(false),
             hold,
             meter,
             shared,
@@ -231,6 +234,14 @@ impl HttpConnection {
             drop((requests, turn));
         }
         response.await.inspect(|_| self.shared.unanswered.count_response()).map_err(|error| failed(error, false))
+    }
+
+    pub(crate) fn is_introduced(&self) -> bool {
+        self.introduced.load(Ordering::Relaxed)
+    }
+
+    pub(crate) fn set_introduced(&self) {
+        self.introduced.store(true, Ordering::Relaxed);
     }
 
     /// Resolves when the path below goes down, or a local peer is silent.
