@@ -5,12 +5,14 @@ import { distinct, groupBy, matches, sortBy } from "./collections";
 import { crossesClusters, health, peerId, sumRates } from "./rates";
 import { splitService } from "./services";
 
-/** From fine to coarse. `mesh` merges each namespace across clusters. */
-export const GROUPINGS = ["workload", "namespace", "mesh"] as const;
+/** From fine to coarse. `merged-` groupings combine all clusters. */
+export const GROUPINGS = ["workload", "merged-workload", "namespace", "merged-namespace"] as const;
 export type Grouping = (typeof GROUPINGS)[number];
 
 /** More arrows than this are unreadable, and take too long to lay out. */
 export const ARROWS_MAX = 80;
+/** More nodes than this do not fit on a screen. */
+const NODES_MAX = 40;
 
 export interface GraphNode extends Peer {
   id: string;
@@ -22,6 +24,7 @@ export interface Arrow {
   id: string;
   from: GraphNode;
   to: GraphNode;
+  /** Whether any of the traffic crosses clusters. */
   remote: boolean;
   services: string[];
   reasons: string[];
@@ -61,7 +64,7 @@ export function arrows(edges: Edge[], grouping: Grouping): Arrow[] {
     id,
     from: group[0].from,
     to: group[0].to,
-    remote: group.every(crossesClusters),
+    remote: group.some(crossesClusters),
     services: distinct(group.map((edge) => edge.service)),
     reasons: distinct(group.map((edge) => edge.reason ?? "")),
     rates: sumRates(group),
@@ -78,12 +81,13 @@ export function servedByNode(edges: Edge[], grouping: Grouping): Map<string, Rat
 function node(peer: Peer, service: string, grouping: Grouping): GraphNode {
   const called = splitService(service);
   const namespace = peer.namespace || called.namespace;
-  const cluster = grouping === "mesh" ? "" : peer.cluster;
-  if (grouping !== "workload") {
+  const cluster = grouping.startsWith("merged-") ? "" : peer.cluster;
+  if (grouping.endsWith("namespace")) {
     const id = `${cluster}/${namespace}`;
     return { id, cluster, namespace, workload: "", title: namespace || "outside the mesh", subtitle: "namespace" };
   }
-  if (peer.workload) return { ...peer, id: peerId(peer), title: peer.workload, subtitle: namespace };
+  if (peer.workload)
+    return { ...peer, cluster, id: peerId({ ...peer, cluster }), title: peer.workload, subtitle: namespace };
   const subtitle = called.namespace ? `service in ${namespace}` : namespace || "outside the mesh";
   const id = `${cluster}/${namespace}//${called.name}`;
   return { id, cluster, namespace, workload: "", title: called.name || "unknown client", subtitle };
@@ -91,7 +95,10 @@ function node(peer: Peer, service: string, grouping: Grouping): GraphNode {
 
 /** The finest grouping at which all of the traffic fits. */
 export function fittingGrouping(edges: Edge[]): Grouping {
-  return GROUPINGS.find((grouping) => arrows(edges, grouping).length <= ARROWS_MAX) ?? "mesh";
+  const fits = (all: Arrow[]) => all.length <= ARROWS_MAX && nodesOf(all).length <= NODES_MAX;
+  // Within one namespace, grouping by namespace would leave nothing to draw.
+  const candidates = GROUPINGS.map((name) => ({ name, all: arrows(edges, name) })).filter(({ all }) => all.length > 0);
+  return (candidates.find(({ all }) => fits(all)) ?? candidates.at(-1))?.name ?? "workload";
 }
 
 /**

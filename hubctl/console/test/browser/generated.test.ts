@@ -53,6 +53,11 @@ test("20 clusters and 500 services can be filtered, grouped and searched", async
   assert.equal(await graphNodes(page).count(), 25);
   await page.getByRole("link", { name: "checkout-1", exact: true }).click();
   await page.getByRole("link", { name: "Show workloads" }).click();
+  await page.getByRole("link", { name: "ledger-2", exact: true }).click();
+  assert.equal(await graphNodes(page).count(), 23);
+  await page.getByRole("link", { name: "Show clusters" }).click();
+  await page.getByRole("link", { name: "ledger-2 in " }).waitFor();
+  await page.getByLabel("Filter by name").clear();
   await page.getByLabel("Cluster", { exact: true }).selectOption("eu-west-1");
   await page.getByRole("link", { name: "web-1 in eu-west-1" }).waitFor();
   assert.equal(await graphNodes(page).count(), 6);

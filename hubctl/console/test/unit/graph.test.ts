@@ -35,8 +35,8 @@ test("a filter keeps an edge if one of its ends matches", () => {
 test("grouping adds up rates and hides the traffic within a group", () => {
   assert.deepEqual(ids(arrows(EDGES, "namespace")), ["east/shop west/bank", "west/shop west/bank"]);
   assert.deepEqual(
-    arrows(EDGES, "mesh").map((arrow) => [arrow.id, arrow.rates.requestsPerSecond, arrow.remote]),
-    [["/shop /bank", 3, false]],
+    arrows(EDGES, "merged-namespace").map((arrow) => [arrow.id, arrow.rates.requestsPerSecond, arrow.remote]),
+    [["/shop /bank", 3, true]],
   );
 });
 
@@ -54,8 +54,14 @@ test("unknown clients and external hosts get a name", () => {
 test("the automatic grouping is the finest that fits", () => {
   const large = generate(LARGE)["/api/traffic"].edges;
   assert.equal(fittingGrouping(EDGES), "workload");
-  assert.equal(fittingGrouping(large), "mesh");
-  assert.ok(arrows(large, "mesh").length <= ARROWS_MAX);
+  assert.equal(fittingGrouping(large), "merged-namespace");
+  assert.equal(fittingGrouping(filterEdges(large, { namespace: "checkout-1" })), "merged-workload");
+  assert.ok(arrows(large, "merged-namespace").length <= ARROWS_MAX);
+});
+
+test("a large graph within one namespace is not grouped into a single node", () => {
+  const wide = Array.from({ length: 200 }, (_, index) => edge("a/a/web", `a/a/server-${index}`));
+  assert.equal(arrows(wide, fittingGrouping(wide)).length, 200);
 });
 
 test("an arrow stays when its traffic stops", () => {

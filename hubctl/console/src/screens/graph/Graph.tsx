@@ -25,8 +25,9 @@ import { NodePanel } from "./NodePanel";
 
 const GROUPING_NAMES: Record<Grouping, string> = {
   workload: "By workload",
+  "merged-workload": "By workload, clusters merged",
   namespace: "By namespace",
-  mesh: "By namespace, clusters merged",
+  "merged-namespace": "By namespace, clusters merged",
 };
 
 export function Graph({ params, mesh }: ScreenProps) {

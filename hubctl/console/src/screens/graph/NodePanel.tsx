@@ -9,7 +9,7 @@ export function NodePanel({ node, arrows, grouping }: { node: GraphNode; arrows:
   const outbound = arrows.filter((arrow) => arrow.from.id === node.id);
   const services = distinct(inbound.flatMap((arrow) => arrow.services));
   const { cluster, namespace, workload } = node;
-  const grouped = grouping !== "workload";
+  const grouped = grouping.endsWith("namespace");
   return (
     <Panel kind={grouped ? "Namespace" : "Workload"} title={node.title} onClose={() => setParams({ node: "" })}>
       <Facts
@@ -24,7 +24,12 @@ export function NodePanel({ node, arrows, grouping }: { node: GraphNode; arrows:
       />
       <div class="actions">
         {grouped && namespace && (
-          <a href={hrefWith({ cluster, namespace, group: "workload", node: "" })}>Show workloads</a>
+          <a href={hrefWith({ cluster, namespace, group: cluster ? "workload" : "merged-workload", node: "" })}>
+            Show workloads
+          </a>
+        )}
+        {workload && grouping === "merged-workload" && (
+          <a href={hrefWith({ search: `/${namespace}/${workload}`, group: "workload", node: "" })}>Show clusters</a>
         )}
         {namespace && <a href={href("requests", { cluster, namespace, workload, watch: "1" })}>Live requests</a>}
         {workload && cluster && <a href={href("explain", { from: `${cluster}/${workload}` })}>Explain a request</a>}
