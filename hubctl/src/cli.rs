@@ -329,7 +329,7 @@ pub(crate) struct Proxy {
     pub(crate) workload: String,
 }
 
-#[derive(Debug, Args)]
+#[derive(Debug, Default, Args)]
 pub(crate) struct Explain {
     /// Source of the request: `<cluster>/<workload>`, `<cluster>/<pod>` or `<cluster>/<ingress or egress gateway>`
     #[arg(long, required_unless_present = "name")]

@@ -11,7 +11,7 @@ use fleet::{Fleet, NetworkMode, handle};
 use hint::Hint;
 use hub_client::{HubClient, OperatorCredential};
 
-use crate::installation::{Installation, NamedContext, recorded};
+use crate::installation::{Installation, NamedContext, kind_contexts, recorded};
 use crate::kubernetes::home;
 use crate::output::Format;
 
@@ -69,6 +69,21 @@ impl Context {
                         two-clusters | hubctl fleet up -f -`";
             Hint::error("no fleet is running, and no cluster was joined from this machine", hint)
         })
+    }
+
+    /// Like `installation`, but a Kubernetes cluster that cannot be read is only listed in
+    /// [`Installation::unreadable`]. Live views use this, because they matter most during an outage.
+    pub(crate) async fn partial_installation(&self) -> Result<Installation> {
+        let contexts = match self.selected_fleet()? {
+            Some(fleet) => kind_contexts(&fleet),
+            None if self.installation_file.is_none() => self.kubernetes_contexts()?,
+            None => Vec::new(),
+        };
+        if contexts.is_empty() {
+            Box::pin(self.installation()).await
+        } else {
+            Box::pin(Installation::of_readable_contexts(&contexts)).await
+        }
     }
 
     /// Like `installation`, but returns `None` if no installation is named or found.

@@ -1,10 +1,19 @@
 //! Formats errors for people: what failed, why, and what to do about it.
 
+use admin_api::Failure;
 use hint::Hint;
 use hub_client::HubError;
 
 /// `error: <what>: <why>` and, if some cause has one, `hint: <what to do>` on a line of its own.
 pub(crate) fn describe(error: &anyhow::Error) -> String {
+    match of(error) {
+        Failure { error, hint: Some(hint) } => format!("error: {error}\nhint: {hint}"),
+        Failure { error, hint: None } => format!("error: {error}"),
+    }
+}
+
+/// The message with its causes, and the first hint among them.
+pub(crate) fn of(error: &anyhow::Error) -> Failure {
     let mut causes: Vec<String> = Vec::new();
     let mut hint = None;
     for cause in error.chain() {
@@ -32,11 +41,7 @@ pub(crate) fn describe(error: &anyhow::Error) -> String {
             causes.push(text);
         }
     }
-    let mut description = format!("error: {}", causes.join(": "));
-    if let Some(hint) = hint {
-        description.push_str(&format!("\nhint: {hint}"));
-    }
-    description
+    Failure { error: causes.join(": "), hint }
 }
 
 /// Why one hub node did not respond, on one line.

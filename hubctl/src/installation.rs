@@ -15,11 +15,12 @@ pub(crate) mod recorded;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use ::fleet::kind::KindCluster;
 use ::fleet::{Fleet, NetworkMode};
 use ::mesh::model::ClusterName;
+use admin_api::live::Problem;
 use anyhow::Result;
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
@@ -37,6 +38,8 @@ pub(crate) use model::{Cluster, Import, Pod, Sidecar};
 #[derive(Debug, Clone)]
 pub(crate) struct Installation {
     pub(crate) clusters: Vec<Cluster>,
+    /// The selected clusters that are missing from `clusters`, and why.
+    pub(crate) unreadable: Vec<Problem>,
     backend: Backend,
 }
 
@@ -48,25 +51,39 @@ enum Backend {
     Hosts(hosts::Directories),
 }
 
+/// Where an agent's state is.
+pub(crate) enum StateLocation {
+    Directory(PathBuf),
+    Kubernetes(kube::Client),
+}
+
+/// The contexts of a fleet's clusters; none unless they are kind clusters.
+pub(crate) fn kind_contexts(fleet: &Fleet) -> Vec<NamedContext> {
+    let named =
+        |cluster: String| NamedContext { context: KindCluster::of(fleet, &cluster).context, cluster: Some(cluster) };
+    let clusters = fleet.plan().clusters.iter().filter(|_| fleet.plan().ground == NetworkMode::Kind);
+    clusters.map(|cluster| named(cluster.name.to_string())).collect()
+}
+
 impl Installation {
     /// A fleet on this machine.
     pub(crate) async fn of_fleet(fleet: Fleet) -> Result<Self> {
         if fleet.plan().ground == NetworkMode::Kind {
-            let named = |cluster: String| NamedContext {
-                context: KindCluster::of(&fleet, &cluster).context,
-                cluster: Some(cluster),
-            };
-            let contexts: Vec<_> =
-                fleet.plan().clusters.iter().map(|cluster| named(cluster.name.to_string())).collect();
-            return Self::of_contexts(&contexts).await;
+            return Self::of_contexts(&kind_contexts(&fleet)).await;
         }
-        Ok(Self { clusters: fleet::clusters(fleet.plan()), backend: Backend::Fleet(Box::new(fleet)) })
+        Ok(Self::new(fleet::clusters(fleet.plan()), Backend::Fleet(Box::new(fleet))))
     }
 
     /// The clusters behind contexts of the kubeconfig.
     pub(crate) async fn of_contexts(contexts: &[NamedContext]) -> Result<Self> {
         let (clusters, clients) = kubernetes::clusters(contexts).await?;
-        Ok(Self { clusters, backend: Backend::Kubernetes(clients) })
+        Ok(Self::new(clusters, Backend::Kubernetes(clients)))
+    }
+
+    /// Like `of_contexts`, but fails only if no cluster can be read.
+    pub(crate) async fn of_readable_contexts(contexts: &[NamedContext]) -> Result<Self> {
+        let (clusters, clients, unreadable) = kubernetes::readable_clusters(contexts).await?;
+        Ok(Self { clusters, unreadable, backend: Backend::Kubernetes(clients) })
     }
 
     /// The processes that a file lists.
@@ -77,7 +94,27 @@ impl Installation {
             cluster.mesh_id = identity.mesh_id;
             cluster.trust_domain = identity.trust_domain;
         }
-        Ok(Self { clusters, backend: Backend::Hosts(directories) })
+        Ok(Self::new(clusters, Backend::Hosts(directories)))
+    }
+
+    fn new(clusters: Vec<Cluster>, backend: Backend) -> Self {
+        Self { clusters, unreadable: Vec::new(), backend }
+    }
+
+    /// The client of a cluster's API server, on Kubernetes.
+    pub(crate) fn client(&self, cluster: &Cluster) -> Option<&kube::Client> {
+        match &self.backend {
+            Backend::Kubernetes(clients) => clients.get(&cluster.name),
+            Backend::Fleet(_) | Backend::Hosts(_) => None,
+        }
+    }
+
+    /// Where the state of a cluster's agent is, if it can be read from here.
+    pub(crate) fn agent_state(&self, cluster: &Cluster) -> Option<StateLocation> {
+        match &self.backend {
+            Backend::Fleet(fleet) => Some(StateLocation::Directory(fleet.layout.agent(&cluster.name))),
+            Backend::Kubernetes(_) | Backend::Hosts(_) => self.client(cluster).cloned().map(StateLocation::Kubernetes),
+        }
     }
 
     /// Why a member of the mesh is not among these clusters.

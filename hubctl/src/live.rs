@@ -95,7 +95,7 @@ async fn ask_agents<'a, R: Route + Sync>(
     for cluster in &installation.clusters {
         asked.push(join_all(cluster.agents.iter().map(|agent| ask(&agent.admin, route))));
     }
-    let (mut clusters, mut problems) = (Vec::new(), Vec::new());
+    let (mut clusters, mut problems) = (Vec::new(), installation.unreadable.clone());
     for (cluster, answers) in installation.clusters.iter().zip(join_all(asked).await) {
         let mut documents = Vec::new();
         for (agent, answer) in cluster.agents.iter().zip(answers) {

@@ -56,6 +56,8 @@ pub struct MeshIdentity {
 #[derive(Debug, Clone, Default, Deserialize)]
 #[serde(default)]
 pub struct Service {
+    /// Its ports.
+    pub ports: Vec<Port>,
     /// The local endpoints.
     pub endpoints: Vec<Endpoint>,
     /// What each other cluster exports, by cluster.
@@ -63,6 +65,16 @@ pub struct Service {
     /// The routes and traffic policies.
     #[serde(deserialize_with = "or_default")]
     pub config: ServiceConfig,
+}
+
+/// A port of a service.
+#[derive(Debug, Clone, Default, Deserialize)]
+#[serde(default)]
+pub struct Port {
+    /// The number that clients connect to.
+    pub number: u16,
+    /// The protocol, such as `http`.
+    pub protocol: String,
 }
 
 /// A local endpoint.

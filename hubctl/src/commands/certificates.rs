@@ -1,7 +1,7 @@
 //! `hubctl hub certificates|enable-renewal|rotate-root|reissue` (ADR 12).
 
 mod authority;
-mod list;
+pub(super) mod list;
 mod progress;
 mod rollout;
 mod rotate;

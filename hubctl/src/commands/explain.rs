@@ -31,11 +31,44 @@ pub(super) async fn run(context: &Context, options: Explain) -> Result<u8> {
     if let Some(name) = &options.name {
         return name::run(context, &installation, name, &options).await;
     }
+    let explained = Box::pin(explain(&installation, options)).await?;
+    if context.output.is_document() {
+        output::document(context.output, &explained.document())?;
+    } else {
+        output::text(&explained.text()?)?;
+    }
+    Ok(0)
+}
+
+/// What the proxies say about one request.
+pub(super) struct Explained {
+    caller: String,
+    to: String,
+    answer: Raw<Answer<proxy::Explanation>>,
+    explanation: proxy::Explanation,
+    servers: Vec<ServerAuthorization>,
+    gateways: GatewayPaths,
+}
+
+impl Explained {
+    pub(super) fn document(&self) -> Value {
+        let Self { caller, to, answer, servers, gateways, .. } = self;
+        let servers: BTreeMap<&str, Value> = servers.iter().map(|it| (it.name.as_str(), it.document())).collect();
+        json!({"from": caller, "to": to, "decision": answer, "servers": servers, "gateways": gateways})
+    }
+
+    pub(super) fn text(&self) -> Result<String> {
+        Ok(report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)?)
+    }
+}
+
+/// Explains the request from `--from` to `--to`.
+pub(super) async fn explain(installation: &Installation, options: Explain) -> Result<Explained> {
     let (Some(caller), Some(to)) = (options.from.clone(), options.to.clone()) else {
         return Err(Hint::error("nothing to explain", "pass --from and --to, or --name"));
     };
     let from = installation.proxy(&caller)?;
-    let destination = RequestDestination::parse(&installation, from.edge, &to)?;
+    let destination = RequestDestination::parse(installation, from.edge, &to)?;
     if from.edge && destination.udp {
         return Err(Hint::error("ingress and egress gateways do not forward UDP", "pass a workload to --from"));
     }
@@ -61,23 +94,11 @@ pub(super) async fn run(context: &Context, options: Explain) -> Result<u8> {
         });
     }
     let decision = explained.decision.read().unwrap_or_default();
-    for target in targets(&installation, from.cluster, &decision).await {
+    for target in targets(installation, from.cluster, &decision).await {
         servers.push(ask(&from, &target, &query).await);
     }
     let gateways = gateways(from.cluster).await;
-    if context.output.is_document() {
-        let answers: BTreeMap<&str, Value> =
-            servers.iter().map(|server| (server.name.as_str(), server.document())).collect();
-        output::document(
-            context.output,
-            &json!({
-                "from": caller, "to": to, "decision": answer, "servers": answers, "gateways": gateways,
-            }),
-        )?;
-    } else {
-        output::text(&report::render(&caller, &explained, &servers, &gateways)?)?;
-    }
-    Ok(0)
+    Ok(Explained { caller, to, answer, explanation: explained, servers, gateways })
 }
 
 /// The request that the options describe.

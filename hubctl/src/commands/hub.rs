@@ -5,7 +5,7 @@ mod compare;
 mod feature_level;
 mod members;
 mod restore;
-mod status;
+pub(super) mod status;
 
 use anyhow::Result;
 use hub_client::{InitRequest, Member};

@@ -3,6 +3,7 @@
 pub(super) mod reachability;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Display;
 use std::time::{Duration, SystemTime};
 
 use ::mesh::model::{ClusterExport, MergedExport, merge_exports};
@@ -13,13 +14,15 @@ use api::hub::{Address, Cluster, Drain, Kind, Lease, ReadRequest, Resource};
 use api::trust::{Export, GatewaySet, Port, Signed};
 use hub_client::HubClient;
 use prost::Message;
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::context::Context;
 use crate::output::{self, Table};
+use reachability::{ClusterReachability, Observations};
 
 /// Everything the operator may see.
-async fn read(context: &Context) -> Result<Vec<Resource>> {
+pub(super) async fn read(context: &Context) -> Result<Vec<Resource>> {
     let request = ReadRequest { kind: Kind::Unspecified.into(), cluster: String::new(), stale: false };
     Ok(context.hub()?.read(request).await?.resources)
 }
@@ -65,46 +68,64 @@ pub(super) async fn members(client: Result<HubClient, String>) -> Vec<String> {
     clusters.into_iter().map(|(.., cluster)| cluster.name).collect()
 }
 
+/// A member of the mesh.
+#[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct MemberRow {
+    pub(super) cluster: String,
+    trust_domain: String,
+    #[serde(flatten)]
+    reachability: ClusterReachability,
+    lease: String,
+    drain: String,
+    gateways: usize,
+    exports: usize,
+    joined_at_ms: u64,
+}
+
 pub(super) async fn clusters(context: &Context) -> Result<u8> {
-    let resources = read(context).await?;
-    let leases: BTreeMap<String, Lease> = of_kind::<Lease>(&resources, Kind::Lease)?
-        .into_iter()
-        .map(|(cluster, _, lease)| (if lease.cluster.is_empty() { cluster } else { lease.cluster.clone() }, lease))
-        .collect();
-    let gateways = signed::<GatewaySet>(&resources, Kind::Gateways)?;
-    let exports = signed::<Export>(&resources, Kind::Export)?;
-    let drains = of_kind::<Drain>(&resources, Kind::Drain)?;
-    let clusters = of_kind::<Cluster>(&resources, Kind::Cluster)?;
-    let mut observations = reachability::observations(context).await;
-    // A cluster that has left still observes, but reaches nothing.
-    observations.retain(|from, _| clusters.iter().any(|(.., cluster)| cluster.name == *from));
+    let rows = member_rows(&read(context).await?, reachability::observations(context).await)?;
     let mut table =
         Table::new(&["CLUSTER", "TRUST DOMAIN", "STATE", "LEASE", "DRAIN", "GATEWAYS", "EXPORTS", "JOINED"]);
-    let mut rows = Vec::new();
-    for (_, _, cluster) in clusters {
-        let lease = match leases.get(&cluster.name) {
-            Some(lease) if lease.live => "live".to_owned(),
-            Some(lease) => format!("stale since {}", format_relative_time(lease.changed_at_ms)),
-            None => "never".to_owned(),
-        };
-        let live = leases.get(&cluster.name).is_some_and(|lease| lease.live);
-        let reachability = reachability::evaluate(&cluster.name, live, &observations);
-        let drain = drains.iter().find(|(name, ..)| *name == cluster.name).map(|(.., drain)| drain);
-        let drain = drain.map(|drain| drain_status(drain, now_ms())).unwrap_or_default();
-        let of = gateways.iter().filter(|(name, _)| *name == cluster.name);
-        let gateways: usize = of.map(|(_, set)| set.gateways.len()).sum();
-        let exports = exports.iter().filter(|(name, _)| *name == cluster.name).count();
-        rows.push(json!({
-            "cluster": cluster.name, "trustDomain": cluster.trust_domain, "state": reachability.state, "unreachableFrom": reachability.unreachable_from,
-            "lease": lease, "drain": drain, "gateways": gateways, "exports": exports, "joinedAtMs": cluster.joined_at_ms,
-        }));
-        let joined = format_relative_time(cluster.joined_at_ms);
-        let counts = [gateways.to_string(), exports.to_string()];
-        let cells = [cluster.name, cluster.trust_domain, reachability.to_string(), lease, drain].into_iter();
-        table.row(cells.chain(counts).chain([joined]));
+    for row in &rows {
+        let cells: [&dyn Display; 7] =
+            [&row.cluster, &row.trust_domain, &row.reachability, &row.lease, &row.drain, &row.gateways, &row.exports];
+        table.row(cells.map(ToString::to_string).into_iter().chain([format_relative_time(row.joined_at_ms)]));
     }
     output::print(context.output, &table, &rows)?;
     Ok(0)
+}
+
+pub(super) fn member_rows(resources: &[Resource], mut observations: Observations) -> Result<Vec<MemberRow>> {
+    let leases: BTreeMap<String, Lease> = of_kind::<Lease>(resources, Kind::Lease)?
+        .into_iter()
+        .map(|(cluster, _, lease)| (if lease.cluster.is_empty() { cluster } else { lease.cluster.clone() }, lease))
+        .collect();
+    let gateways = signed::<GatewaySet>(resources, Kind::Gateways)?;
+    let exports = signed::<Export>(resources, Kind::Export)?;
+    let drains = of_kind::<Drain>(resources, Kind::Drain)?;
+    let clusters = of_kind::<Cluster>(resources, Kind::Cluster)?;
+    // A cluster that has left still observes, but reaches nothing.
+    observations.retain(|from, _| clusters.iter().any(|(.., cluster)| cluster.name == *from));
+    let row = |(_, _, Cluster { name, trust_domain, joined_at_ms, .. })| {
+        let lease = leases.get(&name);
+        let drain = drains.iter().find(|(cluster, ..)| *cluster == name).map(|(.., drain)| drain);
+        MemberRow {
+            reachability: reachability::evaluate(&name, lease.is_some_and(|lease| lease.live), &observations),
+            lease: match lease {
+                Some(lease) if lease.live => "live".to_owned(),
+                Some(lease) => format!("stale since {}", format_relative_time(lease.changed_at_ms)),
+                None => "never".to_owned(),
+            },
+            drain: drain.map(|drain| drain_status(drain, now_ms())).unwrap_or_default(),
+            gateways: gateways.iter().filter(|(cluster, _)| *cluster == name).map(|(_, set)| set.gateways.len()).sum(),
+            exports: exports.iter().filter(|(cluster, _)| *cluster == name).count(),
+            cluster: name,
+            trust_domain,
+            joined_at_ms,
+        }
+    };
+    Ok(clusters.into_iter().map(row).collect())
 }
 
 pub(super) async fn services(context: &Context) -> Result<u8> {

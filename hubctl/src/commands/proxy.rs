@@ -1,8 +1,8 @@
 //! `hubctl routes|policies|endpoints`: the configuration that one proxy reports.
 
 mod endpoints;
-mod policies;
-mod routes;
+pub(super) mod policies;
+pub(super) mod routes;
 
 use std::time::Duration;
 

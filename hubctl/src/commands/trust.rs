@@ -1,10 +1,8 @@
 //! `hubctl trust`. It speaks to the cluster itself, never to the hub, which must not be able to replace a cluster.
 
-mod ca_store;
+pub(super) mod ca_store;
 mod rotate;
 mod status;
-
-use std::path::PathBuf;
 
 use anyhow::{Context as _, Result};
 use hint::Hint;
@@ -12,13 +10,13 @@ use identity::bootstrap::CredentialFile;
 use identity::files;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
-use kube::Client;
 use kube::api::{Api, Patch, PatchParams};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde_json::json;
 
 use crate::cli::{OwnCluster, TrustCommand};
 use crate::context::Context;
+use crate::installation::StateLocation;
 use crate::kubernetes::apply::FIELD_MANAGER;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::manifests::{MANAGED_BY, PART_OF};
@@ -32,12 +30,6 @@ struct Member {
     name: ClusterName,
     root_pem: String,
     place: StateLocation,
-}
-
-/// Where its agent's state is.
-enum StateLocation {
-    Directory(PathBuf),
-    Kubernetes(Client),
 }
 
 pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> {

@@ -11,8 +11,9 @@ use std::time::Duration;
 
 use admin_api::agent::{GetExports, GetImports, GetMesh};
 use admin_api::gateway::GetView;
+use admin_api::live::Problem;
 use admin_api::view::MeshIdentity;
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, anyhow};
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
 use futures_util::future::{join_all, try_join_all};
@@ -25,10 +26,12 @@ use mesh::model::{ClusterName, MeshId, MeshInfo, SYSTEM_NAMESPACE, TrustDomain};
 use super::forward;
 use super::model::{Cluster, Import};
 use crate::kubernetes::client;
-use crate::manifests;
+use crate::{failure, manifests};
 
 /// Timeout of a request to an agent or gateway.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a live view waits for one cluster before it continues without it.
+const CLUSTER_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// One context, and the cluster that it was joined as, if it was joined from here.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,20 +50,56 @@ impl std::fmt::Debug for Clients {
     }
 }
 
+impl Clients {
+    pub(super) fn get(&self, cluster: &str) -> Option<&Client> {
+        self.0.get(cluster)
+    }
+}
+
 /// The clusters behind contexts, in their order.
 pub(super) async fn clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>, Clients)> {
-    let found = contexts.iter().map(|named| async move {
-        let cluster = cluster(named).await;
-        cluster.with_context(|| format!("the cluster of context {} cannot be read", named.context))
+    let found = contexts.iter().map(|named| async move { cluster(named).await.with_context(|| unreadable(named)) });
+    Ok(distinct(try_join_all(found).await?))
+}
+
+/// The same without the clusters that fail or stall, which are returned as problems. Fails if no cluster is left.
+pub(super) async fn readable_clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>, Clients, Vec<Problem>)> {
+    let reads = contexts.iter().map(|named| async move {
+        let read = tokio::time::timeout(CLUSTER_TIMEOUT, Box::pin(cluster(named))).await;
+        let read = read.unwrap_or_else(|_| Err(anyhow!("no response within {} s", CLUSTER_TIMEOUT.as_secs())));
+        read.with_context(|| unreadable(named))
     });
+    let (mut found, mut problems, mut first_error) = (Vec::new(), Vec::new(), None);
+    for (named, read) in contexts.iter().zip(join_all(reads).await) {
+        match read {
+            Ok(cluster) => found.push(cluster),
+            Err(error) => {
+                let cluster = named.cluster.as_ref().unwrap_or(&named.context).clone();
+                problems.push(Problem { cluster, message: failure::of(&error).error });
+                first_error.get_or_insert(error);
+            }
+        }
+    }
+    if let Some(error) = first_error.filter(|_| found.is_empty()) {
+        return Err(error);
+    }
+    let (clusters, clients) = distinct(found);
+    Ok((clusters, clients, problems))
+}
+
+fn unreadable(named: &NamedContext) -> String {
+    format!("the cluster of context {} cannot be read", named.context)
+}
+
+/// Several contexts can lead to one cluster.
+fn distinct(found: Vec<(Cluster, Client)>) -> (Vec<Cluster>, Clients) {
     let (mut clusters, mut clients) = (Vec::new(), BTreeMap::new());
-    for (cluster, client) in try_join_all(found).await? {
-        // Several contexts can lead to one cluster.
+    for (cluster, client) in found {
         if clients.insert(cluster.name.clone(), client).is_none() {
             clusters.push(cluster);
         }
     }
-    Ok((clusters, Clients(clients)))
+    (clusters, Clients(clients))
 }
 
 async fn cluster(named: &NamedContext) -> Result<(Cluster, Client)> {

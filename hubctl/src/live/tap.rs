@@ -40,6 +40,10 @@ pub(crate) fn tap(installation: &Installation, request: TapRequest) -> Result<mp
             format!("{count} proxies are not tapped: the limit is {PROXIES_MAX}; select a namespace or a workload");
         let _full = items.try_send(TapItem::Problem { problem: Problem { cluster, message } });
     }
+    let is_wanted = |problem: &&Problem| request.cluster.as_ref().is_none_or(|name| *name == problem.cluster);
+    for problem in installation.unreadable.iter().filter(is_wanted) {
+        let _full = items.try_send(TapItem::Problem { problem: problem.clone() });
+    }
     for proxy in proxies {
         tokio::spawn(follow(proxy, request.options.clone(), items.clone()));
     }

@@ -16,7 +16,7 @@ use crate::output::{self, Table, note};
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-struct Row {
+pub(in crate::commands) struct Row {
     kind: &'static str,
     name: String,
     expires_at_ms: Option<u64>,
@@ -30,13 +30,7 @@ struct Row {
 pub(super) async fn run(context: &Context) -> Result<u8> {
     crate::credential::maintain(&context.operator_file()?).await;
     let operator = crate::credential::load(&context.operator_file()?)?;
-    let request = ListCertificatesRequest { stale: true };
-    let report = operator.client()?.list_certificates(request).await.map_err(explain)?;
-    let roots = reported_roots(&report).max_by_key(|roots| roots.generation).cloned().unwrap_or_default();
-    let mut rows = root_rows(&roots);
-    rows.extend(report.nodes.iter().map(node_row));
-    rows.extend(report.clusters.iter().map(agent_row));
-    rows.push(operator_row(&operator)?);
+    let rows = rows(&operator).await?;
     let mut table = Table::new(&["KIND", "NAME", "EXPIRES", "TRUSTS", "PROBLEM"]);
     for row in &rows {
         let expires = row.expires_at_ms.map(format_relative_time).unwrap_or_default();
@@ -44,10 +38,22 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
         table.row([row.kind.to_owned(), short(&row.name), expires, trusts, row.problem.clone().unwrap_or_default()]);
     }
     output::print(context.output, &table, &rows)?;
-    if roots.roots.len() > 1 {
+    if rows.iter().any(|row| row.kind.ends_with("-root")) {
         note("a rotation is in progress; run `hubctl hub rotate-root` to resume it");
     }
     Ok(u8::from(rows.iter().any(|row| row.problem.is_some())))
+}
+
+/// The hub's roots, and the certificates of its nodes, of the agents and of the operator.
+pub(in crate::commands) async fn rows(operator: &OperatorCredential) -> Result<Vec<Row>> {
+    let request = ListCertificatesRequest { stale: true };
+    let report = operator.client()?.list_certificates(request).await.map_err(explain)?;
+    let roots = reported_roots(&report).max_by_key(|roots| roots.generation).cloned().unwrap_or_default();
+    let mut rows = root_rows(&roots);
+    rows.extend(report.nodes.iter().map(node_row));
+    rows.extend(report.clusters.iter().map(agent_row));
+    rows.push(operator_row(operator)?);
+    Ok(rows)
 }
 
 fn root_rows(roots: &HubRoots) -> Vec<Row> {

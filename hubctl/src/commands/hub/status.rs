@@ -29,22 +29,7 @@ const COLUMNS: [(&str, &str); 11] = [
 pub(super) async fn run(context: &Context) -> Result<u8> {
     let admin = Admin::new(context)?;
     let survey = admin.survey().await;
-    let nodes = survey.membership().nodes;
-    let configured = admin.hub.addresses();
-    let probed = probe(&admin, &survey).await;
-    let member = |(id, node): (&u64, &Node)| {
-        let probed = probed.iter().find(|member| member.id == *id && member.reachable);
-        let mut row = match survey.of(*id) {
-            Some(answer) => answered(answer),
-            None => silent(*id, node, &survey, probed, &configured),
-        };
-        if let Some(probed) = probed {
-            row["version"] = json!(probed.version);
-            row["rttMs"] = json!(probed.rtt_ms);
-        }
-        row
-    };
-    let rows: Vec<Value> = if nodes.is_empty() { by_address(&survey) } else { nodes.iter().map(member).collect() };
+    let rows = rows(&admin, &survey).await;
     output::print(context.output, &table(&rows), &rows)?;
     if survey.answers().iter().all(|answer| answer.status.leader_id == 0) {
         note(
@@ -52,10 +37,30 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
              --help`",
         );
     }
-    if let Some(warning) = even_voters(&nodes) {
+    if let Some(warning) = even_voters(&survey.membership().nodes) {
         note(&warning);
     }
     Ok(u8::from(rows.iter().any(|row| row["error"].is_string())))
+}
+
+/// One document for each node.
+pub(in crate::commands) async fn rows(admin: &Admin, survey: &Survey) -> Vec<Value> {
+    let nodes = survey.membership().nodes;
+    let configured = admin.hub.addresses();
+    let probed = probe(admin, survey).await;
+    let member = |(id, node): (&u64, &Node)| {
+        let probed = probed.iter().find(|member| member.id == *id && member.reachable);
+        let mut row = match survey.of(*id) {
+            Some(answer) => answered(answer),
+            None => silent(*id, node, survey, probed, &configured),
+        };
+        if let Some(probed) = probed {
+            row["version"] = json!(probed.version);
+            row["rttMs"] = json!(probed.rtt_ms);
+        }
+        row
+    };
+    if nodes.is_empty() { by_address(survey) } else { nodes.iter().map(member).collect() }
 }
 
 /// The start of a node's digest, which is enough for people.

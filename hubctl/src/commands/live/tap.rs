@@ -14,7 +14,7 @@ use crate::output::note;
 pub(crate) async fn run(context: &Context, options: Tap) -> Result<u8> {
     let (mut left, mut code) = (options.count.unwrap_or(u64::MAX), 0);
     let request = request(options)?;
-    let mut items = live::tap(&context.installation().await?, request)?;
+    let mut items = live::tap(&context.partial_installation().await?, request)?;
     while left > 0
         && let Some(item) = items.recv().await
     {

@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use ::mesh::model::{ClusterState, cluster_state};
 use admin_api::gateway::{ClusterRow, GetClusters};
+use futures_util::future::join_all;
+use serde::Serialize;
 
 use crate::context::Context;
 use crate::installation::Cluster;
@@ -16,7 +18,8 @@ const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
 pub(in crate::commands) type Observations = BTreeMap<String, BTreeMap<String, bool>>;
 
 /// The state of a cluster, and who cannot reach it.
-#[derive(Debug, PartialEq)]
+#[derive(Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(in crate::commands) struct ClusterReachability {
     pub(in crate::commands) state: ClusterState,
     pub(in crate::commands) unreachable_from: Vec<String>,
@@ -41,11 +44,10 @@ pub(super) async fn observations(context: &Context) -> Observations {
 /// Observes reachability for an already known set of clusters.
 pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
     let mut observations = Observations::new();
-    for cluster in clusters {
-        for gateway in &cluster.gateways {
-            let answer = gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT).await.unwrap_or_default();
-            add(observations.entry(cluster.name.clone()).or_default(), &answer);
-        }
+    let gateways = || clusters.iter().flat_map(|cluster| cluster.gateways.iter().map(move |it| (cluster, it)));
+    let answers = join_all(gateways().map(|(_, gateway)| gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT)));
+    for ((cluster, _), answer) in gateways().zip(answers.await) {
+        add(observations.entry(cluster.name.clone()).or_default(), &answer.unwrap_or_default());
     }
     observations
 }

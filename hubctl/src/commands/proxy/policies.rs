@@ -10,13 +10,13 @@ use crate::commands::explain::report::details::destination;
 
 /// One policy.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(super) struct PolicyRow {
+pub(in crate::commands) struct PolicyRow {
     pub(super) policy: &'static str,
     pub(super) object: String,
     pub(super) says: String,
 }
 
-pub(super) fn rows(view: &View) -> Vec<PolicyRow> {
+pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
     let workload = view.workload.as_ref();
     let WorkloadConfig { inbound, outbound, .. } = workload.and_then(|it| it.config.read().ok()).unwrap_or_default();
     let mut rows = mtls(&inbound, workload.and_then(|it| it.mtls.as_deref()));

@@ -11,15 +11,15 @@ use crate::commands::explain::report::details::{destinations, faults};
 
 /// One rule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub(super) struct RouteRow {
-    pub(super) host: String,
+pub(in crate::commands) struct RouteRow {
+    pub(in crate::commands) host: String,
     pub(super) rule: String,
     pub(super) matches: String,
     pub(super) action: String,
 }
 
 /// All rules that the proxy would evaluate, in its order.
-pub(super) fn rows(view: &View) -> Vec<RouteRow> {
+pub(in crate::commands) fn rows(view: &View) -> Vec<RouteRow> {
     let workload = view.workload.as_ref();
     if let Some(gateway) = workload.and_then(|workload| workload.config.read().ok()?.gateway) {
         return gateway_rows(&gateway);

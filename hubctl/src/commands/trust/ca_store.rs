@@ -15,27 +15,35 @@ use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::json;
 
 use crate::cli::OwnCluster;
+use crate::installation::StateLocation;
 use crate::kubernetes::apply::FIELD_MANAGER;
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::manifests::{MANAGED_BY, PART_OF};
 
-pub(super) enum CaStore {
+pub(in crate::commands) enum CaStore {
     Directory(PathBuf),
     Secrets(Box<Api<Secret>>),
+}
+
+impl From<StateLocation> for CaStore {
+    fn from(location: StateLocation) -> Self {
+        match location {
+            StateLocation::Directory(directory) => Self::Directory(directory),
+            StateLocation::Kubernetes(client) => Self::Secrets(Box::new(Api::namespaced(client, SYSTEM_NAMESPACE))),
+        }
+    }
 }
 
 impl CaStore {
     pub(super) async fn open(own: &OwnCluster) -> Result<Self> {
         match (&own.data, &own.context) {
             (Some(directory), _) => Ok(Self::Directory(directory.clone())),
-            (None, Some(context)) => {
-                Ok(Self::Secrets(Box::new(Api::namespaced(connect(context).await?, SYSTEM_NAMESPACE))))
-            }
+            (None, Some(context)) => Ok(StateLocation::Kubernetes(connect(context).await?).into()),
             (None, None) => Err(Hint::error("your cluster was not specified", "pass --context or --data")),
         }
     }
 
-    pub(super) async fn status(&self) -> Result<Status> {
+    pub(in crate::commands) async fn status(&self) -> Result<Status> {
         let status = match self {
             Self::Directory(directory) => match versioned::read(&directory.join(STATUS_FILE)) {
                 Err(error) if error.is_not_found() => None,
