@@ -2,6 +2,7 @@
 
 mod audit;
 mod certificates;
+mod dashboard;
 mod duration;
 mod examples;
 mod fleets;
@@ -24,6 +25,7 @@ use crate::context::Context;
 
 pub(crate) use audit::Audit;
 pub(crate) use certificates::*;
+pub(crate) use dashboard::{Addon, Dashboard};
 use duration::parse_duration;
 pub(crate) use fleets::*;
 pub(crate) use hub::*;
@@ -121,6 +123,8 @@ pub(crate) enum Command {
     Links(live::Links),
     /// Stream requests and connections as proxies complete them, including denials
     Tap(live::Tap),
+    /// Open the web console, or an add-on such as Grafana
+    Dashboard(Dashboard),
     /// Show or change the log level of running proxies, agents and DNS shims
     LogLevel(live::LogLevel),
     /// Probe every hop from both ends and report which hop fails
@@ -219,6 +223,9 @@ pub(crate) struct Demo {
     /// Leave the fleet running after the demo
     #[arg(long)]
     pub(crate) keep: bool,
+    /// Instead of the failure tests, send traffic and serve the web console until Ctrl-C
+    #[arg(long)]
+    pub(crate) console: bool,
     /// Write the measurements to this file as JSON
     #[arg(long, value_name = "FILE")]
     pub(crate) json: Option<PathBuf>,
@@ -234,6 +241,9 @@ pub(crate) struct Demo {
     /// Measurements so far, passed to the part of the demo that runs inside the fleet's network
     #[arg(long, hide = true)]
     pub(crate) inside: Option<String>,
+    /// Directory of the fleet, passed to the process that sends the traffic of --console
+    #[arg(long, hide = true)]
+    pub(crate) traffic: Option<PathBuf>,
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]

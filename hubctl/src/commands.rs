@@ -7,6 +7,7 @@ mod certificates;
 mod check;
 mod cluster;
 mod completions;
+mod dashboard;
 mod explain;
 mod fleet;
 mod hub;
@@ -79,6 +80,7 @@ async fn dispatch(cli: Cli) -> Result<u8> {
         Command::Exports => mesh::exports(context).await,
         Command::Gateways { listeners: false } => mesh::gateways(context).await,
         Command::Gateways { listeners: true } => mesh::listeners(context).await,
+        Command::Dashboard(options) => Box::pin(dashboard::run(context, options)).await,
         Command::Stat(options) => Box::pin(live::stat::run(context, options)).await,
         Command::Top(options) => Box::pin(live::top::run(context, options)).await,
         Command::Links(options) => Box::pin(live::links::run(context, options)).await,

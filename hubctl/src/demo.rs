@@ -5,11 +5,13 @@
 
 mod build;
 mod clock;
+mod console;
 mod failures;
 mod in_namespace;
 mod report;
 mod requests;
 mod scenario;
+mod traffic;
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -34,11 +36,15 @@ pub(crate) async fn run(options: Demo) -> Result<u8> {
     if let Some(so_far) = &options.inside {
         return in_namespace::resume(&options, so_far).await;
     }
+    if let Some(directory) = &options.traffic {
+        return traffic::run(&Fleet::open(directory)?).await;
+    }
+    let options = Demo { no_failures: options.no_failures || options.console, ..options };
     let clock = Clock(Instant::now());
     let mut figures = DemoReport { build_s: build::binaries(clock).await?, ..DemoReport::default() };
     let directory = temporary_directory();
     let mut terminate = signal(SignalKind::terminate())?;
-    let outcome = tokio::select! {
+    let mut outcome = tokio::select! {
         outcome = start_and_run(&options, &directory, clock, &mut figures) => outcome.map(|()| 0),
         _ = tokio::signal::ctrl_c() => Ok(interrupted(clock)),
         _ = terminate.recv() => Ok(interrupted(clock)),
@@ -46,6 +52,13 @@ pub(crate) async fn run(options: Demo) -> Result<u8> {
     if let (Some(path), Ok(0)) = (&options.json, &outcome) {
         let text = serde_json::to_vec_pretty(&figures)?;
         std::fs::write(path, text).with_context(|| format!("cannot write {}", path.display()))?;
+    }
+    if options.console && matches!(outcome, Ok(0)) {
+        outcome = tokio::select! {
+            _ = tokio::signal::ctrl_c() => Ok(0),
+            _ = terminate.recv() => Ok(0),
+            ended = console::run(&directory, clock) => ended.map(|()| 0),
+        };
     }
     if options.keep && matches!(outcome, Ok(0)) {
         clock.print(&format!("the fleet is still running in {}", directory.display()));
@@ -133,6 +146,7 @@ fn next_steps(binaries: &Path, fleet: Option<&Path>) -> String {
         "fleet call east/web http://reviews.default.svc.clusterset.local:9080/hello",
         "fleet exec east/web -- curl -s http://reviews.default.svc.clusterset.local:9080/hello",
         "explain --from east/web --to http://reviews.default.svc.clusterset.local:9080",
+        "dashboard",
         "fleet kill west/gateway-1",
         "check",
         "fleet start west/gateway-1",

@@ -21,7 +21,7 @@ use ::fleet::kind::KindCluster;
 use ::fleet::{Fleet, NetworkMode};
 use ::mesh::model::ClusterName;
 use admin_api::live::Problem;
-use anyhow::Result;
+use anyhow::{Context as _, Result};
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
 use hint::Hint;
@@ -169,6 +169,13 @@ impl Installation {
                 self.clusters.iter().map(read).collect()
             }
         }
+    }
+
+    /// What the agent of one cluster reads.
+    pub(crate) async fn manifests_of(&self, cluster: &Cluster) -> Result<ClusterManifests> {
+        let alone = Self::new(vec![cluster.clone()], self.backend.clone());
+        let read = Box::pin(alone.manifests(&[], None)).await?;
+        read.into_iter().find(|it| it.mesh.cluster.as_str() == cluster.name).context("the cluster is unknown")
     }
 
     /// Who has which address in a cluster: `<namespace>/<pod>`, or `node <name>`.

@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result};
 use fleet::{Fleet, block};
 
 use crate::cli::{Cli, Command, FleetCommand, TrustCommand};
+use crate::context::Context;
 
 /// Replaces this process by the same command inside the management namespace, if the command talks to a fleet that cannot be
 /// reached from here; otherwise returns.
@@ -24,15 +25,11 @@ pub(crate) fn enter_fleet_network(cli: &Cli) -> Result<()> {
     };
     match fleet {
         Some(fleet) if fleet.is_outside() => {
-            let mut command = reexec_command(&fleet, std::env::args_os().skip(1))?;
-            if cli.context.fleet.is_none() {
-                command.env(crate::context::ENV_FLEET_IS_DEFAULT, "1");
-            }
-            if let Command::Fleet(FleetCommand::Forward { local, .. }) = &cli.command {
-                // Clients connect outside of the namespace.
-                command.stdin(OwnedFd::from(bind(*local)?)).env(ENV_LISTENER, "stdin");
-            }
-            Err(command.exec().into())
+            let listener = match &cli.command {
+                Command::Fleet(FleetCommand::Forward { local, .. }) => Some(bind(*local)?),
+                _ => None,
+            };
+            Err(same_command(&cli.context, &fleet, listener)?.exec().into())
         }
         _ => Ok(()),
     }
@@ -72,12 +69,27 @@ fn use_fleet_kubeconfig(cli: &Cli) -> Result<()> {
 /// Set when standard input is a listener that was bound outside of the management namespace.
 const ENV_LISTENER: &str = "ISTHMUS_LISTENER";
 
-/// A listener for clients outside of the fleet: the one that was bound before this process moved, or a new one.
+/// This command inside the management namespace. It inherits `listener`, whose clients are outside of the namespace.
+pub(crate) fn same_command(context: &Context, fleet: &Fleet, listener: Option<TcpListener>) -> Result<Process> {
+    let mut command = reexec_command(fleet, std::env::args_os().skip(1))?;
+    if context.fleet.is_none() {
+        command.env(crate::context::ENV_FLEET_IS_DEFAULT, "1");
+    }
+    if let Some(listener) = listener {
+        command.stdin(OwnedFd::from(listener)).env(ENV_LISTENER, "stdin");
+    }
+    Ok(command)
+}
+
+/// The listener that was bound before this process moved.
+pub(crate) fn inherited_listener() -> Result<Option<TcpListener>> {
+    let inherit = |_| Ok(TcpListener::from(std::io::stdin().as_fd().try_clone_to_owned()?));
+    std::env::var_os(ENV_LISTENER).map(inherit).transpose()
+}
+
+/// A listener for clients outside of the fleet: the inherited one, or a new one.
 pub(crate) fn listener(local: SocketAddr) -> Result<TcpListener> {
-    let listener = match std::env::var_os(ENV_LISTENER) {
-        Some(_) => TcpListener::from(std::io::stdin().as_fd().try_clone_to_owned()?),
-        None => bind(local)?,
-    };
+    let listener = inherited_listener()?.map_or_else(|| bind(local), Ok)?;
     listener.set_nonblocking(true)?;
     Ok(listener)
 }
@@ -103,6 +115,8 @@ pub(crate) fn reexec_command(
 fn needs_fleet_network(command: &Command) -> bool {
     match command {
         Command::Trust(TrustCommand::Peers(_)) => true,
+        // It moves by itself, after it has opened the browser.
+        Command::Dashboard(_) => false,
         Command::Demo(_)
         | Command::Analyze(_)
         | Command::Sample { .. }

@@ -26,6 +26,7 @@ mod calls;
 mod cases;
 mod certificates;
 mod configure;
+pub mod console;
 mod credentials;
 mod curl;
 mod datagrams;

@@ -69,6 +69,7 @@ pub(super) fn target_of(command: &Command) -> Option<Target<'_>> {
         | Command::Services
         | Command::Exports
         | Command::Gateways { .. }
+        | Command::Dashboard(_)
         | Command::Stat(_)
         | Command::Top(_)
         | Command::Links(_)

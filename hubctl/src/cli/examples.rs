@@ -3,6 +3,7 @@
 /// Command lines without `hubctl`.
 pub(super) const EXAMPLES: &[&str] = &[
     "demo --keep",
+    "demo --console",
     "sample",
     "sample two-clusters",
     "fleet up -f two-clusters.yaml",
@@ -83,6 +84,9 @@ pub(super) const EXAMPLES: &[&str] = &[
     "exports -o json",
     "gateways --listeners",
     "plain-text east --namespace shop --since 1h",
+    "dashboard",
+    "dashboard --no-browser --port 8080",
+    "dashboard grafana --context east",
     "stat",
     "stat service --namespace shop --window 5m",
     "stat edge --from east/web",

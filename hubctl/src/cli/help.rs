@@ -12,7 +12,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
         &["preflight", "install", "token", "join-cluster", "register", "inject", "verify-install", "uninstall"],
     ),
     ("Inspect the mesh", &["clusters", "services", "exports", "gateways", "plain-text"]),
-    ("Watch live traffic", &["stat", "top", "links", "tap"]),
+    ("Watch live traffic", &["dashboard", "stat", "top", "links", "tap"]),
     ("Operate", &["hub", "cluster", "trust", "drain", "undrain", "quota", "audit"]),
     (
         "Troubleshoot",

@@ -1,5 +1,6 @@
 //! What the mesh reports about itself: metrics, access logs, traces and live traffic.
 
+mod console;
 mod live;
 mod telemetry;
 mod tracing;

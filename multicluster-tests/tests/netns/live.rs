@@ -8,6 +8,10 @@ async fn hubctl_reaches_the_control_listener_and_other_pods_do_not() {
     let scenario = Scenario::up_on(NetworkMode::Netns, SMALL).await;
     every_ground::live_commands_reach_the_fleet(&scenario).await;
 
+    // The console listens outside of the fleet's network, and reads inside it.
+    let mesh = scenario.console().await.document("/api/mesh").await;
+    assert!(mesh["hubAvailable"] == true && mesh["clusters"][1]["state"] == "live", "{mesh}");
+
     let server = scenario.fleet.pod("west/reviews").expect("a pod").1;
     let status = async |pod, arguments: &[&str]| {
         let curl = ["fleet", "exec", pod, "--", "curl", "-s", "-m", "10", "-o", "/dev/null", "-w", "%{http_code}"];

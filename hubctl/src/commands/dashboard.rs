@@ -1,0 +1,113 @@
+//! `hubctl dashboard`: serves the web console on loopback, or forwards a port to an add-on (ADR 23).
+
+mod access;
+mod addon;
+mod api;
+mod assets;
+mod serve;
+
+use std::io::ErrorKind;
+use std::net::{Ipv4Addr, TcpListener};
+use std::os::unix::process::CommandExt as _;
+use std::process::{Command, Stdio};
+
+use anyhow::Result;
+use hint::Hint;
+use tokio::signal::unix::{SignalKind, signal};
+
+use crate::cli::{Addon, Dashboard};
+use crate::context::Context;
+use crate::output::{self, note};
+use crate::reexec;
+use access::Access;
+
+/// Kiali's port, which Istio's users already forward.
+const CONSOLE_PORT: u16 = 20001;
+/// Passes the browser's ticket to the process inside a fleet's network.
+const ENV_TICKET: &str = "ISTHMUS_CONSOLE_TICKET";
+
+/// Runs until Ctrl-C or SIGTERM.
+pub(super) async fn run(context: &Context, options: Dashboard) -> Result<u8> {
+    let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+    tokio::select! {
+        _ = interrupt.recv() => Ok(0),
+        _ = terminate.recv() => Ok(0),
+        ended = Box::pin(open(context, &options)) => ended.map(|()| 0),
+    }
+}
+
+async fn open(context: &Context, options: &Dashboard) -> Result<()> {
+    // Another fleet may start later.
+    let fleet = context.selected_fleet()?;
+    let context = Context { fleet: fleet.as_ref().map(|fleet| fleet.layout.root().to_owned()), ..context.clone() };
+    let installation = context.partial_installation().await?;
+    let inherited = reexec::inherited_listener()?;
+    if let Some(addon) = options.addon.filter(|_| inherited.is_none()) {
+        match addon::find(&installation, addon, options.namespace.as_deref()).await? {
+            Some(found) => return forward(found, options).await,
+            None if addon == Addon::Kiali => note("Kiali is not installed; opening the Isthmus console"),
+            None => return Err(addon::missing(&installation, addon, options.namespace.as_deref())),
+        }
+    }
+    let (listener, ticket) = match inherited {
+        Some(listener) => (listener, std::env::var(ENV_TICKET).ok()),
+        None => {
+            // The browser's connection waits in the backlog until the console accepts it.
+            let listener = bind(options.port, CONSOLE_PORT)?;
+            let ticket = (!options.no_browser).then(access::secret).transpose()?;
+            if let Some(ticket) = &ticket {
+                open_browser(&console_url(listener.local_addr()?.port(), ticket));
+            }
+            if let Some(fleet) = fleet.filter(fleet::Fleet::is_outside) {
+                let mut command = reexec::same_command(&context, &fleet, Some(listener))?;
+                return Err(command.envs(ticket.map(|ticket| (ENV_TICKET, ticket))).exec().into());
+            }
+            (listener, ticket)
+        }
+    };
+    let (port, token) = (listener.local_addr()?.port(), access::secret()?);
+    output::text(&format!("{}\n", console_url(port, &token)))?;
+    note("serving the console; press Ctrl-C to stop");
+    serve::run(asynchronous(listener)?, Access::new(port, token, ticket), api::Api::new(context, installation)).await
+}
+
+async fn forward(found: addon::Found, options: &Dashboard) -> Result<()> {
+    let listener = bind(options.port, found.port())?;
+    // Browsers send the cookies of 127.0.0.1, where the console is, to all of its ports.
+    let url = format!("http://localhost:{}", listener.local_addr()?.port());
+    output::text(&format!("{url}\n"))?;
+    note(&format!("forwarding to {found}; press Ctrl-C to stop"));
+    if !options.no_browser {
+        open_browser(&url);
+    }
+    found.forward(asynchronous(listener)?).await
+}
+
+fn console_url(port: u16, token: &str) -> String {
+    format!("http://127.0.0.1:{port}/?token={token}")
+}
+
+fn bind(requested: Option<u16>, default: u16) -> Result<TcpListener> {
+    let port = requested.unwrap_or(default);
+    match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
+        Err(error) if requested.is_none() && error.kind() == ErrorKind::AddrInUse => bind(Some(0), default),
+        bound => bound.map_err(|error| {
+            Hint::error(format!("--port: cannot listen on 127.0.0.1:{port}: {error}"), "pass --port 0 for a free port")
+        }),
+    }
+}
+
+fn asynchronous(listener: TcpListener) -> Result<tokio::net::TcpListener> {
+    listener.set_nonblocking(true)?;
+    Ok(tokio::net::TcpListener::from_std(listener)?)
+}
+
+fn open_browser(url: &str) {
+    let program = std::env::var_os("BROWSER").filter(|name| !name.is_empty()).unwrap_or_else(|| "xdg-open".into());
+    let mut command = Command::new(program);
+    // Its own process group keeps the browser open after Ctrl-C.
+    command.arg(url).stdin(Stdio::null()).stdout(Stdio::null()).stderr(Stdio::null()).process_group(0);
+    if command.spawn().is_err() {
+        note("no browser was found; open the address yourself");
+    }
+}

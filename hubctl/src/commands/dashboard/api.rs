@@ -1,0 +1,136 @@
+//! The documents under `/api/`. `hubctl/console/src/api.ts` describes them.
+//!
+//! A part of the mesh that does not answer becomes a `Problem` in the document, and the rest is still returned.
+
+mod cache;
+mod clusters;
+mod hub;
+mod query;
+mod services;
+
+use std::time::Duration;
+
+use admin_api::Failure;
+use admin_api::live::{Problem, TapItem};
+use anyhow::{Result, anyhow};
+use futures_util::future::join_all;
+use http::StatusCode;
+use serde::Serialize;
+use serde_json::{Value, json};
+use tokio::sync::mpsc;
+
+use crate::commands::explain;
+use crate::context::Context;
+use crate::installation::Installation;
+use crate::{failure, findings, live};
+use cache::Cache;
+use query::Query;
+
+/// How long the console waits for one part of a document.
+const PART_TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for all objects of a cluster.
+const OBJECTS_TIMEOUT: Duration = Duration::from_secs(30);
+
+pub(super) struct Api {
+    context: Context,
+    installation: Cache<Installation>,
+}
+
+pub(super) enum Reply {
+    Document(Vec<u8>),
+    Tap(mpsc::Receiver<TapItem>),
+}
+
+/// Why there is no document.
+#[derive(Debug)]
+pub(super) struct Refusal {
+    pub(super) status: StatusCode,
+    pub(super) failure: Failure,
+}
+
+impl Refusal {
+    fn invalid(error: anyhow::Error) -> Self {
+        Self { status: StatusCode::BAD_REQUEST, failure: failure::of(&error) }
+    }
+}
+
+impl From<anyhow::Error> for Refusal {
+    fn from(error: anyhow::Error) -> Self {
+        Self { status: StatusCode::SERVICE_UNAVAILABLE, failure: failure::of(&error) }
+    }
+}
+
+impl Api {
+    pub(super) fn new(context: Context, installation: Installation) -> Self {
+        Self { context, installation: Cache::new(installation) }
+    }
+
+    pub(super) async fn answer(&self, path: &str, query: &str) -> Result<Reply, Refusal> {
+        let (query, context) = (Query::parse(query), self.context.clone());
+        let current = self.installation.get(Box::pin(async move { context.partial_installation().await })).await?;
+        let installation = &*current;
+        match path {
+            "/api/mesh" => document(&Box::pin(clusters::mesh(&self.context, installation)).await),
+            "/api/pods" => document(&clusters::pods(installation)),
+            "/api/traffic" => document(&Box::pin(live::traffic(installation, query.window()?)).await),
+            "/api/links" => document(&Box::pin(live::links(installation, query.window()?)).await),
+            "/api/history" => document(&Box::pin(live::history(installation, query.optional("service"))).await),
+            "/api/services" => document(&Box::pin(services::list(installation)).await),
+            "/api/service" => document(&Box::pin(services::details(installation, query.required("name")?)).await),
+            "/api/findings" => document(&Box::pin(all_findings(installation)).await?),
+            "/api/hub" => document(&Box::pin(hub::status(&self.context, installation)).await),
+            "/api/tap" => live::tap(installation, query.tap()?).map(Reply::Tap).map_err(Refusal::invalid),
+            "/api/explain" => {
+                let explained = Box::pin(explain::explain(installation, query.explain()?)).await;
+                let explained = explained.map_err(Refusal::invalid)?;
+                let mut json = explained.document();
+                json["text"] = explained.text()?.into();
+                document(&json)
+            }
+            _ => {
+                let failure = Failure::new("there is no such page", "the console starts at /");
+                Err(Refusal { status: StatusCode::NOT_FOUND, failure })
+            }
+        }
+    }
+}
+
+fn document(value: &impl Serialize) -> Result<Reply, Refusal> {
+    Ok(Reply::Document(serde_json::to_vec(value).map_err(anyhow::Error::from)?))
+}
+
+/// Runs one part of a document. `cluster` is empty for the hub.
+async fn part<T>(cluster: &str, what: &str, work: impl Future<Output = Result<T>>) -> Result<T, Problem> {
+    part_within(PART_TIMEOUT, cluster, what, work).await
+}
+
+async fn part_within<T>(
+    timeout: Duration,
+    cluster: &str,
+    what: &str,
+    work: impl Future<Output = Result<T>>,
+) -> Result<T, Problem> {
+    let outcome = tokio::time::timeout(timeout, Box::pin(work)).await;
+    outcome.unwrap_or_else(|_| Err(anyhow!("no response within {} s", timeout.as_secs()))).map_err(|error| Problem {
+        cluster: cluster.to_owned(),
+        message: format!("cannot read {what}: {}", failure::of(&error).error),
+    })
+}
+
+/// The parts that succeeded. The others are added to `problems`.
+fn successes<T>(parts: impl IntoIterator<Item = Result<T, Problem>>, problems: &mut Vec<Problem>) -> Vec<T> {
+    parts.into_iter().filter_map(|part| part.map_err(|problem| problems.push(problem)).ok()).collect()
+}
+
+/// Like `hubctl analyze --all-clusters`.
+async fn all_findings(installation: &Installation) -> Result<Value> {
+    let mut problems = installation.unreadable.clone();
+    let reads = installation
+        .clusters
+        .iter()
+        .map(|cluster| part_within(OBJECTS_TIMEOUT, &cluster.name, "its objects", installation.manifests_of(cluster)));
+    let clusters = successes(join_all(reads).await, &mut problems);
+    let found = tokio::task::spawn_blocking(move || findings::of_clusters(&clusters)).await?;
+    let documents = found.iter().flat_map(|(cluster, found)| found.iter().map(|it| findings::document(cluster, it)));
+    Ok(json!({"findings": documents.collect::<Vec<_>>(), "problems": problems}))
+}
