@@ -66,7 +66,9 @@ pub(super) fn read(telemetry: &mut MeshTelemetry, members: &Map<String, Value>, 
     telemetry.log_file = match reader.member::<String>(members, "accessLogFile").as_deref() {
         None => LogFile::Unset,
         Some("" | "/dev/null") => LogFile::Disabled,
-        Some(file) => output(file, "data.mesh.accessLogFile", reader).map_or(LogFile::Unset, LogFile::Enabled),
+        Some(file) => {
+            output(file, "data.mesh.accessLogFile", reader).map(Box::new).map_or(LogFile::Unset, LogFile::Enabled)
+        }
     };
     let encoding = reader.member::<Encoding>(members, "accessLogEncoding");
     let format = reader.member::<String>(members, "accessLogFormat").filter(|format| !format.is_empty());

@@ -37,7 +37,7 @@ pub(crate) enum LogFile {
     Unset,
     /// The field is empty: proxies log only what a provider is enabled for.
     Disabled,
-    Enabled(LogOutput),
+    Enabled(Box<LogOutput>),
 }
 
 /// What a provider does.
@@ -64,7 +64,7 @@ impl MeshTelemetry {
     pub(crate) fn provider(&self, name: &str) -> Option<Provider> {
         self.providers.get(name).cloned().or_else(|| match name {
             DEFAULT_LOG_PROVIDER => {
-                let output = if let LogFile::Enabled(output) = &self.log_file { output } else { &LogOutput::Stdout };
+                let output = if let LogFile::Enabled(output) = &self.log_file { &**output } else { &LogOutput::Stdout };
                 Some(Provider::AccessLog(LogProvider {
                     output: output.clone(),
                     format: None,
