@@ -46,8 +46,10 @@ impl<'a> Operator<'a> {
         }
         let mut argument = None;
         if let Some(open) = rest.strip_prefix('(') {
-            let (inner, after) = open.split_once(')')?;
-            (argument, rest) = (Some(inner), after);
+            // An expression has parentheses of its own.
+            let is_last = |after: &str| name != "CEL" || after.starts_with(['%', ':']);
+            let (end, _) = open.match_indices(')').find(|(at, _)| is_last(&open[at + 1..]))?;
+            (argument, rest) = (Some(&open[..end]), &open[end + 1..]);
         }
         let mut max_length = None;
         if let Some(limited) = rest.strip_prefix(':') {
