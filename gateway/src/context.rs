@@ -118,10 +118,10 @@ impl Context {
     }
 }
 
-/// Reaches an endpoint by TCP.
+/// Reaches an endpoint by TCP. Tenants choose the address, and the dialer keeps them from the control listener.
 pub(crate) fn dial_tcp(address: SocketAddr) -> DialFuture {
     Box::pin(async move {
-        let stream = TcpStream::connect(address).await?;
+        let stream = dial::Dialer::unmarked().connect(address).await?;
         stream.set_nodelay(true)?;
         Ok(stream)
     })
