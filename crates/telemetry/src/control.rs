@@ -11,24 +11,21 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use admin_api::live::{ControlAddress, GetControl, TapOptions};
-use bytes::Bytes;
+use admin_api::live::{ControlAddress, GetControl};
 use dial::PrivateListener;
 use tokio::net::TcpListener;
-use tokio::sync::{Semaphore, mpsc};
+use tokio::sync::Semaphore;
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::admin::Admin;
 use crate::shutdown::Shutdown;
 use requests::Handlers;
+pub use requests::OpenTap;
 
 /// The usual port. Istio reserves it for Envoy's admin interface, so meshed applications avoid it.
 pub const CONTROL_PORT: u16 = 15000;
 /// How many connections are served at a time; more are closed at once.
 const CONNECTIONS_MAX: usize = 32;
-
-/// Starts a tap and returns its lines, or says why it cannot.
-pub type OpenTap = Box<dyn Fn(TapOptions) -> Result<mpsc::Receiver<Bytes>, String> + Send + Sync>;
 
 /// The control listener of a process; clones share it. It stops when the last clone is dropped.
 #[derive(Clone)]
@@ -128,6 +125,8 @@ mod tests {
     use tokio::net::TcpStream;
 
     use super::*;
+    use bytes::Bytes;
+    use tokio::sync::mpsc;
 
     async fn post_tap(address: SocketAddr, instance: &str, body: &str) -> String {
         let mut stream = TcpStream::connect(address).await.unwrap();

@@ -5,7 +5,7 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use admin_api::live::{INSTANCE_HEADER, LOG_LEVEL_PATH, TAP_PATH, TAP_SECONDS_MAX};
+use admin_api::live::{INSTANCE_HEADER, LOG_LEVEL_PATH, TAP_PATH, TAP_SECONDS_MAX, TapOptions};
 use bytes::Bytes;
 use http::header::CONTENT_TYPE;
 use http::{HeaderValue, Method, Request, Response, StatusCode};
@@ -19,8 +19,10 @@ use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio::sync::mpsc;
 
-use super::OpenTap;
 use crate::log_level;
+
+/// Starts a tap and returns its lines, or says why it cannot.
+pub type OpenTap = Box<dyn Fn(TapOptions) -> Result<mpsc::Receiver<Bytes>, String> + Send + Sync>;
 
 /// How long the head of a request may take, and then its body.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);

@@ -148,8 +148,9 @@ fn values(wanted: &Type) -> String {
     let (name, arguments) = name_of(wanted);
     match name.as_str() {
         "Option" | "Arc" | "Cow" => values(arguments[0]),
-        "str" | "String" | "ServiceName" | "Method" | "SocketAddr" | "Timestamp" => "text".to_owned(),
-        "bool" => "`true`, `false`".to_owned(),
+        "str" | "String" | "ServiceName" | "Method" | "SocketAddr" | "Timestamp" | "TraceId" => "text".to_owned(),
+        // A span is written as whether it exists.
+        "bool" | "OpenSpan" => "`true`, `false`".to_owned(),
         "u16" | "u32" | "u64" => "number".to_owned(),
         "Vec" => "list".to_owned(),
         _ => "object".to_owned(),

@@ -50,6 +50,7 @@ const SECTIONS: [Section; 8] = [
             "crates/proxy/src/records/metrics/labels.rs",
             "crates/proxy/src/records/metrics/policy.rs",
             "crates/proxy/src/records/trace/tracer.rs",
+            "crates/proxy/src/records/access/logs.rs",
             "crates/proxy/src/records/export.rs",
             "crates/telemetry/src/access_log.rs",
         ],
