@@ -10,6 +10,7 @@ use fleet::kind::KindCluster;
 use fleet::{Fleet, NetworkMode, handle};
 use hint::Hint;
 use hub_client::{HubClient, OperatorCredential};
+use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 
 use crate::installation::{Installation, NamedContext, kind_contexts, recorded};
 use crate::kubernetes::home;
@@ -84,6 +85,19 @@ impl Context {
         } else {
             Box::pin(Installation::of_readable_contexts(&contexts)).await
         }
+    }
+
+    /// Like `installation`, for a command that needs only the proxies of this namespace. On Kubernetes, nothing else is
+    /// read.
+    pub(crate) async fn installation_for(&self, namespace: Option<&str>) -> Result<Installation> {
+        if let Some(namespace) = namespace.filter(|namespace| *namespace != SYSTEM_NAMESPACE)
+            && self.selected_fleet()?.is_none()
+            && self.installation_file.is_none()
+            && let contexts @ [_, ..] = self.kubernetes_contexts()?.as_slice()
+        {
+            return Installation::of_namespace(contexts, Namespace::new(namespace)?.as_str()).await;
+        }
+        self.partial_installation().await
     }
 
     /// Like `installation`, but returns `None` if no installation is named or found.

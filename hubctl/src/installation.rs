@@ -86,6 +86,12 @@ impl Installation {
         Ok(Self { clusters, unreadable, backend: Backend::Kubernetes(clients) })
     }
 
+    /// The same with only the proxies of one namespace, which needs no permission outside that namespace.
+    pub(crate) async fn of_namespace(contexts: &[NamedContext], namespace: &str) -> Result<Self> {
+        let (clusters, clients) = kubernetes::namespace::clusters(contexts, namespace).await?;
+        Ok(Self::new(clusters, Backend::Kubernetes(clients)))
+    }
+
     /// The processes that a file lists.
     pub(crate) async fn of_file(path: &Path) -> Result<Self> {
         let (mut clusters, directories) = hosts::clusters(path).await?;

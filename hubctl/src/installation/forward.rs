@@ -8,7 +8,10 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, anyhow};
 use fleet::call::Stream;
+use http::StatusCode;
 use k8s_openapi::api::core::v1::Pod;
+use kube::api::Portforwarder;
+use kube::client::UpgradeConnectionError;
 use kube::{Api, Client};
 use tokio::sync::Semaphore;
 
@@ -70,9 +73,18 @@ impl ForwardedPort {
     /// Opens a connection to another port of the same pod. It may stay open, so it takes no slot: the caller limits how
     /// many it opens.
     pub(super) async fn connect_to_port(&self, port: u16) -> Result<Connection> {
-        let pods = Api::<Pod>::namespaced(self.forwarder.client.clone(), &self.namespace);
-        let mut forwarded = pods.portforward(&self.pod, &[port]).await.map_err(client::explain)?;
+        let mut forwarded = self.forward(port).await?;
         Ok(Box::new(forwarded.take_stream(port).context("the port is not forwarded")?))
+    }
+
+    async fn forward(&self, port: u16) -> Result<Portforwarder> {
+        let pods = Api::<Pod>::namespaced(self.forwarder.client.clone(), &self.namespace);
+        pods.portforward(&self.pod, &[port]).await.map_err(|error| match error {
+            kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(StatusCode::FORBIDDEN)) => {
+                anyhow!("forbidden: you need `get` and `create` on pods/portforward in namespace {}", self.namespace)
+            }
+            other => client::explain(other),
+        })
     }
 
     async fn connect_and_use<F, T>(&self, using: impl FnOnce(Connection) -> F) -> Result<T>
@@ -80,8 +92,7 @@ impl ForwardedPort {
         F: Future<Output = Result<T>>,
     {
         let port = self.address.port();
-        let pods = Api::<Pod>::namespaced(self.forwarder.client.clone(), &self.namespace);
-        let mut forwarded = pods.portforward(&self.pod, &[port]).await.map_err(client::explain)?;
+        let mut forwarded = self.forward(port).await?;
         let stream = forwarded.take_stream(port).context("the port is not forwarded")?;
         let refused = forwarded.take_error(port).context("the port is not forwarded")?;
         let error = match using(Box::new(stream)).await {

@@ -2,6 +2,7 @@
 //! are reached through the API server.
 
 mod imports;
+pub(super) mod namespace;
 mod objects;
 mod pods;
 

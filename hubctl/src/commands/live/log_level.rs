@@ -34,7 +34,12 @@ struct Row {
 
 /// Exit code 1 if a selected process did not answer or rejected the level.
 pub(crate) async fn run(context: &Context, options: LogLevel) -> Result<u8> {
-    let processes = select(&context.installation().await?, &options.workload)?;
+    let installation = context.installation_for(options.workload.namespace.as_deref()).await?;
+    // A change must not silently skip a cluster.
+    if let Some(problem) = installation.unreadable.first() {
+        return Err(hint::Hint::error(problem.message.clone(), "select the other clusters with --context"));
+    }
+    let processes = select(&installation, &options.workload)?;
     let change = match options.level {
         Some(level) => LogLevelChange::Set { level, seconds: options.duration },
         None if options.reset => LogLevelChange::Reset,

@@ -14,7 +14,8 @@ use crate::output::note;
 pub(crate) async fn run(context: &Context, options: Tap) -> Result<u8> {
     let (mut left, mut code) = (options.count.unwrap_or(u64::MAX), 0);
     let request = request(options)?;
-    let mut items = live::tap(&context.partial_installation().await?, request)?;
+    let installation = context.installation_for(request.namespace.as_deref()).await?;
+    let mut items = live::tap(&installation, request)?;
     while left > 0
         && let Some(item) = items.recv().await
     {

@@ -34,6 +34,11 @@ pub(crate) struct ApiServer {
 impl ApiServer {
     /// Serves until the test ends. Returns its URL.
     pub(crate) async fn start(self) -> String {
+        self.start_allowing(|_| true).await
+    }
+
+    /// The same for a user who may only request some paths.
+    pub(crate) async fn start_allowing(self, is_allowed: fn(&str) -> bool) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("an address"));
         let server = Arc::new(self);
@@ -42,7 +47,7 @@ impl ApiServer {
                 let server = Arc::clone(&server);
                 let service = service_fn(move |request| {
                     let server = Arc::clone(&server);
-                    async move { Ok::<_, Infallible>(server.answer(request)) }
+                    async move { Ok::<_, Infallible>(server.answer(request, is_allowed)) }
                 });
                 tokio::spawn(http1::Builder::new().serve_connection(TokioIo::new(stream), service).with_upgrades());
             }
@@ -50,8 +55,11 @@ impl ApiServer {
         url
     }
 
-    fn answer(&self, mut request: Request<Incoming>) -> Response<Full<Bytes>> {
+    fn answer(&self, mut request: Request<Incoming>, is_allowed: fn(&str) -> bool) -> Response<Full<Bytes>> {
         let (path, query) = (request.uri().path().to_owned(), request.uri().query().unwrap_or_default().to_owned());
+        if !is_allowed(&path) {
+            return respond(StatusCode::FORBIDDEN, &json!({"kind": "Status", "code": 403, "message": path}));
+        }
         if let Some(pod) = path.strip_suffix("/portforward").and_then(|path| path.rsplit('/').next()) {
             let port = parameter(&query, "ports").and_then(|port| port.parse().ok()).expect("a port");
             let target = self.ports.get(&(pod.to_owned(), port)).copied();
