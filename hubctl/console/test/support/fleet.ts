@@ -1,0 +1,76 @@
+// A real fleet on loopback addresses, with `hubctl dashboard`.
+
+import assert from "node:assert/strict";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
+import { type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import { tmpdir } from "node:os";
+import { join, resolve } from "node:path";
+import { createInterface } from "node:readline";
+import { promisify } from "node:util";
+import { ROOT } from "../../scripts/bundle";
+
+/** Sends a GET request, and returns the status of the response. */
+export type Client = (url: string, headers?: OutgoingHttpHeaders) => Promise<number>;
+
+/** Call `down` at the end, even if `up` failed. */
+export class Fleet {
+  private readonly program = hubctlPath();
+  private readonly directory = mkdtempSync(join(tmpdir(), "isthmus-console-"));
+  private server?: ChildProcess;
+
+  async up(file: string): Promise<void> {
+    // The fleet's processes are not children of this one, so an interrupt would leave them running.
+    for (const signal of ["SIGINT", "SIGTERM"]) {
+      process.once(signal, () => void this.down().finally(() => process.exit(1)));
+    }
+    await this.run(["fleet", "up", "--file", file, "--dir", this.directory]);
+  }
+
+  async down(): Promise<void> {
+    this.server?.kill();
+    if (existsSync(join(this.directory, "fleet.json"))) await this.run(["fleet", "down", this.directory]);
+    rmSync(this.directory, { recursive: true, force: true });
+  }
+
+  /** Runs a command on this fleet, and returns its output. */
+  hubctl(...words: string[]): Promise<string> {
+    return this.run(["--fleet", this.directory, ...words]);
+  }
+
+  /** Starts the console with the files of dist/, and returns its address with the token. */
+  async dashboard(): Promise<string> {
+    const server = spawn(this.program, ["--fleet", this.directory, "dashboard", "--no-browser", "--port", "0"], {
+      env: { ...process.env, ISTHMUS_CONSOLE_DIR: join(ROOT, "dist") },
+      stdio: ["ignore", "pipe", "inherit"],
+    });
+    this.server = server;
+    for await (const line of createInterface(server.stdout)) return line;
+    assert.fail("hubctl dashboard exited without printing an address");
+  }
+
+  /** A client that sends its requests through the sidecar of `cluster/workload`. */
+  async client(workload: string): Promise<Client> {
+    const proxy = (await this.hubctl("fleet", "exec", workload, "--", "printenv", "http_proxy")).trim();
+    return async (url, headers) => {
+      const sent = request(proxy, { path: url, headers: { host: new URL(url).host, ...headers } }).end();
+      const [response] = (await once(sent, "response")) as [IncomingMessage];
+      await once(response.resume(), "end");
+      return response.statusCode ?? 0;
+    };
+  }
+
+  private async run(words: string[]): Promise<string> {
+    return (await promisify(execFile)(this.program, words)).stdout;
+  }
+}
+
+function hubctlPath(): string {
+  const hint = "hint: run `cargo build --bins` and set ISTHMUS_TEST_PROGRAMS to the directory target/debug";
+  const directory = process.env.ISTHMUS_TEST_PROGRAMS;
+  assert.ok(directory, `ISTHMUS_TEST_PROGRAMS is not set\n${hint}`);
+  const path = resolve(directory, "hubctl");
+  assert.ok(existsSync(path), `${path} does not exist\n${hint}`);
+  return path;
+}
