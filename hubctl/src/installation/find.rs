@@ -135,7 +135,11 @@ mod tests {
             pods: pods.iter().map(pod).collect(),
             namespaces: BTreeSet::new(),
         };
-        Installation { clusters: vec![cluster], backend: Backend::Kubernetes(Default::default()) }
+        Installation {
+            unreadable: Vec::new(),
+            clusters: vec![cluster],
+            backend: Backend::Kubernetes(Default::default()),
+        }
     }
 
     #[test]

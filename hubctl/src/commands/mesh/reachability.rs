@@ -44,10 +44,16 @@ pub(super) async fn observations(context: &Context) -> Observations {
 /// Observes reachability for an already known set of clusters.
 pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
     let mut observations = Observations::new();
-    let gateways = || clusters.iter().flat_map(|cluster| cluster.gateways.iter().map(move |it| (cluster, it)));
-    let answers = join_all(gateways().map(|(_, gateway)| gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT)));
-    for ((cluster, _), answer) in gateways().zip(answers.await) {
-        add(observations.entry(cluster.name.clone()).or_default(), &answer.unwrap_or_default());
+    let (mut names, mut asked) = (Vec::new(), Vec::new());
+    for cluster in clusters {
+        for gateway in &cluster.gateways {
+            names.push(cluster.name.clone());
+            asked.push(gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT));
+        }
+    }
+    let answers = join_all(asked).await;
+    for (name, answer) in names.into_iter().zip(answers) {
+        add(observations.entry(name).or_default(), &answer.unwrap_or_default());
     }
     observations
 }
