@@ -58,7 +58,7 @@ impl Explained {
     }
 
     pub(super) fn text(&self) -> Result<String> {
-        Ok(report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)?)
+        report::render(&self.caller, &self.explanation, &self.servers, &self.gateways)
     }
 }
 
