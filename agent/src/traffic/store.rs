@@ -78,10 +78,12 @@ impl Store {
     pub(super) fn traffic(&mut self, window: u64, now: u64) -> AgentTraffic {
         self.advance(now);
         let times = self.times_of(window, now);
+        // The first step begins before the store does.
+        let rows = if times.start == self.started { step_of(times.start)..times.end } else { times.clone() };
         let mut edges = Vec::new();
         for tenant in self.tenants.values() {
             let mut sums = vec![Counts::default(); tenant.id_limit()];
-            tenant.visit(&times, |_, id, counts| sums[id].add(counts));
+            tenant.visit(&rows, |_, id, counts| sums[id].add(counts));
             let all = tenant.edges().map(|(id, edge)| EdgeCounts { edge, counts: std::mem::take(&mut sums[id]) });
             edges.extend(all.filter(|edge| !edge.counts.is_empty()));
         }
