@@ -79,11 +79,18 @@ impl ForwardedPort {
 
     async fn forward(&self, port: u16) -> Result<Portforwarder> {
         let pods = Api::<Pod>::namespaced(self.forwarder.client.clone(), &self.namespace);
-        pods.portforward(&self.pod, &[port]).await.map_err(|error| match error {
-            kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(StatusCode::FORBIDDEN)) => {
-                anyhow!("forbidden: you need `get` and `create` on pods/portforward in namespace {}", self.namespace)
+        pods.portforward(&self.pod, &[port]).await.map_err(|error| {
+            let is_forbidden = match &error {
+                kube::Error::Api(status) => status.code == StatusCode::FORBIDDEN.as_u16(),
+                kube::Error::UpgradeConnection(UpgradeConnectionError::ProtocolSwitch(status)) => {
+                    *status == StatusCode::FORBIDDEN
+                }
+                _ => false,
+            };
+            if !is_forbidden {
+                return client::explain(error);
             }
-            other => client::explain(other),
+            anyhow!("forbidden: you need `get` and `create` on pods/portforward in namespace {}", self.namespace)
         })
     }
 

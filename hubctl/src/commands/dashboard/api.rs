@@ -5,14 +5,16 @@
 mod cache;
 mod clusters;
 mod hub;
+mod parts;
 mod query;
+mod refusal;
 mod services;
 
 use std::time::Duration;
 
 use admin_api::Failure;
-use admin_api::live::{Problem, TapItem};
-use anyhow::{Result, anyhow};
+use admin_api::live::TapItem;
+use anyhow::Result;
 use futures_util::future::join_all;
 use http::StatusCode;
 use serde::Serialize;
@@ -22,13 +24,13 @@ use tokio::sync::mpsc;
 use crate::commands::explain;
 use crate::context::Context;
 use crate::installation::Installation;
-use crate::{failure, findings, live};
+use crate::{findings, live};
 use cache::Cache;
+use parts::{part_within, successes};
 use query::Query;
+pub(super) use refusal::Refusal;
 
-/// How long the console waits for one part of a document.
-const PART_TIMEOUT: Duration = Duration::from_secs(5);
-/// The same for all objects of a cluster.
+/// How long the console waits for all objects of a cluster.
 const OBJECTS_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(super) struct Api {
@@ -39,25 +41,6 @@ pub(super) struct Api {
 pub(super) enum Reply {
     Document(Vec<u8>),
     Tap(mpsc::Receiver<TapItem>),
-}
-
-/// Why there is no document.
-#[derive(Debug)]
-pub(super) struct Refusal {
-    pub(super) status: StatusCode,
-    pub(super) failure: Failure,
-}
-
-impl Refusal {
-    fn invalid(error: anyhow::Error) -> Self {
-        Self { status: StatusCode::BAD_REQUEST, failure: failure::of(&error) }
-    }
-}
-
-impl From<anyhow::Error> for Refusal {
-    fn from(error: anyhow::Error) -> Self {
-        Self { status: StatusCode::SERVICE_UNAVAILABLE, failure: failure::of(&error) }
-    }
 }
 
 impl Api {
@@ -97,29 +80,6 @@ impl Api {
 
 fn document(value: &impl Serialize) -> Result<Reply, Refusal> {
     Ok(Reply::Document(serde_json::to_vec(value).map_err(anyhow::Error::from)?))
-}
-
-/// Runs one part of a document. `cluster` is empty for the hub.
-async fn part<T>(cluster: &str, what: &str, work: impl Future<Output = Result<T>>) -> Result<T, Problem> {
-    part_within(PART_TIMEOUT, cluster, what, work).await
-}
-
-async fn part_within<T>(
-    timeout: Duration,
-    cluster: &str,
-    what: &str,
-    work: impl Future<Output = Result<T>>,
-) -> Result<T, Problem> {
-    let outcome = tokio::time::timeout(timeout, Box::pin(work)).await;
-    outcome.unwrap_or_else(|_| Err(anyhow!("no response within {} s", timeout.as_secs()))).map_err(|error| Problem {
-        cluster: cluster.to_owned(),
-        message: format!("cannot read {what}: {}", failure::of(&error).error),
-    })
-}
-
-/// The parts that succeeded. The others are added to `problems`.
-fn successes<T>(parts: impl IntoIterator<Item = Result<T, Problem>>, problems: &mut Vec<Problem>) -> Vec<T> {
-    parts.into_iter().filter_map(|part| part.map_err(|problem| problems.push(problem)).ok()).collect()
 }
 
 /// Like `hubctl analyze --all-clusters`.

@@ -6,7 +6,7 @@ use std::time::Duration;
 use ::mesh::model::ClusterState;
 use serde_json::{Value, json};
 
-use super::part_within;
+use super::parts::part_within;
 use crate::commands::mesh::reachability::{self, Observations};
 use crate::commands::mesh::{member_rows, read};
 use crate::context::Context;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
-use super::{part, part_within, successes};
+use super::parts::{part, part_within, successes};
 use crate::commands::trust::ca_store::CaStore;
 use crate::commands::{certificates, hub};
 use crate::context::Context;

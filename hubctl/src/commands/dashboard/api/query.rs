@@ -6,7 +6,7 @@ use std::time::Duration;
 use admin_api::live::{HISTORY_SECONDS, TapFilter, TapOptions, TapRequest};
 use hint::Hint;
 
-use super::Refusal;
+use super::refusal::Refusal;
 use crate::cli::Explain;
 
 const DEFAULT_WINDOW: Duration = Duration::from_secs(60);

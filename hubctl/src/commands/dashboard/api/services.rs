@@ -12,7 +12,7 @@ use mesh::model::ServiceName;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::{PART_TIMEOUT, part, successes};
+use super::parts::{PART_TIMEOUT, part, successes};
 use crate::commands::proxy::{policies, routes};
 use crate::installation::{Cluster, Installation};
 
