@@ -66,10 +66,18 @@ async fn the_examples_of_the_documentation_do_what_their_pages_say() {
         }
         scenario.delete("east", &text).await;
     }
-    // These need hosts outside the machine, TLS that nothing here terminates, or several clusters, zones or namespaces;
-    // other tests have similar ones.
-    let expected =
-        ["cluster-traffic-policy 1", "destination-rule 3", "gateway 2", "service 1", "service 2", "service-entry 1"];
+    // These need hosts outside the machine, a collector, TLS that nothing here terminates, or several clusters, zones
+    // or namespaces; other tests have similar ones.
+    let expected = [
+        "cluster-traffic-policy 1",
+        "destination-rule 3",
+        "gateway 2",
+        "service 1",
+        "service 2",
+        "service-entry 1",
+        "telemetry 1",
+        "telemetry 2",
+    ];
     assert_eq!(unmeasured, expected);
 }
 

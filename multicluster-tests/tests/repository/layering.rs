@@ -122,7 +122,7 @@ fn libraries_point_down_only() {
     let below: [(&str, &[&str]); 21] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
-        ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-mesh"]),
+        ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
         ("isthmus-federation-crds", &[]),
         ("isthmus-config", &["isthmus-federation-crds", "isthmus-mesh"]),
@@ -140,6 +140,7 @@ fn libraries_point_down_only() {
         (
             "isthmus-discovery",
             &[
+                "isthmus-admin-api",
                 "isthmus-api",
                 "isthmus-backoff",
                 "isthmus-dial",
