@@ -142,12 +142,12 @@ impl<'a> Attributes<'a> {
     }
 
     /// A custom tag replaces a standard attribute of the same name.
-    fn add_custom_tags(&mut self, _record: &Record, open: &'a OpenSpan) {
+    fn add_custom_tags(&mut self, record: &Record, open: &'a OpenSpan) {
         let most = open.tracing.provider.max_tag_length as usize;
         for (name, tag) in &open.tracing.custom_tags {
             let value = match tag {
                 CustomTag::Literal(value) => Cow::Borrowed(cut(value, most)),
-                CustomTag::Formatter(_) => continue,
+                CustomTag::Formatter(template) => Cow::Owned(cut(&template.render(record, ""), most).to_owned()),
                 CustomTag::Environment { default, .. } | CustomTag::Header { default, .. } => {
                     let found = open.tags.iter().find(|(known, _)| known == name);
                     Cow::Borrowed(cut(found.map_or(default, |(_, value)| value), most))
