@@ -13,8 +13,8 @@ apiVersion: networking.istio.io/v1
 kind: VirtualService
 metadata: {name: reviews, namespace: default}
 spec:
-  hosts: [reviews]
-  http: [{timeout: 20s, route: [{destination: {host: reviews}}]}]
+  hosts: [reviews.default.svc.clusterset.local]
+  http: [{timeout: 20s, route: [{destination: {host: reviews.default.svc.clusterset.local}}]}]
 ---
 apiVersion: security.istio.io/v1
 kind: PeerAuthentication
@@ -32,7 +32,7 @@ fn column(rows: &Value, field: &str) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
     let scenario = Scenario::up(SMALL).await;
-    scenario.apply("west", CONFIGURATION).await;
+    scenario.apply("east", CONFIGURATION).await;
     let console = scenario.console().await;
 
     step("access");
@@ -56,7 +56,12 @@ async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
     step("documents");
     let mesh = console.document("/api/mesh").await;
     assert_eq!(json!([mesh["hubAvailable"], column(&mesh["clusters"], "state")]), json!([true, ["live", "live"]]));
-    let service = console.document("/api/service?name=default/reviews").await;
+    scenario.get("9080/").await;
+    let service = eventually("the routes of a client are shown", WAIT, async || {
+        let service = console.document("/api/service?name=default/reviews").await;
+        if service["routes"] == json!([]) { Err(service.to_string()) } else { Ok(service) }
+    })
+    .await;
     assert_eq!(service["clusters"], json!([{"cluster": "west", "endpoints": 1, "ready": 1, "exported": true}]));
     assert_eq!(service["ports"][0], "9000/tcp", "{service}");
     assert!(service["routes"].to_string().contains("timeout 20000 ms"), "{service}");

@@ -1,9 +1,10 @@
 //! The services of all clusters, and the configuration of one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use admin_api::agent::{GetImports, GetSource};
-use admin_api::live::Problem;
+use admin_api::live::{HISTORY_SECONDS, Peer, Problem};
 use admin_api::proxy::GetView;
 use admin_api::view::View;
 use anyhow::Result;
@@ -14,7 +15,8 @@ use serde_json::{Value, json};
 
 use super::parts::{PART_TIMEOUT, part, successes};
 use crate::commands::proxy::{policies, routes};
-use crate::installation::{Cluster, Installation};
+use crate::installation::{Cluster, Installation, Sidecar};
+use crate::live;
 
 /// A service in one cluster.
 #[derive(Serialize)]
@@ -41,23 +43,26 @@ pub(super) async fn list(installation: &Installation) -> Value {
 
 /// `name` is `<namespace>/<name>`, or a host outside the mesh.
 pub(super) async fn details(installation: &Installation, name: &str) -> Value {
-    let service = name.parse::<ServiceName>().ok();
-    let views = installation.clusters.iter().map(|cluster| async {
-        let view =
-            part(&cluster.name, "a proxy's configuration", view(installation, cluster, service.as_ref())).await?;
-        Ok(view.map(|(view, is_server)| (cluster.name.as_str(), view, is_server)))
+    let traffic = Box::pin(live::traffic(installation, Duration::from_secs(HISTORY_SECONDS))).await;
+    let clients: Vec<&Peer> = traffic.edges.iter().filter(|it| it.service == name).map(|it| &it.source).collect();
+    let views = installation.clusters.iter().map(|cluster| {
+        part(&cluster.name, "a proxy's configuration", async {
+            let server = server_of(installation, cluster, name).await;
+            let (client, server) = tokio::try_join!(view(client_of(cluster, &clients)), view(server))?;
+            Ok((cluster.name.as_str(), client, server))
+        })
     });
     let ((mut services, mut problems), views) = tokio::join!(Box::pin(presences(installation)), join_all(views));
     let (mut ports, mut route_rows, mut policy_rows) = (Vec::new(), Vec::new(), Vec::new());
     let hosts = [name.to_owned(), format!("{name} (clusterset)")];
-    for (cluster, view, is_server) in successes(views, &mut problems).into_iter().flatten() {
-        let own = view.destinations().filter(|(host, _)| *host == name);
-        ports.extend(own.flat_map(|(_, service)| &service.ports).map(|port| (port.number, port.protocol.clone())));
-        let rows = routes::rows(&view).into_iter().filter(|row| hosts.contains(&row.host));
-        route_rows.extend(rows.map(|row| InCluster { cluster, row }));
-        if is_server {
-            policy_rows.extend(policies::rows(&view).into_iter().map(|row| InCluster { cluster, row }));
+    for (cluster, client, server) in successes(views, &mut problems) {
+        if let Some(view) = client {
+            let own = view.destinations().filter(|(host, _)| *host == name);
+            ports.extend(own.flat_map(|(_, it)| &it.ports).map(|port| (port.number, port.protocol.clone())));
+            let rows = routes::rows(&view).into_iter().filter(|row| hosts.contains(&row.host));
+            route_rows.extend(rows.map(|row| InCluster { cluster, row }));
         }
+        policy_rows.extend(server.iter().flat_map(policies::rows).map(|row| InCluster { cluster, row }));
     }
     ports.sort();
     ports.dedup();
@@ -71,23 +76,26 @@ pub(super) async fn details(installation: &Installation, name: &str) -> Value {
     })
 }
 
-/// The view of one sidecar, and whether its pod is behind the service. Such a pod is preferred, because it has the
-/// service's policies, and then a pod of the same namespace, because routes can be limited to it.
-async fn view(
-    installation: &Installation,
-    cluster: &Cluster,
-    service: Option<&ServiceName>,
-) -> Result<Option<(View, bool)>> {
-    let behind = match service {
-        Some(service) => installation.pods_behind(cluster, &service.to_string()).await,
-        None => Vec::new(),
-    };
-    let candidates = cluster.meshed().filter(|(_, sidecar)| !sidecar.is_starting).map(|(pod, sidecar)| {
-        let is_neighbor = service.is_some_and(|service| service.namespace().as_str() == pod.namespace);
-        ((is_neighbor && behind.contains(&pod.name), is_neighbor), sidecar)
-    });
-    let Some(((is_server, _), sidecar)) = candidates.max_by_key(|(rank, _)| *rank) else { return Ok(None) };
-    Ok(Some((sidecar.admin.get_document(&GetView, PART_TIMEOUT).await?.view.read()?, is_server)))
+/// The sidecar of a recent client. Only such a sidecar has the service's routes.
+fn client_of<'a>(cluster: &'a Cluster, clients: &[&Peer]) -> Option<&'a Sidecar> {
+    let own: BTreeSet<_> =
+        clients.iter().filter(|it| it.cluster == cluster.name).map(|it| (&it.namespace, &it.workload)).collect();
+    let mut started = cluster.meshed().filter(|(_, sidecar)| !sidecar.is_starting);
+    started.find(|(pod, _)| own.contains(&(&pod.namespace, &pod.workload))).map(|(_, sidecar)| sidecar)
+}
+
+/// The sidecar of a pod behind the service, which has its policies.
+async fn server_of<'a>(installation: &Installation, cluster: &'a Cluster, name: &str) -> Option<&'a Sidecar> {
+    let service = name.parse::<ServiceName>().ok()?;
+    let behind = installation.pods_behind(cluster, &service.to_string()).await;
+    let mut started = cluster.meshed().filter(|(_, sidecar)| !sidecar.is_starting);
+    let found = started.find(|(pod, _)| pod.namespace == service.namespace().as_str() && behind.contains(&pod.name));
+    found.map(|(_, sidecar)| sidecar)
+}
+
+async fn view(sidecar: Option<&Sidecar>) -> Result<Option<View>> {
+    let Some(sidecar) = sidecar else { return Ok(None) };
+    Ok(Some(Box::pin(sidecar.admin.get_document(&GetView, PART_TIMEOUT)).await?.view.read()?))
 }
 
 /// By service and cluster. For a cluster whose agent cannot be queried, the exports that others import are used.
