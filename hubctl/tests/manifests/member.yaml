@@ -285,6 +285,22 @@ rules:
   - get
   - patch
   - update
+- apiGroups:
+  - telemetry.istio.io
+  resources:
+  - telemetries
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - telemetry.istio.io
+  resources:
+  - telemetries/status
+  verbs:
+  - get
+  - patch
+  - update
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -413,6 +429,14 @@ rules:
   - get
   - list
   - watch
+- apiGroups:
+  - telemetry.istio.io
+  resources:
+  - telemetries
+  verbs:
+  - get
+  - list
+  - watch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -467,6 +491,16 @@ rules:
   - peerauthentications
   - requestauthentications
   - authorizationpolicies
+  verbs:
+  - create
+  - patch
+  - update
+  - delete
+  - deletecollection
+- apiGroups:
+  - telemetry.istio.io
+  resources:
+  - telemetries
   verbs:
   - create
   - patch
@@ -1171,6 +1205,16 @@ webhooks:
     - UPDATE
     resources:
     - authorizationpolicies
+    scope: Namespaced
+  - apiGroups:
+    - telemetry.istio.io
+    apiVersions:
+    - "*"
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - telemetries
     scope: Namespaced
   sideEffects: None
   timeoutSeconds: 5

@@ -3234,6 +3234,298 @@ istio:
         status: {}
       served: true
       storage: false
+- apiVersion: apiextensions.k8s.io/v1
+  kind: CustomResourceDefinition
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+    name: telemetries.telemetry.istio.io
+  spec:
+    group: telemetry.istio.io
+    names:
+      categories:
+      - istio-io
+      - telemetry-istio-io
+      kind: Telemetry
+      plural: telemetries
+      shortNames:
+      - telemetry
+      singular: telemetry
+    scope: Namespaced
+    versions:
+    - additionalPrinterColumns:
+      - jsonPath: .status.conditions[?(@.type=='Programmed')].status
+        name: Programmed
+        type: string
+      - jsonPath: .status.conditions[?(@.type=='Findings')].status
+        name: Findings
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: Age
+        type: date
+      name: v1
+      schema:
+        openAPIV3Schema:
+          properties:
+            spec:
+              description: The specification of a Telemetry.
+              properties:
+                accessLogging:
+                  description: Access logging rules, applied in order.
+                  items:
+                    description: Access logging settings.
+                    properties:
+                      disabled:
+                        description: Do not write these access logs.
+                        type: boolean
+                      filter:
+                        description: Selects the requests and connections to log.
+                        properties:
+                          expression:
+                            description: A CEL expression, such as `response.code >= 400`.
+                            type: string
+                        type: object
+                      match:
+                        description: The traffic that the rule applies to.
+                        properties:
+                          mode:
+                            description: The direction of the traffic. One of CLIENT_AND_SERVER, CLIENT, SERVER.
+                            type: string
+                        type: object
+                      providers:
+                        description: The access logs to write. Defaults to the inherited providers.
+                        items:
+                          description: >-
+                            A provider in MeshConfig's `extensionProviders`, or the built-in `envoy` or
+                            `prometheus`.
+                          properties:
+                            name:
+                              description: The provider's name.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
+                  type: array
+                metrics:
+                  description: Changes to the standard metrics, applied in order.
+                  items:
+                    description: Changes to the standard metrics.
+                    properties:
+                      overrides:
+                        description: The changes, applied in order.
+                        items:
+                          description: A change to one or all standard metrics.
+                          properties:
+                            disabled:
+                              description: Do not report the metrics.
+                              type: boolean
+                            match:
+                              description: The metrics and the traffic that the change applies to.
+                              properties:
+                                customMetric:
+                                  description: "Has no effect: there are no custom metrics."
+                                  type: string
+                                metric:
+                                  description: >-
+                                    A standard metric. Defaults to all of them. One of ALL_METRICS, REQUEST_COUNT,
+                                    REQUEST_DURATION, REQUEST_SIZE, RESPONSE_SIZE, TCP_OPENED_CONNECTIONS,
+                                    TCP_CLOSED_CONNECTIONS, TCP_SENT_BYTES, TCP_RECEIVED_BYTES, GRPC_REQUEST_MESSAGES,
+                                    GRPC_RESPONSE_MESSAGES.
+                                  type: string
+                                mode:
+                                  description: The direction of the traffic. One of CLIENT_AND_SERVER, CLIENT, SERVER.
+                                  type: string
+                              type: object
+                            tagOverrides:
+                              additionalProperties:
+                                description: A change to one label.
+                                properties:
+                                  operation:
+                                    description: >-
+                                      Whether to set or to remove the label. Defaults to `UPSERT`. One of UPSERT,
+                                      REMOVE.
+                                    type: string
+                                  value:
+                                    description: A CEL expression for the label's value, such as `request.method`.
+                                    type: string
+                                type: object
+                              description: Labels to add, replace or remove, by name.
+                              type: object
+                          type: object
+                        type: array
+                      providers:
+                        description: The providers that the changes apply to. Defaults to `prometheus`.
+                        items:
+                          description: >-
+                            A provider in MeshConfig's `extensionProviders`, or the built-in `envoy` or
+                            `prometheus`.
+                          properties:
+                            name:
+                              description: The provider's name.
+                              type: string
+                          type: object
+                        type: array
+                      reportingInterval:
+                        description: "Has no effect: open connections report their bytes every 10 seconds."
+                        type: string
+                    type: object
+                  type: array
+                selector:
+                  description: >-
+                    Selects workloads in the object's namespace. If omitted, the object applies to
+                    all workloads in the namespace, or to the whole mesh if it is in the root
+                    namespace.
+                  properties:
+                    matchLabels:
+                      additionalProperties:
+                        type: string
+                      description: >-
+                        Labels that a workload must all have. If empty, selects every workload in the
+                        namespace.
+                      type: object
+                  type: object
+                targetRef:
+                  description: A single object to target instead of selecting workloads.
+                  properties:
+                    group:
+                      description: API group of the target. Empty for the core group.
+                      type: string
+                    kind:
+                      description: Kind of the target.
+                      type: string
+                    name:
+                      description: Name of the target.
+                      type: string
+                    namespace:
+                      description: "Must not be set: targets must be in the policy's namespace."
+                      type: string
+                  type: object
+                targetRefs:
+                  description: Objects to target instead of selecting workloads.
+                  items:
+                    description: An object in the policy's namespace that the policy applies to.
+                    properties:
+                      group:
+                        description: API group of the target. Empty for the core group.
+                        type: string
+                      kind:
+                        description: Kind of the target.
+                        type: string
+                      name:
+                        description: Name of the target.
+                        type: string
+                      namespace:
+                        description: "Must not be set: targets must be in the policy's namespace."
+                        type: string
+                    type: object
+                  type: array
+                tracing:
+                  description: Tracing rules, applied in order.
+                  items:
+                    description: Tracing settings. An unset field is inherited.
+                    properties:
+                      customTags:
+                        additionalProperties:
+                          description: The source of a span attribute. Exactly one field must be set.
+                          properties:
+                            environment:
+                              description: An environment variable of the proxy.
+                              properties:
+                                defaultValue:
+                                  description: The value to use if it is not set.
+                                  type: string
+                                name:
+                                  description: Its name.
+                                  type: string
+                              type: object
+                            formatter:
+                              description: An access log format, such as `%RESPONSE_FLAGS%`.
+                              properties:
+                                value:
+                                  description: The value or the format.
+                                  type: string
+                              type: object
+                            header:
+                              description: A request header.
+                              properties:
+                                defaultValue:
+                                  description: The value to use if it is not set.
+                                  type: string
+                                name:
+                                  description: Its name.
+                                  type: string
+                              type: object
+                            literal:
+                              description: A fixed value.
+                              properties:
+                                value:
+                                  description: The value or the format.
+                                  type: string
+                              type: object
+                          type: object
+                        description: Additional span attributes, by name. They replace all inherited custom tags.
+                        type: object
+                      disableContextPropagation:
+                        description: Do not forward trace headers.
+                        type: boolean
+                      disableSpanReporting:
+                        description: Report no spans, but keep propagating the trace context.
+                        type: boolean
+                      enableIstioTags:
+                        description: Add the `istio.*` attributes to spans. Defaults to true.
+                        type: boolean
+                      match:
+                        description: The traffic that the rule applies to.
+                        properties:
+                          mode:
+                            description: The direction of the traffic. One of CLIENT_AND_SERVER, CLIENT, SERVER.
+                            type: string
+                        type: object
+                      providers:
+                        description: The provider that receives the spans. Only the first is used.
+                        items:
+                          description: >-
+                            A provider in MeshConfig's `extensionProviders`, or the built-in `envoy` or
+                            `prometheus`.
+                          properties:
+                            name:
+                              description: The provider's name.
+                              type: string
+                          type: object
+                        type: array
+                      randomSamplingPercentage:
+                        description: The percentage of new traces that are sampled, from 0 to 100.
+                        type: number
+                      useRequestIdForTraceSampling:
+                        description: "Has no effect: sampling is decided by the trace id."
+                        type: boolean
+                    type: object
+                  type: array
+              type: object
+            status:
+              description: "Status conditions: Programmed and Findings."
+              type: object
+              x-kubernetes-preserve-unknown-fields: true
+          type: object
+      served: true
+      storage: true
+      subresources:
+        status: {}
+    - additionalPrinterColumns:
+      - jsonPath: .status.conditions[?(@.type=='Programmed')].status
+        name: Programmed
+        type: string
+      - jsonPath: .status.conditions[?(@.type=='Findings')].status
+        name: Findings
+        type: string
+      - jsonPath: .metadata.creationTimestamp
+        name: Age
+        type: date
+      name: v1alpha1
+      subresources:
+        status: {}
+      served: true
+      storage: false
 others:
 - apiVersion: apiextensions.k8s.io/v1
   kind: CustomResourceDefinition

@@ -264,6 +264,22 @@ ClusterRole isthmus-agent:
     - get
     - patch
     - update
+  - apiGroups:
+    - telemetry.istio.io
+    resources:
+    - telemetries
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - telemetry.istio.io
+    resources:
+    - telemetries/status
+    verbs:
+    - get
+    - patch
+    - update
 ClusterRoleBinding isthmus-agent:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRoleBinding
@@ -392,6 +408,14 @@ ClusterRole isthmus-view:
     - get
     - list
     - watch
+  - apiGroups:
+    - telemetry.istio.io
+    resources:
+    - telemetries
+    verbs:
+    - get
+    - list
+    - watch
 ClusterRole isthmus-edit:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRole
@@ -446,6 +470,16 @@ ClusterRole isthmus-edit:
     - peerauthentications
     - requestauthentications
     - authorizationpolicies
+    verbs:
+    - create
+    - patch
+    - update
+    - delete
+    - deletecollection
+  - apiGroups:
+    - telemetry.istio.io
+    resources:
+    - telemetries
     verbs:
     - create
     - patch
@@ -2199,6 +2233,16 @@ ValidatingWebhookConfiguration isthmus-validator:
       resources:
       - authorizationpolicies
       scope: Namespaced
+    - apiGroups:
+      - telemetry.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - telemetries
+      scope: Namespaced
     sideEffects: None
     timeoutSeconds: 5
   - admissionReviewVersions:
@@ -2460,6 +2504,16 @@ ValidatingWebhookConfiguration isthmus-validator:
       - UPDATE
       resources:
       - authorizationpolicies
+      scope: Namespaced
+    - apiGroups:
+      - telemetry.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - telemetries
       scope: Namespaced
     sideEffects: None
     timeoutSeconds: 5
@@ -2849,6 +2903,16 @@ ValidatingWebhookConfiguration isthmus-validator beside Istio:
       resources:
       - authorizationpolicies
       scope: Namespaced
+    - apiGroups:
+      - telemetry.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - telemetries
+      scope: Namespaced
     sideEffects: None
     timeoutSeconds: 5
   - admissionReviewVersions:
@@ -3124,6 +3188,16 @@ ValidatingWebhookConfiguration isthmus-validator beside Istio:
       - UPDATE
       resources:
       - authorizationpolicies
+      scope: Namespaced
+    - apiGroups:
+      - telemetry.istio.io
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - telemetries
       scope: Namespaced
     sideEffects: None
     timeoutSeconds: 5
