@@ -140,7 +140,7 @@ async fn send_request(scenario: &Scenario, front: &TcpListener) -> String {
         stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 0\r\nconnection: close\r\n\r\n").await.expect("sent");
         onward
     };
-    let both = tokio::time::timeout(PATIENCE, async { tokio::join!(call_once(&call), application) }).await;
+    let both = tokio::time::timeout(PATIENCE, Box::pin(async { tokio::join!(call_once(&call), application) })).await;
     let (outer, onward) = both.unwrap_or_else(|_| panic!("no response\n{}", scenario.logs()));
     assert_eq!((outer.status, onward.status), (200, 200), "{outer:?} {onward:?}");
     let w3c = onward.request_header("traceparent").split('-').nth(1);
