@@ -35,3 +35,10 @@ need_kind() {
     export ISTHMUS_KIND_NODE_IMAGE BASE=localhost/base PATH="${ISTHMUS_KIND_CACHE:-$HOME/.cache/isthmus-kind}/bin:$PATH"
   fi
 }
+
+# Puts npm on the PATH: the one that is there, or conda-forge's. Debian 12's Node.js is too old for the console's tools.
+need_node() {
+  local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/node
+  PATH=$PATH:$prefix/bin
+  command -v npm >/dev/null || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=20.19' >&2
+}
