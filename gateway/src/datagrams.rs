@@ -13,6 +13,7 @@ use proxy::udp::capsule::{Capsule, CapsuleDecoder, DATAGRAM, put_capsule};
 use proxy::udp::drop_oldest::DropOldestQueue;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
+use crate::flow_bytes::{ByteCount, FlowBytes};
 use crate::metrics::{DatagramLabels, Metrics};
 use crate::side_channel::{FlowDatagrams, SendOutcome};
 use crate::stream::TunnelIo;
@@ -26,6 +27,8 @@ pub(crate) struct DatagramRelay<'a> {
     pub(crate) datagrams: Option<FlowDatagrams>,
     /// The first bytes of the local side, which were sent on the stream already.
     pub(crate) already_sent: &'a [u8],
+    /// Counted here and not by the stream, because datagrams bypass the stream.
+    pub(crate) bytes: FlowBytes,
     pub(crate) metrics: &'a Metrics,
 }
 
@@ -35,14 +38,13 @@ impl DatagramRelay<'_> {
     where
         N: AsyncRead + AsyncWrite + Unpin,
     {
-        let (mut bytes_to_tunnel, mut bytes_from_tunnel) = (0, 0);
+        let FlowBytes { to_tunnel: sent, from_tunnel: received } = &self.bytes;
         let (local_reader, local_writer) = tokio::io::split(local);
         let (tunnel_reader, tunnel_writer) = tokio::io::split(tunnel);
         let (closed_by, error) = {
-            let to_tunnel = self.relay_to_tunnel(local_reader, tunnel_writer, &mut bytes_to_tunnel);
+            let to_tunnel = self.relay_to_tunnel(local_reader, tunnel_writer, sent);
             let side_channel = self.datagrams.as_ref().map(FlowDatagrams::received);
-            let from_tunnel =
-                relay_from_tunnel(tunnel_reader, side_channel, local_writer, self.metrics, &mut bytes_from_tunnel);
+            let from_tunnel = relay_from_tunnel(tunnel_reader, side_channel, local_writer, self.metrics, received);
             tokio::pin!(to_tunnel, from_tunnel);
             tokio::select! {
                 ended = to_tunnel.as_mut() => (Side::A, match ended {
@@ -55,14 +57,14 @@ impl DatagramRelay<'_> {
                 }),
             }
         };
-        CopyOutcome { a_to_b: bytes_to_tunnel, b_to_a: bytes_from_tunnel, closed_by, error }
+        CopyOutcome { a_to_b: sent.get(), b_to_a: received.get(), closed_by, error }
     }
 
     async fn relay_to_tunnel(
         &self,
         mut local: impl AsyncRead + Unpin,
         mut tunnel: impl AsyncWrite + Unpin,
-        byte_count: &mut u64,
+        byte_count: &ByteCount,
     ) -> io::Result<()> {
         let (mut capsules, mut chunk, mut whole) = (CapsuleDecoder::default(), BytesMut::new(), BytesMut::new());
         capsules.push(self.already_sent);
@@ -76,7 +78,7 @@ impl DatagramRelay<'_> {
             if count == 0 {
                 return tunnel.shutdown().await;
             }
-            *byte_count += count as u64;
+            byte_count.add(count);
             capsules.push(&chunk);
             whole.clear();
             while let Some(Capsule { kind, value }) = next_capsule(&mut capsules)? {
@@ -111,7 +113,7 @@ async fn relay_from_tunnel(
     side_channel: Option<&DropOldestQueue>,
     mut local: impl AsyncWrite + Unpin,
     metrics: &Metrics,
-    byte_count: &mut u64,
+    byte_count: &ByteCount,
 ) -> io::Result<()> {
     let (mut capsules, mut chunk, mut whole) = (CapsuleDecoder::default(), BytesMut::new(), BytesMut::new());
     let mut ended = false;
@@ -139,7 +141,7 @@ async fn relay_from_tunnel(
             count_datagram(metrics, "received", "datagram");
             put_capsule(DATAGRAM, &value, &mut whole);
         }
-        *byte_count += whole.len() as u64;
+        byte_count.add(whole.len());
         local.write_all(&whole).await?;
         local.flush().await?;
     }
@@ -177,10 +179,10 @@ mod tests {
                 queue.put(vec![number; 900].into());
                 put_capsule(DATAGRAM, &[number; 900], &mut expected);
             }
-            let mut byte_count = 0;
-            relay_from_tunnel(tokio::io::empty(), Some(&queue), &mut local, &metrics, &mut byte_count).await.unwrap();
+            let byte_count = ByteCount::new(Default::default());
+            relay_from_tunnel(tokio::io::empty(), Some(&queue), &mut local, &metrics, &byte_count).await.unwrap();
             assert_eq!(local, expected);
-            assert_eq!(byte_count, expected.len() as u64);
+            assert_eq!(byte_count.get(), expected.len() as u64);
         }
     }
 }

@@ -233,13 +233,18 @@ async fn forward_flow(
         return abort_tcp(&connected.stream);
     }
     let too_slow = io.too_slow();
+    let bytes = record.count_bytes(context);
     let copying = async {
         match connected.has_datagrams {
             true => {
-                let relay = DatagramRelay { datagrams: io.datagrams(), already_sent: &[], metrics: &context.metrics };
+                let relay =
+                    DatagramRelay { datagrams: io.datagrams(), already_sent: &[], bytes, metrics: &context.metrics };
                 flipped(relay.run(&mut connected.stream, &mut io).await)
             }
-            false => copy_bidirectional(&mut io, &mut connected.stream, None).await,
+            false => {
+                io.count_in(bytes);
+                copy_bidirectional(&mut io, &mut connected.stream, None).await
+            }
         }
     };
     let outcome = tokio::select! {
@@ -248,7 +253,6 @@ async fn forward_flow(
         () = too_slow.cancelled() => aborted_outcome("the server reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };
-    record.set_bytes(outcome.a_to_b, outcome.b_to_a);
     record.closed_by = match outcome.closed_by {
         Side::A => "client",
         Side::B => "server",

@@ -26,6 +26,7 @@ mod run_error;
 mod accept;
 mod context;
 mod flow;
+mod flow_bytes;
 mod metrics;
 mod quota;
 mod record;

@@ -61,6 +61,17 @@ pub(crate) struct TransportLabels {
     pub(crate) transport: &'static str,
 }
 
+/// Labels of a path's bytes.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub(crate) struct WireLabels {
+    /// The remote cluster.
+    pub(crate) cluster: String,
+    /// The remote gateway.
+    pub(crate) remote_gateway: String,
+    /// `sent` to the remote gateway, or `received` from it.
+    pub(crate) direction: &'static str,
+}
+
 /// Labels of one transport.
 #[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
 pub(crate) struct TransportKindLabels {
@@ -106,6 +117,15 @@ pub(crate) struct SocketLabels {
     pub(crate) direction: &'static str,
 }
 
+/// The counters of one path. A connection that outlives its path keeps them, and does not bring their series back.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct PathCounters {
+    pub(crate) sent_packets: Counter,
+    pub(crate) lost_packets: Counter,
+    pub(crate) sent_bytes: Counter,
+    pub(crate) received_bytes: Counter,
+}
+
 /// All metrics; clones share them.
 #[derive(Debug, Clone, Default)]
 pub(crate) struct Metrics {
@@ -113,6 +133,11 @@ pub(crate) struct Metrics {
     pub(crate) bytes: Family<ByteLabels, Counter>,
     pub(crate) paths: Family<StateLabels, Gauge>,
     pub(crate) rtt: Family<PathLabels, Gauge<f64, AtomicU64>>,
+    sent_packets: Family<PathLabels, Counter>,
+    lost_packets: Family<PathLabels, Counter>,
+    congestion_window: Family<PathLabels, Gauge>,
+    mtu: Family<PathLabels, Gauge>,
+    wire_bytes: Family<WireLabels, Counter>,
     pub(crate) ejections: Family<PathLabels, Counter>,
     pub(crate) replays: Family<PathLabels, Counter>,
     pub(crate) refused: Family<RefusedLabels, Counter>,
@@ -132,9 +157,24 @@ impl Metrics {
         let buffers = "1 if the kernel granted less than the 4 MiB requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
         Self {
             streams: registry.make("isthmus_gateway_streams", "Completed flows"),
-            bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by completed flows"),
+            bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by flows, counted as they pass"),
             paths: registry.make("isthmus_gateway_paths", "1 for the current state of the path"),
             rtt: registry.make("isthmus_gateway_path_rtt_seconds", "Smoothed round-trip time of a path"),
+            sent_packets: registry.make("isthmus_gateway_path_sent_packets", "QUIC packets sent on a path"),
+            lost_packets: registry
+                .make("isthmus_gateway_path_lost_packets", "QUIC packets sent on a path and declared lost"),
+            congestion_window: registry.make(
+                "isthmus_gateway_path_congestion_window_bytes",
+                "Sum of the congestion windows of a path's usable QUIC connections",
+            ),
+            mtu: registry.make(
+                "isthmus_gateway_path_mtu_bytes",
+                "Largest UDP payload that all usable QUIC connections of a path can send",
+            ),
+            wire_bytes: registry.make(
+                "isthmus_gateway_path_wire_bytes",
+                "UDP and TCP payload bytes of a path, including encryption, framing and QUIC retransmissions",
+            ),
             ejections: registry
                 .make("isthmus_gateway_ejections", "Connections ejected because they stopped responding"),
             replays: registry
@@ -176,12 +216,41 @@ impl Metrics {
         }
         if state.is_none() {
             self.rtt.remove(labels);
+            self.set_quic_limits(labels, None);
+            for family in [&self.sent_packets, &self.lost_packets, &self.ejections, &self.replays] {
+                family.remove(labels);
+            }
+            for direction in ["sent", "received"] {
+                self.wire_bytes.remove(&wire_labels(labels, direction));
+            }
             for transport in [Transport::Quic, Transport::Tcp] {
                 let labels = transport_labels(labels, transport);
                 self.connections.remove(&labels);
                 self.path_transport.remove(&labels);
+                self.transport_changes.remove(&labels);
             }
         }
+    }
+
+    /// The counters of a path; its series exist from now on.
+    pub(crate) fn path_counters(&self, labels: &PathLabels) -> PathCounters {
+        PathCounters {
+            sent_packets: self.sent_packets.get_or_create_owned(labels),
+            lost_packets: self.lost_packets.get_or_create_owned(labels),
+            sent_bytes: self.wire_bytes.get_or_create_owned(&wire_labels(labels, "sent")),
+            received_bytes: self.wire_bytes.get_or_create_owned(&wire_labels(labels, "received")),
+        }
+    }
+
+    /// Publishes the congestion window and the MTU of a path; `None` removes them.
+    pub(crate) fn set_quic_limits(&self, labels: &PathLabels, limits: Option<(u64, u16)>) {
+        let Some((window, mtu)) = limits else {
+            self.congestion_window.remove(labels);
+            self.mtu.remove(labels);
+            return;
+        };
+        self.congestion_window.get_or_create(labels).set(i64::try_from(window).unwrap_or(i64::MAX));
+        self.mtu.get_or_create(labels).set(mtu.into());
     }
 
     /// Publishes how many connections of a path take new flows over a transport, and whether new flows prefer it.
@@ -201,6 +270,10 @@ impl Metrics {
     pub(crate) fn transport_changed(&self, labels: &PathLabels, transport: Transport) {
         self.transport_changes.get_or_create(&transport_labels(labels, transport)).inc();
     }
+}
+
+fn wire_labels(labels: &PathLabels, direction: &'static str) -> WireLabels {
+    WireLabels { cluster: labels.cluster.clone(), remote_gateway: labels.remote_gateway.clone(), direction }
 }
 
 fn transport_labels(labels: &PathLabels, transport: Transport) -> TransportLabels {

@@ -13,6 +13,7 @@ mod happy_eyeballs;
 mod peer;
 mod probe;
 mod tcp;
+mod wire;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -222,7 +223,9 @@ impl Paths {
 
     /// Removes the metrics of a path, unless another one to the same gateway has replaced it.
     fn forget_metrics(&self, peer: &Peer) {
-        if !self.peers().values().any(|(other, _)| other.labels == peer.labels) {
+        // Held until the end, so that no new path takes counters that are about to be removed.
+        let peers = self.peers();
+        if !peers.values().any(|(other, _)| other.labels == peer.labels) {
             self.context.metrics.path_state(&peer.labels, None);
         }
     }

@@ -8,6 +8,7 @@ use mesh::transport::{TunnelMode, TunnelRequest};
 use serde::Serialize;
 
 use crate::context::Context;
+use crate::flow_bytes::{ByteCount, FlowBytes};
 use crate::metrics::{ByteLabels, StreamLabels};
 
 /// What is recorded of a flow; at its end it becomes one line of the access log.
@@ -64,6 +65,9 @@ pub(crate) struct FlowRecord {
     /// The service as a metric label.
     #[serde(skip)]
     label: String,
+    /// The bytes of the request and of the response, once the flow is forwarded.
+    #[serde(skip)]
+    counts: Option<[ByteCount; 2]>,
 }
 
 impl FlowRecord {
@@ -95,6 +99,7 @@ impl FlowRecord {
             error: String::new(),
             begun: Instant::now(),
             label: "unknown".to_owned(),
+            counts: None,
         }
     }
 
@@ -119,15 +124,23 @@ impl FlowRecord {
         self.result = denial.as_str();
     }
 
-    /// Records the forwarded bytes.
-    pub(crate) fn set_bytes(&mut self, request: u64, response: u64) {
-        self.request_bytes = request;
-        self.response_bytes = response;
+    /// Begins to count the forwarded bytes.
+    pub(crate) fn count_bytes(&mut self, context: &Context) -> FlowBytes {
+        let [request, response] = ["request", "response"].map(|kind| {
+            let (peer_cluster, service) = (self.cluster.clone(), self.label.clone());
+            let labels = ByteLabels { direction: self.direction, peer_cluster, service, kind };
+            ByteCount::new(context.metrics.bytes.get_or_create_owned(&labels))
+        });
+        self.counts = Some([request.clone(), response.clone()]);
+        match self.direction {
+            "outbound" => FlowBytes { to_tunnel: request, from_tunnel: response },
+            _ => FlowBytes { to_tunnel: response, from_tunnel: request },
+        }
     }
 
     /// Forwarded bytes, both directions.
     pub(crate) fn total_bytes(&self) -> u64 {
-        self.request_bytes.saturating_add(self.response_bytes)
+        self.counts.iter().flatten().map(ByteCount::get).sum()
     }
 
     /// Writes the line and counts the flow.
@@ -145,16 +158,8 @@ impl FlowRecord {
                 mode: self.mode,
             })
             .inc();
-        for (kind, bytes) in [("request", self.request_bytes), ("response", self.response_bytes)] {
-            if bytes > 0 {
-                let labels = ByteLabels {
-                    direction: self.direction,
-                    peer_cluster: self.cluster.clone(),
-                    service: self.label.clone(),
-                    kind,
-                };
-                context.metrics.bytes.get_or_create(&labels).inc_by(bytes);
-            }
+        if let Some([request, response]) = &self.counts {
+            (self.request_bytes, self.response_bytes) = (request.get(), response.get());
         }
         context.access.record(&self);
     }

@@ -209,13 +209,19 @@ async fn forward(
     }
     let mut client = H2Io::join(reader, writer);
     let too_slow = io.too_slow();
+    let bytes = record.count_bytes(context);
+    bytes.to_tunnel.add(sent.len());
     let copying = async {
         match parsed.request.has_datagrams() {
             true => {
-                let relay = DatagramRelay { datagrams: io.datagrams(), already_sent: &sent, metrics: &context.metrics };
+                let relay =
+                    DatagramRelay { datagrams: io.datagrams(), already_sent: &sent, bytes, metrics: &context.metrics };
                 relay.run(&mut client, &mut io).await
             }
-            false => copy_bidirectional(&mut client, &mut io, None).await,
+            false => {
+                io.count_in(bytes);
+                copy_bidirectional(&mut client, &mut io, None).await
+            }
         }
     };
     let outcome = tokio::select! {
@@ -223,7 +229,6 @@ async fn forward(
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };
-    record.set_bytes(outcome.a_to_b + sent.len() as u64, outcome.b_to_a);
     record.closed_by = match outcome.closed_by {
         Side::A => "client",
         Side::B => "server",

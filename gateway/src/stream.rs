@@ -18,6 +18,7 @@ use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;
 
+use crate::flow_bytes::FlowBytes;
 use crate::side_channel::{DatagramDemux, FlowDatagrams};
 use crate::transport::{CONNECTION_WINDOW_MAX, STREAM_WINDOW};
 
@@ -33,6 +34,8 @@ const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) struct TunnelIo {
     wire: TransportStream,
     meter: FlowMeter,
+    /// Set once the stream carries the payload of a flow.
+    payload: Option<FlowBytes>,
 }
 
 #[derive(Debug)]
@@ -51,11 +54,16 @@ impl TunnelIo {
         let meter = flows.register();
         // Fails only on a stream that has ended.
         let _ = send.set_priority(meter.priority);
-        Self { wire: TransportStream::Quic { send, recv, finished: false }, meter }
+        Self { wire: TransportStream::Quic { send, recv, finished: false }, meter, payload: None }
     }
 
     pub(crate) fn tcp(io: H2Io, flows: &ConnectionFlows) -> Self {
-        Self { wire: TransportStream::Tcp(Box::new(io)), meter: flows.register() }
+        Self { wire: TransportStream::Tcp(Box::new(io)), meter: flows.register(), payload: None }
+    }
+
+    /// Counts all that is read and written from now on.
+    pub(crate) fn count_in(&mut self, bytes: FlowBytes) {
+        self.payload = Some(bytes);
     }
 
     /// The transport that carries this stream.
@@ -111,6 +119,9 @@ impl AsyncRead for TunnelIo {
         if count > 0 {
             this.meter.mark_stalled();
             this.record_bytes(count);
+            if let Some(payload) = &this.payload {
+                payload.from_tunnel.add(count);
+            }
         }
         Poll::Ready(Ok(()))
     }
@@ -123,7 +134,7 @@ impl AsyncWrite for TunnelIo {
             TransportStream::Quic { send, .. } => AsyncWrite::poll_write(Pin::new(send), cx, bytes),
             TransportStream::Tcp(io) => Pin::new(io).poll_write(cx, bytes),
         })?;
-        this.record_bytes(count);
+        this.record_written(count);
         Poll::Ready(Ok(count))
     }
 
@@ -158,12 +169,19 @@ impl ChunkStream for TunnelIo {
             }
             TransportStream::Tcp(io) => ready!(io.poll_write_chunk(cx, chunk))?,
         }
-        self.record_bytes(before - chunk.len());
+        self.record_written(before - chunk.len());
         Poll::Ready(Ok(()))
     }
 }
 
 impl TunnelIo {
+    fn record_written(&mut self, bytes: usize) {
+        self.record_bytes(bytes);
+        if let Some(payload) = &self.payload {
+            payload.to_tunnel.add(bytes);
+        }
+    }
+
     fn record_bytes(&mut self, bytes: usize) {
         let Some(priority) = self.meter.record_bytes(bytes) else { return };
         if let TransportStream::Quic { send, .. } = &self.wire {

@@ -1,11 +1,5 @@
 //! Flows to unmeshed pods: their inner mTLS ends here.
 
-use std::io;
-use std::pin::Pin;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
-use std::task::{Context as Waker, Poll};
-
 use api::tunnel::Accepted;
 use mesh::model::{Denial, View};
 use mesh::transport::{EndpointCandidate, TunnelRequest};
@@ -13,7 +7,6 @@ use proxy::inbound::Inbound;
 use proxy::io::when_woken::when_woken;
 use proxy::policy::open_flow::UntilDenied;
 use proxy::records::access::unmeshed;
-use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::connect::dial;
 use super::reply::write_reply;
@@ -68,54 +61,11 @@ pub(super) async fn forward_flow(
         return;
     }
     let too_slow = io.too_slow();
-    let byte_counts = Arc::new(ByteCounts::default());
-    let counted = CountingIo { io, byte_counts: Arc::clone(&byte_counts) };
+    io.count_in(record.count_bytes(context));
     tokio::select! {
-        () = flow.engine.serve_stream(Box::new(counted), context.hbone_address) => record.closed_by = "client",
+        () = flow.engine.serve_stream(Box::new(io), context.hbone_address) => record.closed_by = "client",
         denied = when_woken(withdrawn) => (record.closed_by, record.error) = ("gateway", denied.to_string()),
         () = too_slow.cancelled() => "the server reads too slowly".clone_into(&mut record.error),
         () = context.shutdown.ended().cancelled_owned() => "the gateway shut down".clone_into(&mut record.error),
-    }
-    record.set_bytes(byte_counts.read.load(Ordering::Relaxed), byte_counts.written.load(Ordering::Relaxed));
-}
-
-/// Bytes of one flow.
-#[derive(Debug, Default)]
-struct ByteCounts {
-    read: AtomicU64,
-    written: AtomicU64,
-}
-
-/// Counts the bytes of a flow.
-struct CountingIo {
-    io: TunnelIo,
-    byte_counts: Arc<ByteCounts>,
-}
-
-impl AsyncRead for CountingIo {
-    fn poll_read(mut self: Pin<&mut Self>, cx: &mut Waker<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        let before = buffer.filled().len();
-        let polled = Pin::new(&mut self.io).poll_read(cx, buffer);
-        let count = buffer.filled().len().saturating_sub(before);
-        self.byte_counts.read.fetch_add(count as u64, Ordering::Relaxed);
-        polled
-    }
-}
-
-impl AsyncWrite for CountingIo {
-    fn poll_write(mut self: Pin<&mut Self>, cx: &mut Waker<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        let polled = Pin::new(&mut self.io).poll_write(cx, bytes);
-        if let Poll::Ready(Ok(count)) = &polled {
-            self.byte_counts.written.fetch_add(*count as u64, Ordering::Relaxed);
-        }
-        polled
-    }
-
-    fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Waker<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.io).poll_flush(cx)
-    }
-
-    fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Waker<'_>) -> Poll<io::Result<()>> {
-        Pin::new(&mut self.io).poll_shutdown(cx)
     }
 }

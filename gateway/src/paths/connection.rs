@@ -12,7 +12,8 @@ use tokio::sync::watch;
 use tokio::time::timeout;
 
 use super::tcp::TcpTunnel;
-use crate::metrics::PathLabels;
+use super::wire::{WireMeter, WireTotals};
+use crate::metrics::{PathCounters, PathLabels};
 use crate::renewal::QuicRenewals;
 use crate::stream::{ConnectionFlows, TunnelIo};
 
@@ -52,6 +53,7 @@ pub(super) struct EstablishedConnection {
 pub(crate) struct Connection {
     id: String,
     labels: PathLabels,
+    meter: WireMeter,
     wire: TransportConnection,
     health: Mutex<PathHealth>,
     state: watch::Sender<ConnectionState>,
@@ -64,7 +66,13 @@ pub(crate) struct Connection {
 }
 
 impl Connection {
-    pub(super) fn new(id: String, labels: PathLabels, wire: TransportConnection, renew_at: Instant) -> Self {
+    pub(super) fn new(
+        id: String,
+        labels: PathLabels,
+        counters: PathCounters,
+        wire: TransportConnection,
+        renew_at: Instant,
+    ) -> Self {
         let flows = match &wire {
             TransportConnection::Quic(connection) => ConnectionFlows::with_datagrams(connection),
             TransportConnection::Tcp(_) => ConnectionFlows::new(),
@@ -72,6 +80,7 @@ impl Connection {
         Self {
             id,
             labels,
+            meter: WireMeter::new(counters),
             wire,
             health: Mutex::new(PathHealth::new(Instant::now())),
             state: watch::Sender::new(ConnectionState::Usable),
@@ -251,11 +260,10 @@ impl Connection {
 
     /// Updates the health from the transport's counters; ejects and returns the connection. Returns the actions.
     pub(crate) fn observe(&self, now: Instant) -> Vec<PathAction> {
-        let received = match &self.wire {
-            TransportConnection::Quic(connection) => connection.stats().udp_rx.datagrams,
-            TransportConnection::Tcp(tunnel) => tunnel.received(),
-        };
-        let observation = Observation { received, rtt: self.rtt(), streams: self.streams() };
+        let totals = self.totals();
+        self.meter.update(totals);
+        // Only its growth matters, so bytes serve as well as packets.
+        let observation = Observation { received: totals.received_bytes, rtt: self.rtt(), streams: self.streams() };
         let actions = self.health().observe(now, observation);
         for action in &actions {
             match action {
@@ -277,6 +285,13 @@ impl Connection {
         }
     }
 
+    fn totals(&self) -> WireTotals {
+        match &self.wire {
+            TransportConnection::Quic(connection) => (&connection.stats()).into(),
+            TransportConnection::Tcp(tunnel) => tunnel.totals(),
+        }
+    }
+
     fn set_state(&self, state: ConnectionState) {
         self.state.send_if_modified(|current| {
             // A draining connection stays so: its gateway does not come back.
@@ -290,6 +305,12 @@ impl Connection {
 
     fn health(&self) -> MutexGuard<'_, PathHealth> {
         self.health.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        self.meter.update(self.totals());
     }
 }
 

@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::connection_slot::{ConnectionSlot, Supervisor};
 use super::drain::drain_connection;
 use super::{Connection, Paths, TICK, Target};
-use crate::metrics::PathLabels;
+use crate::metrics::{PathCounters, PathLabels};
 
 /// How long the flows to a cluster that nothing is imported from any more may continue.
 const LINGER: Duration = Duration::from_secs(60);
@@ -25,6 +25,7 @@ pub(super) struct Peer {
     pub(super) id: String,
     pub(super) target: Target,
     pub(super) labels: PathLabels,
+    pub(super) counters: PathCounters,
     quic: Vec<Arc<ConnectionSlot>>,
     tcp: Vec<Arc<ConnectionSlot>>,
     choice: Mutex<TransportChoice>,
@@ -39,7 +40,8 @@ impl Peer {
         let slots = |transport, count| (0..count).map(|index| ConnectionSlot::new(&id, transport, index)).collect();
         let quic = slots(Transport::Quic, count);
         let tcp = slots(Transport::Tcp, if context.tunnel.fallback { count } else { 0 });
-        Self { quic, tcp, target, labels, choice: Mutex::new(TransportChoice::new(Instant::now())), id }
+        let counters = context.metrics.path_counters(&labels);
+        Self { quic, tcp, target, labels, counters, choice: Mutex::new(TransportChoice::new(Instant::now())), id }
     }
 
     /// The current connections with their load; `gateway` is the peer's number.
@@ -152,6 +154,10 @@ impl Peer {
         if let Some(connection) = connected {
             metrics.rtt.get_or_create(&self.labels).set(connection.rtt().as_secs_f64());
         }
+        let usable = self.quic.iter().filter_map(|slot| slot.current()).filter(|it| it.is_usable());
+        let limits = usable.filter_map(|it| it.quic_stats()).map(|stats| (stats.path.cwnd, stats.path.current_mtu));
+        metrics
+            .set_quic_limits(&self.labels, limits.reduce(|all, one| (all.0.saturating_add(one.0), all.1.min(one.1))));
         for (transport, slots) in [(Transport::Quic, &self.quic), (Transport::Tcp, &self.tcp)] {
             let usable = slots.iter().filter(|slot| slot.is_usable()).count();
             metrics.set_path_connections(&self.labels, transport, usable, transport == preferred);

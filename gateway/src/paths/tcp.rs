@@ -16,6 +16,7 @@ use proxy::transport::renewal::connect_tls;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
+use super::wire::WireTotals;
 use crate::transport::{TunnelSettings, http2_settings};
 
 /// How long the TLS handshake may take.
@@ -28,8 +29,14 @@ const AUTHORITY: &str = "gateway.isthmus.invalid:15443";
 pub(super) struct TcpTunnel {
     pub(super) hbone: HboneConnection,
     pub(super) remote: SocketAddr,
-    /// How often bytes were received.
-    received: Arc<AtomicU64>,
+    bytes: Arc<SocketBytes>,
+}
+
+/// The bytes that passed a socket.
+#[derive(Debug, Default)]
+struct SocketBytes {
+    sent: AtomicU64,
+    received: AtomicU64,
 }
 
 impl TcpTunnel {
@@ -44,19 +51,22 @@ impl TcpTunnel {
         let config = credentials.client_config(peers, &[api::TUNNEL_TCP_ALPN]).map_err(|error| error.to_string())?;
         let stream = TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?;
         let _ = stream.set_nodelay(true);
-        let received = Arc::new(AtomicU64::new(0));
-        let counting = ReadAhead::new(Counting { stream, received: Arc::clone(&received) });
+        let bytes = Arc::<SocketBytes>::default();
+        let counting = ReadAhead::new(Counting { stream, bytes: Arc::clone(&bytes) });
         let (stream, peer) = connect_tls(credentials, config, counting, HANDSHAKE_TIMEOUT)
             .await
             .map_err(|error| format!("TLS over TCP: {error}"))?;
         let hbone =
             HboneConnection::handshake(stream, &http2_settings(tunnel)).await.map_err(|error| error.to_string())?;
-        Ok((Self { hbone, remote: address, received }, peer))
+        Ok((Self { hbone, remote: address, bytes }, peer))
     }
 
-    /// How often bytes were received: growth is a sign of life.
-    pub(super) fn received(&self) -> u64 {
-        self.received.load(Ordering::Relaxed)
+    pub(super) fn totals(&self) -> WireTotals {
+        WireTotals {
+            sent_bytes: self.bytes.sent.load(Ordering::Relaxed),
+            received_bytes: self.bytes.received.load(Ordering::Relaxed),
+            ..WireTotals::default()
+        }
     }
 
     pub(super) async fn open(&self) -> Result<H2Io, String> {
@@ -66,24 +76,32 @@ impl TcpTunnel {
     }
 }
 
-/// A TCP stream that counts its reads.
+/// A TCP stream that counts its bytes.
 #[derive(Debug)]
 struct Counting {
     stream: TcpStream,
-    received: Arc<AtomicU64>,
+    bytes: Arc<SocketBytes>,
+}
+
+impl Counting {
+    fn count_sent(&self, count: usize) -> usize {
+        self.bytes.sent.fetch_add(count as u64, Ordering::Relaxed);
+        count
+    }
 }
 
 impl AsyncRead for Counting {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buffer: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        let before = buffer.filled().len();
         ready!(Pin::new(&mut self.stream).poll_read(cx, buffer))?;
-        self.received.fetch_add(1, Ordering::Relaxed);
+        self.bytes.received.fetch_add((buffer.filled().len() - before) as u64, Ordering::Relaxed);
         Poll::Ready(Ok(()))
     }
 }
 
 impl AsyncWrite for Counting {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write(cx, bytes)
+        Pin::new(&mut self.stream).poll_write(cx, bytes).map_ok(|count| self.count_sent(count))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -99,7 +117,7 @@ impl AsyncWrite for Counting {
         cx: &mut Context<'_>,
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        Pin::new(&mut self.stream).poll_write_vectored(cx, slices)
+        Pin::new(&mut self.stream).poll_write_vectored(cx, slices).map_ok(|count| self.count_sent(count))
     }
 
     fn is_write_vectored(&self) -> bool {

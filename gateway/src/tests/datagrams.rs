@@ -93,6 +93,8 @@ async fn what_fits_is_a_datagram_of_quic_and_the_rest_is_on_the_stream() {
     }
     assert!(received.len() >= 45, "{} of 50", received.len());
     assert_eq!(carried(&world, "sent", "datagram"), 50);
+    let bytes = super::metrics::value(&world.east, "bytes_total", "request").unwrap();
+    assert!((65_000..65_500).contains(&bytes), "{bytes} bytes of an open flow, with the headers of its capsules");
     send(&mut io, TLS, b"hello").await;
     let mut answer = next(&mut io, &mut capsules, LONG).await;
     while answer.as_ref().is_some_and(|late| late.kind == DATAGRAM) {

@@ -27,7 +27,7 @@ async fn dial(gateway: &Gateway, trust: &Trust) -> quinn::Connection {
     endpoint.connect_with(config, gateway.quic(), identity::DUMMY_SERVER_NAME).unwrap().await.unwrap()
 }
 
-async fn until(limit: Duration, what: &str, mut done: impl FnMut() -> bool) {
+pub(super) async fn until(limit: Duration, what: &str, mut done: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !done() {
         assert!(begun.elapsed() < limit, "not within {limit:?}: {what}");
