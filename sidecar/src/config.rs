@@ -233,6 +233,11 @@ impl Config {
         captured.chain([self.listen_mtls.port(), self.listen_admin.port(), telemetry::STATUS_PORT]).collect()
     }
 
+    /// The same with the port of the explicit proxy.
+    pub(crate) fn reserved_ports(&self) -> BTreeSet<u16> {
+        self.own_ports().into_iter().chain(self.listen_outbound.map(|address| address.port())).collect()
+    }
+
     /// The default options of capture; `None` without a section `capture`.
     pub fn capture_options(&self) -> Option<Options> {
         let capture = self.capture?;

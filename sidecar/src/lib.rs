@@ -12,6 +12,7 @@
 //!
 //! Start reading at [`run()`].
 
+mod app_metrics;
 mod association;
 pub mod capture;
 mod config;
@@ -28,6 +29,7 @@ mod socks;
 mod transparent;
 mod wait;
 
+pub use app_metrics::AppMetricsError;
 pub use config::{CaptureConfig, Config, DnsCapture};
 pub use datagrams::{TransparentUdpProxy, listen_udp_on_all_addresses};
 pub use dns::DnsRelay;

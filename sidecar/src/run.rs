@@ -24,6 +24,7 @@ use telemetry::{AccessLog, Admin, CONTROL_PORT, Control, Readiness, ReadyBlock, 
 use tokio::net::{TcpListener, UdpSocket};
 use tokio::signal::unix::{SignalKind, signal};
 
+use crate::app_metrics::{self, AppMetricsError};
 use crate::config::Config;
 use crate::datagrams::{TransparentUdpProxy, listen_udp_on_all_addresses};
 use crate::debug::admin_api;
@@ -58,6 +59,9 @@ pub enum RunError {
     /// The probes of the application cannot be done.
     #[error("cannot set up the application's probes")]
     Probes(#[source] ProbesError),
+    /// The application's metrics cannot be merged.
+    #[error("cannot set up the merging of the application's metrics")]
+    AppMetrics(#[source] AppMetricsError),
     /// Sockets cannot be marked.
     #[error(
         "capture.mark: sockets cannot be marked with {mark}\nhint: grant CAP_NET_ADMIN or CAP_NET_RAW; or set \
@@ -106,6 +110,8 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let readiness = Readiness::new();
     let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let probes = Probes::from_environment().map_err(RunError::Probes)?;
+    let scraped = app_metrics::Target::from_environment(config.bind, &config.reserved_ports());
+    let scraped = scraped.map_err(RunError::AppMetrics)?;
     let listeners = bind(&config).await?;
     let dialer = dialer(&config)?;
     if config.capture.is_some_and(|capture| capture.mode == InterceptionMode::Tproxy) {
@@ -161,7 +167,8 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         dialer,
     });
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
-    let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry, readiness));
+    let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry.clone(), readiness));
+    let admin = app_metrics::serve_on(admin, scraped, &registry, dialer);
     let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer), dialer, &shutdown).await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
@@ -219,8 +226,7 @@ fn dialer(config: &Config) -> Result<Dialer, RunError> {
 }
 
 fn application(config: &Config, mode: InterceptionMode) -> Application {
-    let explicit = config.listen_outbound.map(|address| address.port());
-    Application { address: config.bind, reserved: config.own_ports().into_iter().chain(explicit).collect(), mode }
+    Application { address: config.bind, reserved: config.reserved_ports(), mode }
 }
 
 /// Resolves hosts outside the mesh.

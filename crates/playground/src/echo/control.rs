@@ -2,6 +2,7 @@
 //!
 //! `/control` is requested at the application's own address, without any sidecar:
 //! * `/control/seen` – how many requests were served and what the last one looked like;
+//! * `/control/metrics` – that number in the text format of Prometheus;
 //! * `/control/fail/<n>/<status>` – the next *n* requests return *status* (`/control/fail/0/0`: no more).
 //!
 //! Headers of a request override its response: `x-echo-status: <status>`, `x-echo-delay: <milliseconds>` and

@@ -68,10 +68,14 @@ async fn answer(request: Request<Incoming>, state: &Arc<State>) -> Response<Body
     let path: Vec<&str> = head.uri.path().trim_matches('/').split('/').collect();
     match path[..] {
         ["control", "seen"] => return json(StatusCode::OK, &state.request_stats()),
+        ["control", "metrics"] => {
+            let text = format!("echo_requests_total {}\n", state.request_stats().requests);
+            return respond(StatusCode::OK, "text/plain; version=0.0.4", Body::new(Full::new(Bytes::from(text))));
+        }
         ["control", "fail", count, status] if state.inject_failures(count, status) => {
             return plain(StatusCode::OK, "as you wish");
         }
-        ["control", ..] => return plain(StatusCode::BAD_REQUEST, "expected seen or fail/<n>/<status>"),
+        ["control", ..] => return plain(StatusCode::BAD_REQUEST, "expected seen, metrics or fail/<n>/<status>"),
         ["bytes", count] => {
             return match count.parse() {
                 Ok(count) if count <= BYTES_MAX => bytes(count),

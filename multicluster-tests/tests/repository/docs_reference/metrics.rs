@@ -32,7 +32,7 @@ struct Section {
     files: &'static [&'static str],
 }
 
-const SECTIONS: [Section; 8] = [
+const SECTIONS: [Section; 9] = [
     Section {
         title: "All processes",
         introduction: "",
@@ -66,6 +66,11 @@ const SECTIONS: [Section; 8] = [
         files: &["gateway/src/metrics.rs", "gateway/src/clusters.rs"],
     },
     Section { title: "Ingress and egress gateways", introduction: "", files: &["gateway/src/edge.rs"] },
+    Section {
+        title: "Sidecars",
+        introduction: "See [how the application's metrics are merged](../observability/metrics.md#merge-your-applications-metrics).",
+        files: &["sidecar/src/app_metrics.rs"],
+    },
     Section { title: "DNS shims", introduction: "", files: &["dns/src/metrics.rs"] },
     Section {
         title: "Agents",
