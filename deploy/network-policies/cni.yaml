@@ -5,6 +5,12 @@ metadata: {name: cni, namespace: isthmus-cni}
 spec:
   podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-cni}}
   policyTypes: [Ingress, Egress]
+  ingress:
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The API server.
     - ports: [{port: 443}, {port: 6443}]

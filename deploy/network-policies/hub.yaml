@@ -7,6 +7,11 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 7443, endPort: 7444}]
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The cluster's DNS, also a cache on the node.
     - ports: [{port: 53, protocol: UDP}, {port: 53}]

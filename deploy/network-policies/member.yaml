@@ -12,6 +12,11 @@ spec:
       ports: [{port: 15010}, {port: 15012}]
     # The API server calls the webhook. Agents of 0.1.0 have it on 15017.
     - ports: [{port: 10250}, {port: 15017}]
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The cluster's DNS, also a cache on the node.
     - ports: [{port: 53, protocol: UDP}, {port: 53}]
@@ -32,6 +37,11 @@ spec:
       ports: [{port: 15008}, {port: 20000, endPort: 27999}]
     # Gateways of other clusters.
     - ports: [{port: 15443, protocol: UDP}, {port: 15443}]
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The cluster's DNS, also a cache on the node.
     - ports: [{port: 53, protocol: UDP}, {port: 53}]
@@ -51,6 +61,11 @@ spec:
   policyTypes: [Ingress, Egress]
   ingress:
     - ports: [{port: 15053, protocol: UDP}, {port: 15053}]
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The cluster's DNS, also a cache on the node.
     - ports: [{port: 53, protocol: UDP}, {port: 53}]

@@ -11,6 +11,11 @@ spec:
         - {namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}
         - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}, podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}}
       ports: [{port: 15008}]
+    # Prometheus. The port also serves debug pages.
+    - from:
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+          podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+      ports: [{port: 15020}]
   egress:
     # The cluster's DNS, also a cache on the node.
     - ports: [{port: 53, protocol: UDP}, {port: 53}]

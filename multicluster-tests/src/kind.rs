@@ -59,9 +59,9 @@ impl KindScenario {
         KindCluster::of(&self.fleet, name)
     }
 
-    /// Runs a script of bash in the root of the workspace, as the operator of these clusters, who knows of no fleet. `east`
+    /// A script of bash in the root of the workspace, run as the operator of these clusters, who knows of no fleet. `east`
     /// and `west` are `kubectl` with the context of that cluster.
-    pub async fn try_sh(&self, script: &str) -> Result<String, String> {
+    pub fn shell(&self, script: &str) -> Command {
         let functions = r#"east() { kubectl --context kind-east "$@"; }; west() { kubectl --context kind-west "$@"; }"#;
         let mut shell = Command::new("bash");
         shell.args(["-euo", "pipefail", "-c", &format!("{functions}\n{script}")]);
@@ -70,7 +70,12 @@ impl KindScenario {
         shell.env("KUBECONFIG", self.fleet.layout.kubeconfig()).env("XDG_CONFIG_HOME", self.path());
         shell.env(block::ENV_REGISTRY, self.path().join("no-fleets"));
         shell.env_remove("ISTHMUS_OPERATOR").env_remove("ISTHMUS_FLEET");
-        let outcome = tokio::time::timeout(TIMEOUT * 4, run(&mut shell, "")).await;
+        shell
+    }
+
+    /// Runs such a script. Returns what it printed, or why it failed.
+    pub async fn try_sh(&self, script: &str) -> Result<String, String> {
+        let outcome = tokio::time::timeout(TIMEOUT * 4, run(&mut self.shell(script), "")).await;
         outcome.map_err(|_| "it does not end".to_owned())?.map_err(|error| format!("{error:#}"))
     }
 

@@ -68,7 +68,8 @@ pub(crate) async fn run(
             let Options { image, image_pull_policy, native_sidecar, .. } = options(&client).await;
             let injection = Options { image, image_pull_policy, native_sidecar, ..chosen };
             let namespaces = Some(Api::all(client.clone()));
-            let webhooks = serve::Webhooks { injection, namespaces, validator: validator::Validator::new(in_force) };
+            let validator = validator::Validator::new(in_force.clone());
+            let webhooks = serve::Webhooks { injection, in_force, namespaces, validator };
             serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()).await;
         };
         let keeping = while_leading(leads, || with_current(authority.clone(), keep).boxed());

@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use crate::containers::list;
 use crate::names::{
-    ISTIO_INJECT, ISTIO_NATIVE_SIDECAR, ISTIO_PROXY_CONFIG, ISTIO_REVISION_LABEL, ISTIO_REWRITE_PROBES,
-    ISTIO_USER_VOLUME, ISTIO_USER_VOLUME_MOUNT,
+    ISTIO_INJECT, ISTIO_MERGE_METRICS, ISTIO_NATIVE_SIDECAR, ISTIO_PROXY_CONFIG, ISTIO_REVISION_LABEL,
+    ISTIO_REWRITE_PROBES, ISTIO_USER_VOLUME, ISTIO_USER_VOLUME_MOUNT,
 };
 use crate::refusal::Refusal;
 use crate::resources::is_resource_annotation;
@@ -25,8 +25,9 @@ const READINESS: [(&str, &str, i32); 3] = [
 ];
 
 /// Annotations that other modules apply.
-const APPLIED: [&str; 6] = [
+const APPLIED: [&str; 7] = [
     ISTIO_INJECT,
+    ISTIO_MERGE_METRICS,
     ISTIO_NATIVE_SIDECAR,
     ISTIO_PROXY_CONFIG,
     ISTIO_REWRITE_PROBES,
@@ -70,6 +71,15 @@ fn apply(sidecar: &mut Value, name: &str, value: &str) -> Result<(), String> {
         return Err("this annotation has no effect in Isthmus".to_owned());
     }
     Ok(())
+}
+
+/// Parses a boolean annotation the way Go, and therefore Istio, does.
+pub(crate) fn parse_boolean(value: &str) -> Option<bool> {
+    match value {
+        "1" | "t" | "T" | "true" | "TRUE" | "True" => Some(true),
+        "0" | "f" | "F" | "false" | "FALSE" | "False" => Some(false),
+        _ => None,
+    }
 }
 
 /// The log filter for one of Envoy's levels.

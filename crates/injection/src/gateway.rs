@@ -12,6 +12,7 @@ use crate::overrides::{self, is_placeholder};
 use crate::patch::{Injection, PatchBuilder};
 use crate::refusal::Refusal;
 use crate::resources::resources;
+use crate::scraping::{self, Takeover};
 
 /// The key of [`GATEWAY_CONFIG`] in the ConfigMap of a namespace's proxies.
 pub const GATEWAY_CONFIG_KEY: &str = "injected-gateway.yaml";
@@ -61,8 +62,14 @@ pub(crate) fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         let labels = [(MESHED_LABEL, "true"), (ROLE_LABEL, "ingress")].map(|(key, it)| (key.to_owned(), json!(it)));
         let no_labels = pod.metadata.labels.as_ref().is_none_or(BTreeMap::is_empty);
         patch.extend_map(&["metadata", "labels"], no_labels, Map::from_iter(labels));
-        let declined = Map::from_iter([(ISTIO_INJECT.to_owned(), json!("false"))]);
-        patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), declined);
+        let mut added = Map::from_iter([(ISTIO_INJECT.to_owned(), json!("false"))]);
+        // A gateway merges no metrics, so it takes over no annotations.
+        if scraping::plan(spec, &annotations, options.merge_metrics, &mut Vec::new())
+            .is_some_and(|it| it.original.is_empty())
+        {
+            added.extend(Takeover::annotations());
+        }
+        patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), added);
     }
     Ok(Injection { patch: patch.finish(), warnings })
 }

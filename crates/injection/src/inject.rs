@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use k8s_openapi::api::core::v1::{Container, Pod, PodSpec};
 use serde_json::{Map, Value, json};
 
+use crate::annotations::parse_boolean;
 use crate::containers::{self, SidecarKind};
 use crate::names::{
     CAPTURE_DNS, CAPTURE_UDP, INJECTED_ANNOTATION, ISTIO_INJECT, ISTIO_INTERCEPTION_MODE, ISTIO_NATIVE_SIDECAR,
@@ -16,7 +17,8 @@ use crate::policy::{Namespace, SkipReason, invalid_request, skip_reason};
 use crate::proxy_config::ProxyConfig;
 use crate::refusal::Refusal;
 use crate::resources::resources;
-use crate::{annotations, gateway, overrides, probes, user_volumes};
+use crate::scraping::Takeover;
+use crate::{annotations, gateway, overrides, probes, scraping, user_volumes};
 
 /// What happens to a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -69,7 +71,10 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     add_labels(pod, options, &mut patch);
     containers::add_pull_secrets(spec, options, &mut patch);
     let volumes = [containers::volumes(), user_volumes::volumes(spec, annotations, &mut warnings)].concat();
-    let added = new_annotations(spec, annotations, kind, &record(options, &capture, &volumes, placeholder));
+    let scraping = scraping::plan(spec, annotations, options.merge_metrics, &mut warnings);
+    let record = record(options, &capture, &volumes, placeholder, scraping.as_ref());
+    let mut added = new_annotations(spec, annotations, kind, &record);
+    added.extend(scraping.iter().flat_map(|_| Takeover::annotations()));
     patch.extend_map(&["metadata", "annotations"], annotations.is_empty(), added);
     // Before the lists of containers change, because probes are found by their container's index.
     let probes = match boolean(annotations, ISTIO_REWRITE_PROBES)? {
@@ -77,6 +82,7 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         _ => probes::take_over(spec, &captured, &mut patch),
     };
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
+    scraping.iter().for_each(|takeover| takeover.apply(&mut sidecar, &mut patch));
     warnings.extend(customize(&mut sidecar, (spec, &volumes), annotations, placeholder));
     patch.append(&["spec", "volumes"], spec.volumes.as_ref().is_none_or(Vec::is_empty), volumes);
     if hold_application {
@@ -157,23 +163,28 @@ fn field_with_proxy_id(spec: &PodSpec, member: &str, id: i64) -> Option<String> 
     })
 }
 
-/// Parses a boolean annotation the way Go, and therefore Istio, does.
 fn boolean(annotations: &BTreeMap<String, String>, annotation: &'static str) -> Result<Option<bool>, Refusal> {
-    match annotations.get(annotation).map(String::as_str) {
-        None => Ok(None),
-        Some("1" | "t" | "T" | "true" | "TRUE" | "True") => Ok(Some(true)),
-        Some("0" | "f" | "F" | "false" | "FALSE" | "False") => Ok(Some(false)),
-        Some(value) => Err(Refusal::Boolean { annotation, value: value.to_owned() }),
-    }
+    let parse =
+        |value: &String| parse_boolean(value).ok_or_else(|| Refusal::Boolean { annotation, value: value.clone() });
+    annotations.get(annotation).map(parse).transpose()
 }
 
 /// What the injection adds and removes, so that it can be undone.
-fn record(options: &Options, capture: &Value, volumes: &[Value], placeholder: Option<&Container>) -> Value {
+fn record(
+    options: &Options,
+    capture: &Value,
+    volumes: &[Value],
+    placeholder: Option<&Container>,
+    scraping: Option<&Takeover>,
+) -> Value {
     let containers = json!([capture["name"], SIDECAR_CONTAINER]);
     let volumes: Vec<&Value> = volumes.iter().map(|volume| &volume["name"]).collect();
     let mut record = json!({"image": options.image, "containers": containers, "volumes": volumes});
     if let Some(placeholder) = placeholder {
         record["overrides"] = json!(placeholder);
+    }
+    if let Some(takeover) = scraping {
+        record["prometheus"] = json!(takeover.original);
     }
     record
 }

@@ -6,8 +6,8 @@
 //!
 //! What it is not: it has no client and no server. The agent's webhook and `hubctl inject` call it.
 //!
-//! **Invariant:** a patch only adds to a pod, except for probes that the sidecar takes over and containers with the image
-//! `auto`, which it removes or replaces. Fields that this crate does not know stay in the pod.
+//! **Invariant:** a patch only adds to a pod, except for the probes and scrape annotations that the sidecar takes over, and
+//! containers with the image `auto`, which it removes or replaces. Fields that this crate does not know stay in the pod.
 //!
 //! **Invariant:** a second injection with the same options changes nothing.
 //!
@@ -31,6 +31,7 @@ mod refusal;
 mod removal;
 mod resources;
 mod revision;
+mod scraping;
 #[cfg(test)]
 mod tests;
 mod user_volumes;
@@ -54,5 +55,6 @@ pub use policy::{Namespace, NamespacePolicy, SYSTEM_NAMESPACES, SkipReason, has_
 pub use refusal::Refusal;
 pub use resources::{Resources, ResourcesError};
 pub use revision::{Revision, RevisionError, agent_host, agent_name, is_agent_label};
+pub use scraping::SCRAPE_ANNOTATIONS;
 pub use validator::{Resource, VALIDATE_PATH, VALIDATOR_CONFIGURATION, validator_configuration};
 pub use webhook::{Scope, WEBHOOK_CONFIGURATION, is_istios_injector, webhook_configuration};

@@ -21,6 +21,8 @@ pub const PROXY_CONFIG_MAP: &str = "isthmus-proxy";
 /// Environment variable of the sidecar with the probes that it takes over, as JSON: from the path that the kubelet asks
 /// for to the original probe, with its port as a number.
 pub const PROBES_VARIABLE: &str = "ISTHMUS_APP_PROBES";
+/// Environment variable of the sidecar with the port and path of the application's metrics, as JSON.
+pub(crate) const APP_METRICS_VARIABLE: &str = "ISTHMUS_APP_METRICS";
 
 /// The key of that ConfigMap with the cluster's DNS domain, unless it is `cluster.local`.
 pub const CLUSTER_DOMAIN_KEY: &str = "cluster-domain";
@@ -42,6 +44,8 @@ pub(crate) const ISTIO_INJECT: &str = "sidecar.istio.io/inject";
 pub(crate) const ISTIO_NATIVE_SIDECAR: &str = "sidecar.istio.io/nativeSidecar";
 /// Istio's annotation that leaves probes as they are.
 pub(crate) const ISTIO_REWRITE_PROBES: &str = "sidecar.istio.io/rewriteAppHTTPProbers";
+/// Istio's annotation that overrides `enablePrometheusMerge`.
+pub(crate) const ISTIO_MERGE_METRICS: &str = "prometheus.istio.io/merge-metrics";
 /// Istio's annotation with a ProxyConfig, as YAML or JSON.
 pub(crate) const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
 /// Istio's annotation that lets the application see the addresses of its clients.

@@ -39,6 +39,8 @@ pub struct Options {
     pub capture: Capture,
     /// Whose agents the sidecar uses; `None`: the default ones.
     pub revision: Option<Revision>,
+    /// MeshConfig's `enablePrometheusMerge`. A pod's annotation can choose otherwise.
+    pub merge_metrics: bool,
 }
 
 /// Who has the kernel hand a pod's connections to its sidecar.
@@ -62,6 +64,7 @@ impl Options {
             resources: Resources::default(),
             capture: Capture::InitContainer,
             revision: None,
+            merge_metrics: true,
         }
     }
 }

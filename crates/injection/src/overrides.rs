@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Container, PodSpec};
 use serde_json::{Value, json};
 
 use crate::containers::list;
-use crate::names::{CAPTURE_DNS_VARIABLE, ISTIO_SIDECAR_CONTAINER, PROBES_VARIABLE};
+use crate::names::{APP_METRICS_VARIABLE, CAPTURE_DNS_VARIABLE, ISTIO_SIDECAR_CONTAINER, PROBES_VARIABLE};
 use crate::patch::PatchBuilder;
 
 /// Fields of an override that are applied, or that the API server fills in before it calls the webhook.
@@ -50,7 +50,7 @@ pub(crate) fn take(spec: &mut PodSpec, patch: &mut PatchBuilder, warnings: &mut 
 
 /// Whether an environment variable is meant for Istio's proxy, or is one that the sidecar depends on.
 fn is_reserved(variable: &str) -> bool {
-    let own = ["POD_IP", "POD_NAME", "POD_NAMESPACE", CAPTURE_DNS_VARIABLE, PROBES_VARIABLE];
+    let own = ["POD_IP", "POD_NAME", "POD_NAMESPACE", APP_METRICS_VARIABLE, CAPTURE_DNS_VARIABLE, PROBES_VARIABLE];
     variable.starts_with("ISTIO_") || own.contains(&variable)
 }
 

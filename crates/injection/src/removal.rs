@@ -1,11 +1,13 @@
 //! Undoes an injection, so that a manifest can be injected again with other options.
 
+use std::collections::BTreeMap;
+
 use serde::Deserialize;
 use serde_json::{Map, Value};
 
 use crate::containers::list;
 use crate::names::{INJECTED_ANNOTATION, ISTIO_INJECT, MESHED_LABEL, PROBES_VARIABLE, REVISION_LABEL};
-use crate::probes;
+use crate::{probes, scraping};
 
 /// The content of [`INJECTED_ANNOTATION`].
 #[derive(Deserialize)]
@@ -14,6 +16,8 @@ struct Record {
     volumes: Vec<Value>,
     /// The container with the image `auto` that the sidecar replaced.
     overrides: Option<Value>,
+    /// The scrape annotations that were replaced; absent if they were left alone.
+    prometheus: Option<BTreeMap<String, String>>,
 }
 
 /// A pod template without what an injection added. `None` if it has no record of an injection.
@@ -30,6 +34,9 @@ pub(crate) fn without_sidecar(template: &Value) -> Option<Value> {
         if let Some(members) = template["metadata"].get_mut(field).and_then(Value::as_object_mut) {
             members.shift_remove(name);
         }
+    }
+    if let Some((annotations, original)) = template["metadata"]["annotations"].as_object_mut().zip(record.prometheus) {
+        scraping::restore(annotations, original);
     }
     let spec = template.get_mut("spec").filter(|spec| spec.is_object())?;
     list(spec, "volumes").retain(|volume| !record.volumes.contains(&volume["name"]));

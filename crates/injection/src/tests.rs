@@ -91,7 +91,7 @@ fn every_other_annotation_of_istio_is_applied_or_causes_a_warning() {
     let plain = injected(annotated(&[])).0;
     for (name, value) in [
         ("inject.istio.io/templates", "sidecar,custom"),
-        ("prometheus.istio.io/merge-metrics", "false"),
+        ("prometheus.istio.io/merge-metrics", "no"),
         ("readiness.status.sidecar.istio.io/periodSeconds", "0"),
         ("sidecar.istio.io/logLevel", "loud"),
         ("sidecar.istio.io/loglevel", "debug"),
@@ -164,6 +164,7 @@ fn a_pod_of_istios_gateway_chart_becomes_a_gateway() {
     );
     assert!(pod["spec"]["initContainers"].is_null(), "nothing is captured");
     assert_eq!(pod["metadata"]["labels"]["isthmus.dev/meshed"], "true");
+    assert_eq!(pod["metadata"]["annotations"][PORT], "15020");
 }
 
 #[test]
@@ -247,4 +248,94 @@ fn injecting_again_gives_the_same_result_as_injecting_the_original() {
         assert_eq!(again, original);
         assert!(!again.to_string().contains("isthmus:1"), "{again}");
     }
+}
+
+const SCRAPE: &str = "prometheus.io/scrape";
+const PORT: &str = "prometheus.io/port";
+const PATH: &str = "prometheus.io/path";
+const MERGE: &str = "prometheus.istio.io/merge-metrics";
+
+/// Where the annotations send Prometheus, and what the sidecar is told to scrape.
+fn scraping(pod: &Value) -> (Value, Option<&str>) {
+    let annotations = &pod["metadata"]["annotations"];
+    let variable = sidecar(pod)["env"].as_array().unwrap().iter().find(|it| it["name"] == "ISTHMUS_APP_METRICS");
+    (json!([annotations[SCRAPE], annotations[PORT], annotations[PATH]]), variable.and_then(|it| it["value"].as_str()))
+}
+
+fn to_sidecar() -> Value {
+    json!(["true", "15020", "/stats/prometheus"])
+}
+
+#[test]
+fn prometheus_is_sent_to_the_sidecar_which_scrapes_the_application() {
+    for (annotations, target) in [
+        (&[][..], None),
+        (&[(SCRAPE, "true"), (PORT, "9102")], Some(r#"{"port":9102,"path":"/metrics"}"#)),
+        (&[(SCRAPE, "true")], Some(r#"{"port":80,"path":"/metrics"}"#)),
+        (&[(PORT, "81"), (PATH, "a$(B)?c=d")], Some(r#"{"port":81,"path":"/a$$(B)?c=d"}"#)),
+        (&[("prometheus_io_port", "81")], Some(r#"{"port":81,"path":"/metrics"}"#)),
+    ] {
+        let (pod, warnings) = injected(annotated(annotations));
+        assert_warns(&warnings, &[]);
+        assert_eq!(scraping(&pod), (to_sidecar(), target));
+        assert!(pod["metadata"]["annotations"]["prometheus_io_port"].is_null());
+    }
+    for port in ["15020", "15008", "15090"] {
+        let (pod, warnings) = injected(annotated(&[(PORT, port), (PATH, "/debug/view")]));
+        assert_warns(&warnings, &["is reserved for the sidecar"]);
+        assert_eq!(scraping(&pod), (to_sidecar(), None));
+    }
+}
+
+#[test]
+fn scrape_annotations_stay_if_the_pod_declines_or_they_cannot_be_followed() {
+    for (annotation, warning) in [
+        ((SCRAPE, "false"), None),
+        ((MERGE, "false"), None),
+        ((PORT, "15020"), None),
+        ((PORT, "http"), Some("expected a port")),
+        ((PORT, "0"), Some("expected a port")),
+        ((PORT, "80,81"), Some("expected a port")),
+        ((PATH, "/a b"), Some("expected a URL path")),
+        ((PATH, "http://other.example/"), Some("expected a URL path")),
+        (("prometheus.io/scheme", "https"), Some("is not supported")),
+    ] {
+        let original = annotated(&[(SCRAPE, "true"), (PORT, "9102"), annotation]);
+        let (pod, warnings) = injected(original.clone());
+        assert_warns(&warnings, warning.as_slice());
+        let written = &original["metadata"]["annotations"];
+        assert_eq!(scraping(&pod), (json!([written[SCRAPE], written[PORT], written[PATH]]), None), "{annotation:?}");
+    }
+    for (annotations, is_merged) in [(&[(PORT, "81")][..], false), (&[(PORT, "81"), (MERGE, "true")], true)] {
+        let mut pod = annotated(annotations);
+        inject_object(&mut pod, NamespacePolicy::Enabled, &Options { merge_metrics: false, ..Options::new("a") });
+        assert_eq!((scraping(&pod).0 == to_sidecar(), scraping(&pod).1.is_some()), (is_merged, is_merged));
+    }
+}
+
+#[test]
+fn without_a_port_annotation_the_only_port_of_the_pod_is_scraped() {
+    let with_ports = |ports: Value| {
+        let mut pod = annotated(&[(SCRAPE, "true")]);
+        pod["spec"]["containers"][0]["ports"] = ports;
+        injected(pod)
+    };
+    let (pod, _) = with_ports(json!([{"containerPort": 81}, {"containerPort": 53, "protocol": "UDP"}]));
+    assert_eq!(scraping(&pod).1, Some(r#"{"port":81,"path":"/metrics"}"#));
+    let (pod, warnings) = with_ports(json!([{"containerPort": 81}, {"containerPort": 82}]));
+    assert_warns(&warnings, &["several ports"]);
+    assert_eq!(scraping(&pod), (json!(["true", null, null]), None));
+}
+
+#[test]
+fn injecting_again_keeps_the_scrape_target_and_follows_edits() {
+    let mut pod = injected(annotated(&[(PORT, "81"), (PATH, "/own")])).0;
+    outcome(&mut pod, "isthmus:2");
+    assert_eq!(scraping(&pod), (to_sidecar(), Some(r#"{"port":81,"path":"/own"}"#)));
+    pod["metadata"]["annotations"][PORT] = json!("82");
+    outcome(&mut pod, "isthmus:2");
+    assert_eq!(scraping(&pod), (to_sidecar(), Some(r#"{"port":82,"path":"/own"}"#)));
+    pod["metadata"]["annotations"][MERGE] = json!("false");
+    outcome(&mut pod, "isthmus:2");
+    assert_eq!(scraping(&pod), (json!([null, "82", "/own"]), None));
 }

@@ -10,6 +10,9 @@ secretsIn: []
 revisions: {}
 besideIstio: false
 crds: true
+podMonitor:
+  enabled: false
+  labels: {}
 meshConfig: {}
 agent:
   annotations: {}

@@ -48,10 +48,24 @@ pub(crate) struct ClusterValues {
     /// Whether the CRDs of Istio's kinds reject unknown fields. By default, each CRD does unless that would change a
     /// stored object. `helm template` cannot read stored objects, so with it no CRD is strict by default.
     strict_crds: Option<bool>,
+    /// PodMonitors of the Prometheus Operator, for the pods of this chart and for all sidecars and gateways.
+    pod_monitor: PodMonitorValues,
     #[serde(flatten)]
     profile: Profile,
     #[serde(flatten)]
     settings: MemberSettings,
+}
+
+/// Only the charts have PodMonitors.
+#[derive(Debug, Default, Serialize, JsonSchema)]
+struct PodMonitorValues {
+    /// Whether to create PodMonitors. The Prometheus Operator's CRDs must be installed.
+    enabled: bool,
+    /// Labels that your Prometheus selects PodMonitors by: `{release: kube-prometheus-stack}`.
+    labels: BTreeMap<String, String>,
+    /// Scrape interval, such as `15s`. Defaults to the interval of your Prometheus.
+    #[schemars(pattern(r"^([0-9]+(ms|s|m|h))+$"))]
+    interval: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -96,6 +110,7 @@ impl ClusterValues {
             beside_istio,
             crds: true,
             strict_crds: None,
+            pod_monitor: PodMonitorValues::default(),
             profile,
             settings,
         }
@@ -118,6 +133,8 @@ pub(crate) struct HubValues {
     /// The hub's pods, `hub-1`, `hub-2`, … Change this list only through `hubctl hub add`, `remove` and `replace`.
     #[schemars(length(min = 1, max = HUB_PODS_MAX))]
     nodes: Vec<NodeValues>,
+    /// A PodMonitor of the Prometheus Operator for the hub's pods.
+    pod_monitor: PodMonitorValues,
     #[serde(flatten)]
     settings: HubSettings,
 }
@@ -150,6 +167,7 @@ impl HubValues {
             service_type: hub.service_type,
             storage_class: hub.storage_class.clone(),
             nodes: hub.voters.iter().map(node).collect(),
+            pod_monitor: PodMonitorValues::default(),
             settings: hub.settings.clone(),
         }
     }

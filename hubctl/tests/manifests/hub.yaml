@@ -339,6 +339,9 @@ spec:
     metadata:
       annotations:
         isthmus.dev/config-hash: 43be918e851d643f
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
       labels:
         app.kubernetes.io/name: isthmus-hub
         app.kubernetes.io/part-of: isthmus

@@ -713,6 +713,9 @@ spec:
     metadata:
       annotations:
         isthmus.dev/config-hash: e71df8fdc16bf7b5
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
       labels:
         app.kubernetes.io/name: isthmus-agent
         app.kubernetes.io/part-of: isthmus
@@ -1487,6 +1490,9 @@ spec:
     metadata:
       annotations:
         isthmus.dev/config-hash: 70b0cbb817dd10ce
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
       labels:
         app.kubernetes.io/name: isthmus-gateway
         app.kubernetes.io/part-of: isthmus
@@ -1672,6 +1678,9 @@ spec:
     metadata:
       annotations:
         isthmus.dev/config-hash: d7802e6b340d5966
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
       labels:
         app.kubernetes.io/name: isthmus-dns
         app.kubernetes.io/part-of: isthmus
@@ -1936,6 +1945,9 @@ spec:
     metadata:
       annotations:
         isthmus.dev/config-hash: 2f75fe9407dc1a33
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
       labels:
         app: istio-ingressgateway
         app.kubernetes.io/name: isthmus-istio-ingressgateway

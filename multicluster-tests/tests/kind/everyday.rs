@@ -3,6 +3,7 @@
 use fleet::load::summarize;
 use multicluster_tests::{KindScenario, REVIEWS, every_ground, step};
 
+use crate::observability;
 use crate::support::{FROM_WEST, RATE, curl, export, exported_service, manual, two_clusters};
 
 #[tokio::test]
@@ -14,6 +15,8 @@ async fn quick_a_fleet_file_becomes_a_mesh_on_kubernetes() {
     an_import_comes_and_goes_with_its_export(&scenario).await;
     unmeshed_pods_take_part_once_the_mesh_allows_it(&scenario).await;
     probes_pass_strict_mtls_and_jobs_end(&scenario).await;
+    observability::annotations_lead_to_metrics_under_strict_mtls(&scenario).await;
+    observability::the_console_needs_only_the_api_servers(&scenario).await;
     only_labelled_namespaces_need_the_webhook(&scenario).await;
 }
 

@@ -12,6 +12,7 @@ mod helm;
 mod hub;
 mod ipv6;
 mod manual;
+mod observability;
 mod platforms;
 mod rejoin;
 mod restricted;

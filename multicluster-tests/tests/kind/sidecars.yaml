@@ -13,7 +13,9 @@ metadata: {name: probed, namespace: strict}
 spec:
   selector: {matchLabels: {app: probed}}
   template:
-    metadata: {labels: {app: probed}}
+    metadata:
+      labels: {app: probed}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "9080", prometheus.io/path: /control/metrics}
     spec:
       securityContext: {runAsUser: 1000}
       containers:

@@ -39,6 +39,11 @@ pub(crate) struct InForce {
 }
 
 impl InForce {
+    /// MeshConfig's `enablePrometheusMerge`.
+    pub(crate) fn merges_metrics(&self) -> bool {
+        config::mesh_config::MeshConfig::read(&self.inventory.manifests, &mut Vec::new()).merge_metrics
+    }
+
     /// What analysis would say about an object if it were applied now.
     pub(crate) fn findings_of(&self, candidate: &Manifest) -> Vec<Finding> {
         let analyze = |mesh| of_candidate(candidate, (&self.inventory, &self.local), mesh, &self.imported);

@@ -18,11 +18,13 @@ use injection::{NamespacePolicy, Options, VALIDATE_PATH};
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 use tokio_stream::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
 use super::review::review;
 use super::validator::Validator;
+use crate::kubernetes::status::InForce;
 
 /// Only API servers call, and each keeps a few connections.
 const LIMITS: ConnectionLimits = ConnectionLimits {
@@ -43,6 +45,8 @@ const MAX_BODY: usize = 8 * 1024 * 1024;
 #[derive(Debug)]
 pub(super) struct Webhooks {
     pub(super) injection: Options,
+    /// The source of the options that MeshConfig sets.
+    pub(super) in_force: watch::Receiver<Option<Arc<InForce>>>,
     /// Where OpenShift records the users of a namespace.
     pub(super) namespaces: Option<Api<Namespace>>,
     pub(super) validator: Validator,
@@ -108,7 +112,12 @@ async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Ful
         Err(_) => return text(StatusCode::REQUEST_TIMEOUT, "timed out reading the request body"),
     };
     let reviewed = match policy {
-        Some(policy) => review(&body, policy, &webhooks.injection, webhooks.namespaces.as_ref()).await,
+        Some(policy) => {
+            let in_force = webhooks.in_force.borrow().clone();
+            let merge_metrics = in_force.is_none_or(|in_force| in_force.merges_metrics());
+            let options = Options { merge_metrics, ..webhooks.injection.clone() };
+            review(&body, policy, &options, webhooks.namespaces.as_ref()).await
+        }
         None => webhooks.validator.review(body).await,
     };
     match reviewed.map(|review| serde_json::to_vec(&review)) {

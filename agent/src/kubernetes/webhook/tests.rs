@@ -22,6 +22,7 @@ struct World {
     roots: RootCertStore,
     bundle: String,
     shutdown: CancellationToken,
+    in_force: watch::Sender<Option<Arc<InForce>>>,
     _directory: tempfile::TempDir,
 }
 
@@ -39,11 +40,17 @@ impl World {
         let (address, shutdown) = (listener.local_addr().expect("an address"), CancellationToken::new());
         let credentials = Credentials::fixed(issue(&ca, WEBHOOK_HOST).expect("a certificate"), TrustBundles::new());
         let tls = credentials.server_config_without_client_cert(&[]).expect("TLS");
-        let validator = validator::Validator::new(watch::channel(Some(Arc::new(validation::cluster()))).1);
-        let webhooks = serve::Webhooks { injection: Options::new("isthmus:1"), namespaces: None, validator };
+        let in_force = watch::Sender::new(Some(Arc::new(validation::cluster())));
+        let validator = validator::Validator::new(in_force.subscribe());
+        let webhooks = serve::Webhooks {
+            injection: Options::new("isthmus:1"),
+            in_force: in_force.subscribe(),
+            namespaces: None,
+            validator,
+        };
         tokio::spawn(serve::serve(listener, tls, Arc::new(webhooks), shutdown.clone()));
         tokio::spawn(ca_bundle::keep(api_server.client(), identity::files::certs_to_pem([ca.root_der()]).into_bytes()));
-        Self { api_server, address, roots, bundle, shutdown, _directory: directory }
+        Self { api_server, address, roots, bundle, shutdown, in_force, _directory: directory }
     }
 
     /// Posts as an API server does; returns status and body.
@@ -110,6 +117,21 @@ async fn pods_get_a_sidecar_or_a_reason() {
     let refused = world.review("/inject/enabled", pod(1337)).await;
     let why = refused["status"]["message"].as_str().expect("a message");
     assert!(refused["allowed"] == false && why.contains("containers[0].securityContext.runAsUser: 1337"), "{why}");
+}
+
+#[tokio::test]
+async fn mesh_config_turns_the_merging_of_metrics_off_and_on() {
+    let world = World::new().await;
+    for merges in [false, true] {
+        let metadata = json!({"name": "istio", "namespace": "istio-system"});
+        let data = json!({"mesh": format!("enablePrometheusMerge: {merges}")});
+        let text = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}).to_string();
+        let inventory = config::Inventory::from_manifests(federation_crds::parse_manifests(&text, "text").unwrap());
+        world.in_force.send_replace(Some(Arc::new(InForce { inventory: Arc::new(inventory), ..InForce::default() })));
+        let patch = world.review("/inject/enabled", pod(1000)).await["patch"].take();
+        let patch = String::from_utf8(serde_json::from_value(patch).unwrap()).unwrap();
+        assert_eq!(patch.contains("/stats/prometheus"), merges, "{patch}");
+    }
 }
 
 #[tokio::test]

@@ -29,6 +29,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
     "accessLogEncoding",
     "defaultProviders",
     "enableTracing",
+    "enablePrometheusMerge",
     "isthmus",
 ];
 
@@ -36,7 +37,7 @@ const SUPPORTED_FIELDS: &[&str] = &[
 const IGNORED_FIELDS: &[(&[&str], &str)] = &[
     (&["enableEnvoyAccessLogService"], "use an envoyOtelAls provider to send access logs to a collector"),
     (
-        &["enablePrometheusMerge", "disableEnvoyListenerLog", "statsTags", "defaultHttpRetryPolicyLog"],
+        &["disableEnvoyListenerLog", "statsTags", "defaultHttpRetryPolicyLog"],
         "every process serves its metrics at /metrics on its admin address",
     ),
     (
@@ -101,6 +102,7 @@ pub(super) fn read(config: &mut MeshConfig, members: &Map<String, Value>, reader
             "outboundTrafficPolicy" => outbound(config, value, &path, reader),
             "extensionProviders" => providers::read(config, value, &path, reader),
             "enableAutoMtls" => config.auto_mtls = reader.typed(&path, value).unwrap_or(true),
+            "enablePrometheusMerge" => config.merge_metrics = reader.typed(&path, value).unwrap_or(true),
             "localityLbSetting" => config.locality = reader.typed(&path, value),
             "defaultConfig" => default_config(config, value, &path, reader),
             "pathNormalization" => path_normalization(config, value, &path, reader),

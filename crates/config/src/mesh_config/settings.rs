@@ -46,6 +46,8 @@ pub struct MeshConfig {
     pub cluster_domain: Option<String>,
     /// `isthmus.accessLogKeys` is `istio`.
     pub istio_access_log: bool,
+    /// `enablePrometheusMerge`: injection points the scrape annotations of pods to their sidecars.
+    pub merge_metrics: bool,
     /// Access logs, tracing and their providers.
     pub telemetry: MeshTelemetry,
     /// `defaultServiceExportTo`, `defaultVirtualServiceExportTo` and `defaultDestinationRuleExportTo`.
@@ -74,6 +76,7 @@ impl Default for MeshConfig {
             network: None,
             cluster_domain: None,
             istio_access_log: false,
+            merge_metrics: true,
             telemetry: MeshTelemetry::default(),
             export_defaults: ExportDefaults::default(),
             discovery_selectors: Vec::new(),

@@ -166,5 +166,8 @@ spec:
           labels:
             isthmus.dev/meshed: "true"
           annotations:
-            isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+            isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"],\"prometheus\":{}}"
             sidecar.istio.io/inject: "false"
+            prometheus.io/path: /stats/prometheus
+            prometheus.io/port: "15020"
+            prometheus.io/scrape: "true"

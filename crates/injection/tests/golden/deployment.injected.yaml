@@ -13,8 +13,11 @@ spec:
       annotations:
         sidecar.istio.io/proxyCPU: 100m
         traffic.sidecar.istio.io/excludeOutboundPorts: "3306"
-        isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+        isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"],\"prometheus\":{}}"
         sidecar.istio.io/inject: "false"
+        prometheus.io/path: /stats/prometheus
+        prometheus.io/port: "15020"
+        prometheus.io/scrape: "true"
     spec:
       initContainers:
       - name: isthmus-capture

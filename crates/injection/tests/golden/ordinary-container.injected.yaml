@@ -5,9 +5,12 @@ metadata:
   annotations:
     sidecar.istio.io/nativeSidecar: "false"
     sidecar.istio.io/rewriteAppHTTPProbers: "false"
-    isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"]}"
+    isthmus.dev/injected: "{\"image\":\"isthmus:test\",\"containers\":[\"isthmus-capture\",\"isthmus-sidecar\"],\"volumes\":[\"isthmus-proxy\",\"isthmus-token\",\"isthmus-state\"],\"prometheus\":{}}"
     sidecar.istio.io/inject: "false"
     kubectl.kubernetes.io/default-container: web
+    prometheus.io/path: /stats/prometheus
+    prometheus.io/port: "15020"
+    prometheus.io/scrape: "true"
   labels:
     isthmus.dev/meshed: "true"
 spec:

@@ -102,6 +102,9 @@ StatefulSet hub:
       metadata:
         annotations:
           isthmus.dev/config-hash: e0625c37f701de99
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-hub
           app.kubernetes.io/part-of: isthmus

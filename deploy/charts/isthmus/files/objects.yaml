@@ -691,6 +691,9 @@ Deployment agent:
       metadata:
         annotations:
           isthmus.dev/config-hash: 4905f0426c7dc0c3
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-agent
           app.kubernetes.io/part-of: isthmus
@@ -919,6 +922,9 @@ StatefulSet gateway:
       metadata:
         annotations:
           isthmus.dev/config-hash: 70b0cbb817dd10ce
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-gateway
           app.kubernetes.io/part-of: isthmus
@@ -1104,6 +1110,9 @@ Deployment dns:
       metadata:
         annotations:
           isthmus.dev/config-hash: d7802e6b340d5966
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-dns
           app.kubernetes.io/part-of: isthmus
@@ -1329,6 +1338,9 @@ DaemonSet cni:
       metadata:
         annotations:
           isthmus.dev/config-hash: e3b0c44298fc1c14
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-cni
           app.kubernetes.io/part-of: isthmus
@@ -1561,6 +1573,9 @@ Deployment the-gateway:
       metadata:
         annotations:
           isthmus.dev/config-hash: b39b1423eba44442
+          prometheus.io/path: /stats/prometheus
+          prometheus.io/port: "15020"
+          prometheus.io/scrape: "true"
         labels:
           app.kubernetes.io/name: isthmus-the-gateway
           app.kubernetes.io/part-of: isthmus

@@ -12,7 +12,7 @@ values.
 {{- end }}
 {{- $pods := mergeOverwrite (.defaults | default .root.Values.pods | deepCopy) (.pods | default dict | deepCopy) }}
 {{- $_ := set $container "image" .image }}
-{{- $annotations := $pods.annotations | default dict }}
+{{- $annotations := mergeOverwrite $template.metadata.annotations ($pods.annotations | default dict) }}
 {{- $_ = set $annotations "isthmus.dev/config-hash" (sha256sum .config | trunc 16) }}
 {{- $_ = set $template.metadata "annotations" $annotations }}
 {{- $_ = merge $template.metadata.labels ($pods.labels | default dict) }}
@@ -47,4 +47,25 @@ values.
   {{- with $ofPod.loadBalancerIP }}{{ $_ = set $spec "loadBalancerIP" . }}{{ end }}
 {{- end }}
 {{- $_ = mergeOverwrite $spec (pick .options "externalTrafficPolicy" "ipFamilyPolicy") }}
+{{- end }}
+
+{{/* Prints a PodMonitor with this .name, if they are enabled. .spec selects the pods, and .endpoint their port. */}}
+{{- define "isthmus.podMonitor" }}
+{{- $values := .root.Values.podMonitor | default dict }}
+{{- if $values.enabled }}
+  {{- $endpoint := merge (dict "path" "/stats/prometheus") .endpoint (pick $values "interval") }}
+  {{- $labels := merge (dict "app.kubernetes.io/part-of" "isthmus") ($values.labels | default dict) }}
+  {{- $metadata := dict "name" .name "namespace" .root.Release.Namespace "labels" $labels }}
+  {{- $spec := set .spec "podMetricsEndpoints" (list $endpoint) }}
+---
+{{ toYaml (dict "apiVersion" "monitoring.coreos.com/v1" "kind" "PodMonitor" "metadata" $metadata "spec" $spec) }}
+{{- end }}
+{{- end }}
+
+{{/* The same for the pods of Isthmus in these .namespaces, except ingress and egress gateways. */}}
+{{- define "isthmus.ownPodMonitor" }}
+{{- $own := dict "key" "app.kubernetes.io/part-of" "operator" "In" "values" (list "isthmus") }}
+{{- $selector := dict "matchExpressions" (list $own (dict "key" "isthmus.dev/meshed" "operator" "DoesNotExist")) }}
+{{- $spec := dict "namespaceSelector" (dict "matchNames" .namespaces) "selector" $selector }}
+{{- include "isthmus.podMonitor" (dict "root" .root "name" .name "spec" $spec "endpoint" (dict "port" "admin")) }}
 {{- end }}

@@ -19,7 +19,8 @@ fn workloads() -> Value {
         json!({"nodeAffinity": {"preferredDuringSchedulingIgnoredDuringExecution": [{"weight": 1, "preference": {}}]}});
     let pods = json!({"resources": {"requests": {"memory": "1Gi"}, "limits": {"memory": "2Gi"}}, "affinity": affinity,
         "nodeSelector": {"tier": "infra"}, "tolerations": [{"operator": "Exists"}], "priorityClassName": "all",
-        "annotations": {"all": AWKWARD}, "labels": {"team": "mesh", "app.kubernetes.io/name": "other"}});
+        "annotations": {"all": AWKWARD, "prometheus.io/scrape": "false"},
+        "labels": {"team": "mesh", "app.kubernetes.io/name": "other"}});
     json!({"imagePullSecrets": ["registry"], "openshift": true, "pods": pods})
 }
 
@@ -155,6 +156,55 @@ fn the_chart_of_the_hub_has_the_objects_of_hubctl() {
     }
 }
 
+/// Whether a PodMonitor selects the pods of a workload.
+fn selects(monitor: &Value, workload: &Value) -> bool {
+    let (spec, labels) = (&monitor["spec"], &workload["spec"]["template"]["metadata"]["labels"]);
+    let namespaces = spec["namespaceSelector"]["matchNames"].as_array();
+    let matches = |rule: &Value| {
+        let value = &labels[rule["key"].as_str().unwrap()];
+        match rule["operator"].as_str().unwrap() {
+            "In" => rule["values"].as_array().unwrap().contains(value),
+            "DoesNotExist" => value.is_null(),
+            other => panic!("{other}"),
+        }
+    };
+    let in_namespace = namespaces.is_some_and(|names| names.contains(&workload["metadata"]["namespace"]));
+    (in_namespace || spec["namespaceSelector"]["any"] == true)
+        && spec["selector"]["matchExpressions"].as_array().unwrap().iter().all(matches)
+}
+
+#[test]
+#[ignore = "needs helm"]
+fn every_pod_is_annotated_and_selected_by_exactly_one_pod_monitor() {
+    let monitor = json!({"enabled": true, "labels": {"release": "true"}, "interval": "15s"});
+    let gateway = |namespace: &str| {
+        let service = json!({"ports": [{"port": 80, "targetPort": 8080}]});
+        json!({"name": "edge", "namespace": namespace, "role": "ingress", "labels": {}, "service": service})
+    };
+    let member = json!({"cluster": "a", "crds": false, "cni": {"enabled": true}, "revisions": {"canary": "b"},
+        "edgeGateways": [gateway("shop"), gateway("isthmus-system")], "podMonitor": monitor});
+    let hub = json!({"meshId": "a", "nodes": [{"id": 1, "api": "a:1", "join": "a:2"}], "podMonitor": monitor});
+    let mut objects: Vec<Value> = Vec::new();
+    for (chart, values) in [("isthmus", member), ("isthmus-hub", hub)] {
+        let rendered = helm(&["template", "release"], chart, &values.to_string()).unwrap();
+        objects.extend(serde_saphyr::from_multiple::<Value>(&rendered).unwrap());
+    }
+    let monitors: Vec<_> = objects.iter().filter(|object| object["kind"] == "PodMonitor").collect();
+    let workloads: Vec<_> = objects.iter().filter(|object| object["spec"]["template"].is_object()).collect();
+    assert_eq!((monitors.len(), workloads.len()), (3, 8));
+    for workload in workloads {
+        let (name, template) = (&workload["metadata"]["name"], &workload["spec"]["template"]);
+        assert_eq!(template["metadata"]["annotations"]["prometheus.io/port"], "15020", "{name}");
+        let selecting: Vec<_> = monitors.iter().filter(|monitor| selects(monitor, workload)).collect();
+        let [monitor] = selecting[..] else { panic!("{name}: {selecting:?}") };
+        let (endpoint, container) = (&monitor["spec"]["podMetricsEndpoints"][0], &template["spec"]["containers"][0]);
+        assert_eq!([&monitor["metadata"]["labels"]["release"], &endpoint["interval"]], ["true", "15s"]);
+        let by_port = container["ports"].as_array().unwrap().iter().any(|port| port["name"] == endpoint["port"]);
+        let kept = endpoint["relabelings"][0]["regex"].as_str().unwrap_or_default();
+        assert!(by_port || kept.split('|').any(|kept| container["name"] == kept), "{name}");
+    }
+}
+
 #[test]
 #[ignore = "needs helm"]
 fn mistakes_in_values_are_refused_with_their_key() {
@@ -168,6 +218,7 @@ fn mistakes_in_values_are_refused_with_their_key() {
         ("isthmus", &format!("{{cluster: a, edgeGateways: [{gateway}]}}"), "edgeGateways[0].service.ports[0]"),
         ("isthmus", "{cluster: a, pods: {replicas: 3}}", "pods.replicas"),
         ("isthmus", "{cluster: a, gatewayService: {loadBalancerKlass: b}}", "loadBalancerKlass"),
+        ("isthmus", "{cluster: a, podMonitor: {interval: often}}", "/podMonitor/interval"),
         ("isthmus-hub", "{meshId: a}", "nodes"),
         ("isthmus-hub", "{meshId: a, nodes: [{id: 1, api: \"a':1\", join: 'a:2'}]}", "/nodes/0/api"),
     ] {

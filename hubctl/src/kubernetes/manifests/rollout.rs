@@ -66,6 +66,10 @@ pub(super) fn placed(mut template: PodTemplateSpec, all: &Workloads, own: &PodOp
     for (present, added) in [(&mut metadata.annotations, options.annotations), (&mut metadata.labels, options.labels)] {
         *present = Some(added.into_iter().chain(present.take().into_iter().flatten()).collect());
     }
+    // The operator's annotations may override these.
+    for (name, value) in injection::SCRAPE_ANNOTATIONS {
+        metadata.annotations.get_or_insert_default().entry(name.to_owned()).or_insert_with(|| value.to_owned());
+    }
     let pod = template.spec.get_or_insert_default();
     pod.node_selector.get_or_insert_default().extend(options.node_selector.into_iter().flatten());
     pod.tolerations = options.tolerations;

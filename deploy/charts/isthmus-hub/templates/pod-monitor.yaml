@@ -1,0 +1,1 @@
+{{- include "isthmus.ownPodMonitor" (dict "root" $ "name" "isthmus-hub" "namespaces" (list "isthmus-hub")) }}
