@@ -9,7 +9,7 @@ spec:
     - ports: [{port: 7443, endPort: 7444}]
     # Prometheus. The port also serves debug pages.
     - from:
-        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
       ports: [{port: 15020}]
   egress:

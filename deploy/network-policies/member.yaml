@@ -5,7 +5,7 @@ metadata: {name: agent, namespace: isthmus-system}
 spec:
   podSelector:
     # Those of all revisions.
-    matchExpressions: [{key: app.kubernetes.io/name, operator: NotIn, values: [isthmus-gateway, isthmus-dns]}]
+    matchExpressions: [{key: app.kubernetes.io/name, operator: NotIn, values: [isthmus-gateway, isthmus-dns, prometheus, grafana, jaeger]}]
   policyTypes: [Ingress, Egress]
   ingress:
     - from: [{namespaceSelector: {}}]
@@ -14,7 +14,7 @@ spec:
     - ports: [{port: 10250}, {port: 15017}]
     # Prometheus. The port also serves debug pages.
     - from:
-        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
       ports: [{port: 15020}]
   egress:
@@ -39,7 +39,7 @@ spec:
     - ports: [{port: 15443, protocol: UDP}, {port: 15443}]
     # Prometheus. The port also serves debug pages.
     - from:
-        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
       ports: [{port: 15020}]
   egress:
@@ -63,7 +63,7 @@ spec:
     - ports: [{port: 15053, protocol: UDP}, {port: 15053}]
     # Prometheus. The port also serves debug pages.
     - from:
-        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
       ports: [{port: 15020}]
   egress:
@@ -72,3 +72,41 @@ spec:
     # Configuration and certificates.
     - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}}]
       ports: [{port: 15010}, {port: 15012}]
+---
+# The remaining policies are for the add-ons. `hubctl dashboard` reaches them through the API server and needs no rule.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: prometheus, namespace: isthmus-system}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from: [{podSelector: {matchLabels: {app.kubernetes.io/name: grafana}}}]
+      ports: [{port: 9090}]
+  egress:
+    # The API server.
+    - ports: [{port: 443}, {port: 6443}]
+    - to: [{namespaceSelector: {}}]
+      ports: [{port: 15020}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: grafana, namespace: isthmus-system}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: grafana}}
+  policyTypes: [Ingress, Egress]
+  egress:
+    # The cluster's DNS, also a cache on the node.
+    - ports: [{port: 53, protocol: UDP}, {port: 53}]
+    - to: [{podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}}]
+      ports: [{port: 9090}]
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: {name: jaeger, namespace: isthmus-system}
+spec:
+  podSelector: {matchLabels: {app.kubernetes.io/name: jaeger}}
+  policyTypes: [Ingress, Egress]
+  ingress:
+    - from: [{namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}]
+      ports: [{port: 4317}, {port: 4318}, {port: 9411}]

@@ -13,7 +13,7 @@ spec:
       ports: [{port: 15008}]
     # Prometheus. The port also serves debug pages.
     - from:
-        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [istio-system, monitoring]}]}
+        - namespaceSelector: {matchExpressions: [{key: kubernetes.io/metadata.name, operator: In, values: [isthmus-system, istio-system, monitoring]}]}
           podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
       ports: [{port: 15020}]
   egress:
@@ -29,3 +29,6 @@ spec:
         - {namespaceSelector: {}, podSelector: {matchLabels: {isthmus.dev/meshed: "true"}}}
         - {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}, podSelector: {matchLabels: {app.kubernetes.io/name: isthmus-gateway}}}
       ports: [{port: 15008}]
+    # Spans, to the Jaeger add-on.
+    - to: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: isthmus-system}}, podSelector: {matchLabels: {app.kubernetes.io/name: jaeger}}}]
+      ports: [{port: 4317}, {port: 4318}, {port: 9411}]
