@@ -5,6 +5,7 @@
 
 #![expect(clippy::expect_used, clippy::panic, reason = "helpers of a test fail the test by panicking")]
 
+mod addons;
 mod labels;
 mod mixed_traffic;
 mod prometheus;

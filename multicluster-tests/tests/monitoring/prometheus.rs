@@ -37,16 +37,23 @@ impl Prometheus {
             "global": {"scrape_interval": "2s"},
             "scrape_configs": [{"job_name": "fleet", "metrics_path": "/stats/prometheus", "static_configs": targets}],
         });
-        let address = scenario.unused_address(90, 9090);
+        Self::start_with(scenario, 90, &config, targets.len()).await
+    }
+
+    /// Starts Prometheus with this configuration and waits for its first scrape of `targets` targets.
+    ///
+    /// `number` selects one of the scenario's unused addresses.
+    pub(crate) async fn start_with(scenario: &Scenario, number: u8, config: &Value, targets: usize) -> Self {
+        let (name, address) = (format!("prometheus-{number}"), scenario.unused_address(number, 9090));
         let command = [
             program("prometheus"),
-            format!("--config.file={}", scenario.write_test_file("prometheus.yml", &config.to_string())),
-            format!("--storage.tsdb.path={}", scenario.test_file("prometheus").display()),
+            format!("--config.file={}", scenario.write_test_file(&format!("{name}.yml"), &config.to_string())),
+            format!("--storage.tsdb.path={}", scenario.test_file(&name).display()),
             format!("--web.listen-address={address}"),
         ];
         let command = command.each_ref().map(String::as_str);
-        let server = ExternalServer::start(scenario, "prometheus", &command, address).await;
-        let prometheus = Self { address, targets: targets.len(), _server: server };
+        let server = ExternalServer::start(scenario, &name, &command, address).await;
+        let prometheus = Self { address, targets, _server: server };
         prometheus.scrape().await;
         prometheus
     }
