@@ -273,7 +273,8 @@ export interface Verdict {
   error?: string;
   because?: string[];
   transport?: { outcome?: { Err?: string } } | null;
-  authorization?: { outcome?: { Err?: string } } | null;
+  /** `ask` has the external authorizers that must also allow the request. */
+  authorization?: { outcome?: { Err?: string }; ask?: { name: string }[] } | null;
 }
 
 // Findings

@@ -9,6 +9,8 @@ import { IconButton } from "./Icon";
 import { Search } from "./Search";
 
 const TABS = ["Clusters", "Graph", "Services", "Requests", "Explain", "Findings", "Hub"];
+/** The tabs whose figures depend on the time window. */
+const MEASURED = ["clusters", "graph", "services"];
 
 interface Props {
   screen: string;
@@ -41,6 +43,7 @@ export function Header({ screen, params, mesh, paused, onPause }: Props) {
         <Search clusters={mesh.data?.clusters ?? []} />
         <select
           aria-label="Time window"
+          disabled={!MEASURED.includes(active)}
           value={windowSeconds(params)}
           onChange={(event) => setParams({ window: event.currentTarget.value })}
         >

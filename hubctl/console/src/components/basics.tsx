@@ -1,7 +1,7 @@
 // Small building blocks of every screen.
 
 import type { ComponentChildren } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { Peer, Rates } from "../api";
 import { href } from "../data/useLocation";
 import { byteRate, NONE, percent, rate } from "../logic/format";
@@ -55,14 +55,23 @@ export function Card({ title, aside, children }: Parent & { title: string; aside
   );
 }
 
-/** The details of a selected item. Escape closes it. */
+/** The details of a selected item. Escape closes it. If the keyboard opened it, it has the focus until then. */
 export function Panel({
   title,
   kind,
   onClose,
   children,
 }: Parent & { title: string; kind: string; onClose: () => void }) {
-  useEffect(() => {
+  const ref = useRef<HTMLElement | null>(null);
+  useLayoutEffect(() => {
+    const [panel, opener] = [ref.current, document.querySelector<HTMLElement>("main :is(a, button):focus-visible")];
+    if (!panel || !opener) return undefined;
+    panel.focus({ preventScroll: true });
+    return () => {
+      if (panel.contains(document.activeElement)) opener.focus();
+    };
+  }, [title]);
+  useLayoutEffect(() => {
     const onKey = (event: KeyboardEvent) => {
       if (event.key === "Escape" && !document.querySelector("dialog[open]")) onClose();
     };
@@ -70,7 +79,7 @@ export function Panel({
     return () => removeEventListener("keydown", onKey);
   }, [onClose]);
   return (
-    <aside class="card panel" aria-label={`${kind} details`}>
+    <aside ref={ref} tabIndex={-1} class="card panel" aria-label={`${kind} details`}>
       <header>
         <div>
           <span class="muted">{kind}</span>

@@ -1,5 +1,5 @@
-import type { ExplainQuery, Problem, TapEvent, TapItem } from "../api";
-import type { Tone } from "./rates";
+import type { ExplainQuery, Peer, Pod, Problem, TapEvent, TapItem } from "../api";
+import { peerId, type Tone } from "./rates";
 
 /** The most requests and problems that the page keeps. */
 export const KEPT = 200;
@@ -39,10 +39,21 @@ export function outcome(event: TapEvent): { text: string; tone: Tone } {
   return ["", "-"].includes(event.flags) ? { text: "closed", tone: "idle" } : { text: event.flags, tone: "bad" };
 }
 
+/** The value of `hubctl explain --from`. Several namespaces may have a workload's name; a gateway is named without. */
+export function proxyName({ cluster, namespace, workload }: Peer, isGateway: boolean): string {
+  return [cluster, isGateway ? "" : namespace, workload].filter(Boolean).join("/");
+}
+
 /** The query that explains a request like this one; null if its client is not in the mesh. */
-export function explainQuery({ source, authority, path, method, protocol }: TapEvent): ExplainQuery | null {
+export function explainQuery(
+  { source, authority, path, method, protocol }: TapEvent,
+  pods: Pod[],
+): ExplainQuery | null {
   if (!source.cluster || !source.workload || !authority) return null;
-  const from = `${source.cluster}/${source.workload}`;
+  const from = proxyName(
+    source,
+    pods.some((pod) => pod.kind !== "sidecar" && peerId(pod) === peerId(source)),
+  );
   if (method === null) return { from, url: protocol === "udp" ? `udp://${authority}` : authority };
   return { from, url: `http://${authority}${path}`, method };
 }

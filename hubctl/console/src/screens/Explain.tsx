@@ -8,6 +8,7 @@ import { distinct } from "../logic/collections";
 import { command } from "../logic/command";
 import { duration } from "../logic/format";
 import { splitService } from "../logic/services";
+import { proxyName } from "../logic/tap";
 import type { ScreenProps } from "./screen";
 
 export function Explain({ params }: ScreenProps) {
@@ -37,9 +38,9 @@ export function Explain({ params }: ScreenProps) {
           params={params}
           name="from"
           label="From"
-          placeholder="cluster/workload"
+          placeholder="cluster/namespace/workload"
           required
-          options={distinct(pods.map((pod) => `${pod.cluster}/${pod.workload}`))}
+          options={distinct(pods.map((pod) => proxyName(pod, pod.kind !== "sidecar")))}
         />
         <Field
           params={params}
@@ -51,7 +52,7 @@ export function Explain({ params }: ScreenProps) {
         <Field
           params={params}
           name="url"
-          label="URL"
+          label="URL, with the service's port"
           placeholder="http://reviews.default.svc.clusterset.local:9080/"
           required
           options={urls}
@@ -194,6 +195,7 @@ function TargetRow({ target }: { target: Target }) {
 
 function Server({ name, verdict }: { name: string; verdict: Verdict }) {
   const denial = verdict.transport?.outcome?.Err ?? verdict.authorization?.outcome?.Err;
+  const authorizers = verdict.authorization?.ask?.map((it) => it.name) ?? [];
   return (
     <>
       <h3>
@@ -202,6 +204,8 @@ function Server({ name, verdict }: { name: string; verdict: Verdict }) {
           <Status tone="idle">No answer</Status>
         ) : denial ? (
           <Status tone="bad">Denies</Status>
+        ) : authorizers.length > 0 ? (
+          <Status tone="warn">Depends on {authorizers.join(", ")}</Status>
         ) : (
           <Status tone="good">Allows</Status>
         )}

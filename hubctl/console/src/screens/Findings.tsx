@@ -83,7 +83,9 @@ export function Findings({ params, mesh }: ScreenProps) {
           {({ problems }) =>
             all.length === 0 ? (
               <Empty title="No findings">
-                {problems.length === 0 && "The analysis found no problems in any cluster."}
+                {problems.length === 0
+                  ? "The analysis found no problems in any cluster."
+                  : "Some clusters could not be analyzed."}
               </Empty>
             ) : (
               <Table

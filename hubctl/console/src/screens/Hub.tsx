@@ -3,6 +3,7 @@ import { Badge, Card, Command, Heading, Message, Status, Tile } from "../compone
 import { Loaded, Notices } from "../components/states";
 import { type Column, numberColumn, Table, textColumn } from "../components/Table";
 import { usePoll } from "../data/usePoll";
+import { sortBy } from "../logic/collections";
 import { fingerprint, millis, NONE, relativeTime } from "../logic/format";
 
 const PHASES = ["announcing", "reissuing", "draining", "retiring"];
@@ -52,16 +53,18 @@ export function Hub() {
                 columns={NODE_COLUMNS}
                 rows={data.nodes}
                 id={(node) => `${node.node ?? ""} ${node.address}`}
-                empty="No node answered"
+                empty="No node status is available"
               />
             </Card>
             <Card title="Cluster CAs" aside={<Command text="hubctl trust status" />}>
-              <Table
-                columns={AUTHORITY_COLUMNS}
-                rows={data.authorities}
-                id={(row) => row.cluster}
-                empty="No CA status is available"
-              />
+              <div class="authorities">
+                <Table
+                  columns={AUTHORITY_COLUMNS}
+                  rows={sortBy(data.authorities, (row) => row.cluster)}
+                  id={(row) => row.cluster}
+                  empty="No CA status is available"
+                />
+              </div>
             </Card>
             <Card title="Hub certificates" aside={<Command text="hubctl hub certificates" />}>
               <Table
@@ -88,15 +91,29 @@ function Summary({ nodes, certificates, authorities }: HubDocument) {
   ];
   return (
     <div class="tiles">
+      {nodes.length === 0 ? (
+        // Without the operator credential no node is queried, which does not mean that the hub is down.
+        <>
+          <Tile label="Nodes up" value={NONE} />
+          <Tile label="Leader" value={NONE} />
+        </>
+      ) : (
+        <>
+          <Tile
+            label="Nodes up"
+            value={`${up.length} of ${nodes.length}`}
+            tone={up.length === 0 ? "bad" : up.length < nodes.length ? "warn" : "good"}
+          />
+          <Tile label="Leader" value={leader ? `Node ${leader.node ?? ""}` : "None"} tone={leader ? "good" : "bad"}>
+            {leader?.term !== undefined && `term ${leader.term}`}
+          </Tile>
+        </>
+      )}
       <Tile
-        label="Nodes up"
-        value={`${up.length} of ${nodes.length}`}
-        tone={up.length === 0 ? "bad" : up.length < nodes.length ? "warn" : "good"}
-      />
-      <Tile label="Leader" value={leader ? `Node ${leader.node ?? ""}` : "None"} tone={leader ? "good" : "bad"}>
-        {leader?.term !== undefined && `term ${leader.term}`}
-      </Tile>
-      <Tile label="Root expires" value={root?.expiresAtMs ? relativeTime(root.expiresAtMs, Date.now()) : NONE}>
+        label="Root expires"
+        tone={root?.problem ? "warn" : undefined}
+        value={root?.expiresAtMs ? relativeTime(root.expiresAtMs, Date.now()) : NONE}
+      >
         {root && fingerprint(root.name)}
       </Tile>
       <Tile label="Rotations in progress" value={root || rotating.length > 0 ? String(rotating.length) : NONE}>

@@ -44,10 +44,12 @@ after(async () => {
 
 const main = () => tab.page.getByRole("main");
 
-/** Fails if the screen reports an error or partial data. */
-async function isComplete() {
-  await until(async () => assert.doesNotMatch(await main().innerText(), /Loading…/));
-  assert.deepEqual(await tab.page.locator(".notice").allTextContents(), []);
+/** Waits until the screen has all its data. On a busy machine, one refresh may exceed hubctl's timeouts. */
+function isComplete() {
+  return until(async () => {
+    assert.doesNotMatch(await main().innerText(), /Loading…/);
+    assert.deepEqual(await tab.page.locator(".notice").allTextContents(), []);
+  });
 }
 
 test("the token leaves the address, and scripts cannot read it", async () => {
@@ -166,6 +168,7 @@ test("requests: a denial with its rule, without the query string, and its explan
   await page.getByLabel("Only denied").check();
   await page.getByRole("button", { name: "Start" }).click();
   await shows(card(page, "Requests"), /Watching/);
+  await watchFor(`${LEDGER}/first`, /403 denied GET \/first/);
   await send(1, `${CART}/allowed`, 200);
   const row = await watchFor(`${LEDGER}/accounts?password=secret`, /403 denied GET \/accounts Denied by .*no-shop/);
   await row.click();

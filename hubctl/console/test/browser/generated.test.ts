@@ -83,7 +83,7 @@ test("each screen says what is missing in an empty mesh", async (t) => {
     requests: /Not watching/,
     explain: /Choose a client and a URL/,
     findings: /No findings/,
-    hub: /No node answered/,
+    hub: /Nodes up – Leader – .*No node status is available/,
     unknown: /Page not found/,
   })) {
     await open(screen);
@@ -153,9 +153,49 @@ test("the graph follows the rates without moving its nodes", async (t) => {
 test("live requests can be started again after their stream has ended", async (t) => {
   const { page, open } = await start(t, () => ({ ...SMALL, "/api/tap": [{ type: "event", event: tapEvent() }] }));
   await open("requests?watch=1");
-  await shows(card(page, "Requests"), /Stream ended 1 request /);
+  await shows(card(page, "Requests"), /Stream ended 1 event /);
   await page.getByRole("button", { name: "Start" }).click();
-  await shows(card(page, "Requests"), /Stream ended 2 requests /);
+  await shows(card(page, "Requests"), /Stream ended 2 events /);
+});
+
+test("the keyboard moves from a request to its details and back, and the list holds still", async (t) => {
+  const items = ["/a", "/b", "/c"].map((path) => ({ type: "event" as const, event: tapEvent({ path }) }));
+  const { page, open } = await start(t, () => ({ ...SMALL, "/api/tap": items }));
+  const log = card(page, "Requests");
+  await open("requests?watch=1");
+  await log.getByRole("button").first().press("Enter");
+  await shows(panel(page), /GET \/c/);
+  await page.keyboard.press("Tab");
+  assert.equal(await page.locator(":focus").getAttribute("aria-label"), "Close details");
+  await page.keyboard.press("Escape");
+  await shows(log.locator("tr:focus-within"), /GET \/c/);
+
+  // Resuming opens the stream again, which delivers the three requests a second time.
+  await log.getByRole("button").first().click();
+  await page.getByRole("button", { name: "Pause updates" }).click();
+  await shows(log, /^Paused/);
+  await page.getByRole("button", { name: "Resume updates" }).click();
+  await shows(log, /6 events/);
+  assert.equal(await log.getByRole("button").count(), 3);
+  await page.getByRole("button", { name: "Close details" }).press("Enter");
+  await until(async () => assert.equal(await log.getByRole("button").count(), 6));
+});
+
+test("a request that an external authorizer decides is not shown as allowed", async (t) => {
+  const documents = named("a");
+  assert.ok(documents["/api/explain"]);
+  documents["/api/explain"].servers = { "west/cart-1": { authorization: { outcome: {}, ask: [{ name: "opa" }] } } };
+  const { page, open } = await start(t, () => documents);
+  await open("explain?from=a&url=a");
+  await shows(card(page, "3. Policy"), /west\/cart-1 Depends on opa$/);
+});
+
+test("the time window is disabled where it has no effect", async (t) => {
+  const { page, open } = await start(t, () => SMALL);
+  for (const [screen, disabled] of Object.entries({ "service?name=a/b": false, findings: true })) {
+    await open(screen);
+    assert.equal(await page.getByLabel("Time window").isDisabled(), disabled, screen);
+  }
 });
 
 const MARKUP = `<img src=x onerror="alert(1)">'&amp;#?%`;
@@ -239,7 +279,11 @@ test("the keyboard reaches the search, the graph and the details", async (t) => 
   await shows(panel(page), /Workload api-1 Cluster eu-west-1/);
   await keyboard.press("Escape");
   await panel(page).waitFor({ state: "detached" });
+  assert.equal(await page.locator(":focus").getAttribute("aria-label"), "api-1 in eu-west-1");
 
+  // Closing the panel resizes the drawing, so the zoom is measured on a fresh page.
+  await open("graph");
+  await graphNodes(page).first().focus();
   const width = async () => (await graphNodes(page).first().boundingBox())?.width ?? 0;
   const before = await width();
   await keyboard.press("+");

@@ -111,6 +111,17 @@ test("an outcome reports denials and gRPC errors before the HTTP status", () => 
 });
 
 test("a request can be explained only if its client is in the mesh", () => {
-  assert.deepEqual(explainQuery(tapEvent()), { from: "east/web", url: "http://cart.shop:8080/items", method: "GET" });
-  assert.equal(explainQuery(tapEvent({ source: { cluster: "", namespace: "", workload: "" } })), null);
+  assert.deepEqual(explainQuery(tapEvent(), []), {
+    from: "east/shop/web",
+    url: "http://cart.shop:8080/items",
+    method: "GET",
+  });
+  assert.equal(explainQuery(tapEvent({ source: { cluster: "", namespace: "", workload: "" } }), []), null);
+});
+
+test("a gateway is explained by its name without the namespace", () => {
+  const source = { cluster: "east", namespace: "edge", workload: "ingress" };
+  const pods = [{ ...source, name: "ingress-1", kind: "ingress" as const }];
+  assert.equal(explainQuery(tapEvent({ source }), pods)?.from, "east/ingress");
+  assert.equal(explainQuery(tapEvent(), pods)?.from, "east/shop/web");
 });

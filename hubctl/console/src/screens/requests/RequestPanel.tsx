@@ -1,12 +1,12 @@
-import type { TapEvent } from "../../api";
+import type { Pod, TapEvent } from "../../api";
 import { Badge, Facts, Panel, PeerName, ServiceLink } from "../../components/basics";
 import { href } from "../../data/useLocation";
 import { bytes, millis, reason } from "../../logic/format";
 import { explainQuery, outcome } from "../../logic/tap";
 
-export function RequestPanel({ request, onClose }: { request: TapEvent; onClose: () => void }) {
+export function RequestPanel({ request, pods, onClose }: { request: TapEvent; pods: Pod[]; onClose: () => void }) {
   const { text, tone } = outcome(request);
-  const explain = explainQuery(request);
+  const explain = explainQuery(request, pods);
   const title = `${request.method ?? request.protocol.toUpperCase()} ${request.path || request.authority}`;
   return (
     <Panel kind="Request" title={title} onClose={onClose}>

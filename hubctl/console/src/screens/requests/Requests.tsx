@@ -1,4 +1,4 @@
-import { useContext, useState } from "preact/hooks";
+import { useContext, useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { TapQuery } from "../../api";
 import { Badge, Heading, PeerName, Status } from "../../components/basics";
 import { Field, formParams } from "../../components/filters";
@@ -20,19 +20,25 @@ export function Requests({ params }: ScreenProps) {
   const paused = useContext(Paused);
   const tap = useTap(query, watching && !paused);
   const [selected, setSelected] = useState<TapRow | null>(null);
+  const [pointed, setPointed] = useState(false);
+  const [focused, setFocused] = useState(false);
+  // The rows hold still while the user picks or reads one.
+  const held = useHeld(tap.log.rows, pointed || focused || selected !== null);
+  const rows = held ?? tap.log.rows;
   const pods = usePoll("/api/pods", {}).data?.pods ?? [];
   const services = usePoll("/api/services", {}).data?.services ?? [];
   const inScope = pods.filter(
     (it) => (!cluster || it.cluster === cluster) && (!namespace || it.namespace === namespace),
   );
   const submit = (form: HTMLFormElement) => {
+    setSelected(null);
     setParams({ denied: "", ...formParams(form), watch: "1" });
     if (tap.state === "ended") tap.restart();
   };
   return (
     <>
       <Heading title="Live requests" command={command("tap", { ...query, denied: denied === "true" })}>
-        Without bodies, query strings or credentials
+        As reported by the client and by the server, without bodies, query strings or credentials
       </Heading>
       <form
         class="card form"
@@ -98,10 +104,12 @@ export function Requests({ params }: ScreenProps) {
       <div class="with-panel">
         <section class="card" aria-label="Requests">
           <header>
-            <State tap={tap} />
+            <State tap={tap} paused={watching && paused} held={held !== null} />
           </header>
-          {tap.log.rows.length > 0 ? (
-            <Log rows={tap.log.rows} selected={selected} onSelect={setSelected} />
+          {rows.length > 0 ? (
+            <Log rows={rows} selected={selected} onSelect={setSelected} onPointer={setPointed} onFocus={setFocused} />
+          ) : watching && paused ? (
+            <Empty title="Updates are paused">Resume updates to watch requests.</Empty>
           ) : tap.state === "stopped" ? (
             <Empty title="Not watching">
               Choose filters and select Start. Proxies report requests only while you watch.
@@ -110,19 +118,31 @@ export function Requests({ params }: ScreenProps) {
             <Empty title={tap.state === "ended" ? "No requests" : "Waiting for matching requests"} />
           )}
         </section>
-        {selected && <RequestPanel request={selected} onClose={() => setSelected(null)} />}
+        {selected && (
+          <RequestPanel key={selected.id} request={selected} pods={pods} onClose={() => setSelected(null)} />
+        )}
       </div>
     </>
   );
 }
 
-function State({ tap: { state, log } }: { tap: Tap }) {
+/** The rows at the time when `hold` became true, or null. A log that was cleared is not held. */
+function useHeld(rows: TapRow[], hold: boolean): TapRow[] | null {
+  const held = useRef<TapRow[] | null>(null);
+  held.current = hold && rows.length > 0 ? (held.current ?? rows) : null;
+  return held.current;
+}
+
+function State({ tap: { state, log }, paused, held }: { tap: Tap; paused: boolean; held: boolean }) {
   const text = { stopped: "Stopped", connecting: "Connecting", watching: "Watching", ended: "Stream ended" }[state];
   return (
     <>
-      <Status tone={state === "watching" ? "good" : state === "ended" ? "warn" : "idle"}>{text}</Status>
+      <Status tone={state === "watching" ? "good" : state === "ended" ? "warn" : "idle"}>
+        {paused ? "Paused" : text}
+        {held && state === "watching" && <span class="muted"> · The list is frozen while you inspect it</span>}
+      </Status>
       <span class="muted">
-        {plural(log.received, "request")}
+        {plural(log.received, "event")}
         {log.received > KEPT && `, showing the last ${KEPT}`}
         {log.lost > 0 && `; the proxies skipped ${log.lost} more`}
       </span>
@@ -134,13 +154,21 @@ interface LogProps {
   rows: TapRow[];
   selected: TapRow | null;
   onSelect: (row: TapRow) => void;
+  /** Called with whether the pointer is on the rows. */
+  onPointer: (within: boolean) => void;
+  /** Called with whether the keyboard focus is on the rows. */
+  onFocus: (within: boolean) => void;
 }
 
-/** The rows hold still while the pointer or the keyboard focus is on them, so that one can be picked. */
-function Log({ rows, selected, onSelect }: LogProps) {
-  const [held, setHeld] = useState<TapRow[] | null>(null);
-  const hold = () => setHeld(held ?? rows);
-  const release = () => setHeld(null);
+function Log({ rows, selected, onSelect, onPointer, onFocus }: LogProps) {
+  // An element that is removed gets no event for the pointer or the focus that it loses.
+  useLayoutEffect(
+    () => () => {
+      onPointer(false);
+      onFocus(false);
+    },
+    [onPointer, onFocus],
+  );
   return (
     <div class="table log">
       <table>
@@ -153,12 +181,12 @@ function Log({ rows, selected, onSelect }: LogProps) {
           </tr>
         </thead>
         <tbody
-          onPointerMove={hold}
-          onPointerLeave={release}
-          onFocusIn={hold}
-          onFocusOut={(event) => event.currentTarget.contains(event.relatedTarget as Node | null) || release()}
+          onPointerMove={() => onPointer(true)}
+          onPointerLeave={() => onPointer(false)}
+          onFocusIn={() => onFocus(true)}
+          onFocusOut={(event) => onFocus(event.currentTarget.contains(event.relatedTarget as Node | null))}
         >
-          {(held ?? rows).map((row) => {
+          {rows.map((row) => {
             const { text, tone } = outcome(row);
             return (
               <tr key={row.id} class={row === selected ? "selected" : undefined} onClick={() => onSelect(row)}>

@@ -14,7 +14,7 @@ export function Rules({ details }: { details: ServiceDetails }) {
         <Table
           rows={routes}
           id={(row) => row.id}
-          empty="No routing rules"
+          empty="No routing rules in the proxies of recent clients"
           columns={[
             { title: "Host", cell: (row) => row.host },
             { title: "Rule", cell: (row) => <code>{row.rule}</code> },
