@@ -26,7 +26,7 @@ macro_rules! sample {
     };
 }
 
-const SAMPLES: [Sample; 11] = [
+const SAMPLES: [Sample; 14] = [
     sample!("two-clusters", "fleets/two-clusters", "Fleet file: two clusters and one exported service"),
     sample!("three-clusters", "fleets/three-clusters", "Fleet file: three clusters, with a restricted export"),
     sample!("istio-everyday", "fleets/istio-everyday", "Fleet file: Bookinfo, with ingress and egress gateways"),
@@ -38,6 +38,9 @@ const SAMPLES: [Sample; 11] = [
     sample!("network-policy-hub", "network-policies/hub", "NetworkPolicies for the hub"),
     sample!("network-policy-cni", "network-policies/cni", "NetworkPolicies for the node agents of the CNI plugin"),
     sample!("network-policy-workloads", "network-policies/workloads", "NetworkPolicies for a namespace with sidecars"),
+    sample!("prometheus", "addons/prometheus", "Add-on: Prometheus, with alert rules"),
+    sample!("grafana", "addons/grafana", "Add-on: Grafana, with dashboards"),
+    sample!("jaeger", "addons/jaeger", "Add-on: Jaeger"),
 ];
 
 /// Prints the sample with this name, or lists all samples.
@@ -67,7 +70,7 @@ mod tests {
     #[test]
     fn every_file_in_deploy_is_a_sample() {
         let deploy = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy");
-        let files = ["fleets", "samples", "network-policies"]
+        let files = ["fleets", "samples", "network-policies", "addons"]
             .iter()
             .flat_map(|directory| deploy.join(directory).read_dir().unwrap());
         let files = files.map(|entry| entry.unwrap().path());

@@ -77,7 +77,7 @@ pub(super) fn missing(installation: &Installation, addon: Addon, namespace: Opti
     }
     Hint::error(
         format!("no pod of {name} is running in {}", namespaces(namespace).join(" or ")),
-        format!("install {name}, or name its namespace with --namespace"),
+        format!("run `kubectl apply -f deploy/addons/{name}.yaml`, or name its namespace with --namespace"),
     )
 }
 

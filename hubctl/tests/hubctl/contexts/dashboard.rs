@@ -39,7 +39,7 @@ async fn an_addon_is_forwarded_and_a_missing_kiali_is_replaced_by_the_console() 
     assert!(url.contains("/?token="), "{url}");
     let (code, _, stderr) = hubctl(home, &["--context", "kind-east", "dashboard", "jaeger"]).await;
     assert_eq!(code, Some(1));
-    assert!(stderr.contains("hint: install jaeger, or name its namespace"), "{stderr}");
+    assert!(stderr.contains("hint: run `kubectl apply -f deploy/addons/jaeger.yaml`, or name"), "{stderr}");
 }
 
 #[tokio::test(flavor = "multi_thread")]
