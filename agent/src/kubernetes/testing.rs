@@ -13,12 +13,13 @@ use tokio::sync::watch;
 type Reviewer = Box<dyn Fn(&Value) -> Value + Send>;
 
 /// The API server; clones are the same one.
-#[derive(Clone)]
+#[derive(Clone, Default)]
 pub(crate) struct ApiServer {
     state: Arc<Mutex<State>>,
     /// Held from the comparison of a write until it is stored.
     acting: Arc<Mutex<()>>,
-    revision: Arc<watch::Sender<u64>>,
+    /// Wakes those who wait for a change. It holds no value, so that nobody locks it and the state at once.
+    changed: Arc<watch::Sender<()>>,
 }
 
 #[derive(Default)]
@@ -45,9 +46,9 @@ struct Target {
     query: BTreeMap<String, String>,
 }
 
-impl Default for ApiServer {
-    fn default() -> Self {
-        Self { state: Arc::default(), acting: Arc::default(), revision: Arc::new(watch::Sender::new(1)) }
+impl State {
+    fn revision(&self) -> u64 {
+        self.events.last().map_or(1, |(revision, ..)| *revision)
     }
 }
 
@@ -105,10 +106,15 @@ impl ApiServer {
 
     /// Waits until a condition on the objects holds.
     pub(crate) async fn wait_until(&self, holds: impl Fn(&Self) -> bool) {
-        let mut revisions = self.revision.subscribe();
-        let reached = revisions.wait_for(|_| holds(self));
-        let reached = tokio::time::timeout(std::time::Duration::from_secs(20), reached).await;
-        reached.expect("in time").expect("the server lives");
+        let reached = self.until(|| holds(self));
+        tokio::time::timeout(std::time::Duration::from_secs(20), reached).await.expect("in time");
+    }
+
+    async fn until(&self, holds: impl Fn() -> bool) {
+        let mut changes = self.changed.subscribe();
+        while !holds() {
+            changes.changed().await.expect("the server lives");
+        }
     }
 
     /// Waits for the first request.
@@ -159,7 +165,7 @@ impl ApiServer {
             let state = self.lock();
             let items: Vec<&Value> =
                 state.objects.iter().filter(|(key, it)| target.selects(key, it)).map(|it| it.1).collect();
-            let metadata = json!({"resourceVersion": self.revision.borrow().to_string()});
+            let metadata = json!({"resourceVersion": state.revision().to_string()});
             return Ok(json!({"apiVersion": "v1", "kind": "List", "metadata": metadata, "items": items}));
         };
         let key = (target.kind.clone(), target.namespace.clone().unwrap_or_default(), name);
@@ -189,7 +195,7 @@ impl ApiServer {
 
     fn store(&self, key: Key, mut object: Value) -> Value {
         let mut state = self.lock();
-        let revision = *self.revision.borrow() + 1;
+        let revision = state.revision() + 1;
         if object.is_null() {
             object = state.objects.remove(&key).unwrap_or_else(|| json!({"metadata": {}}));
             object["metadata"]["resourceVersion"] = revision.to_string().into();
@@ -204,20 +210,19 @@ impl ApiServer {
             state.events.push((revision, event, key, object.clone()));
         }
         drop(state);
-        self.revision.send_replace(revision);
+        self.changed.send_replace(());
         object
     }
 
     /// The events after a revision, as soon as there are some. Then the watch ends, and the client begins another.
     async fn watch(&self, target: &Target) -> String {
         let after: u64 = target.query.get("resourceVersion").and_then(|text| text.parse().ok()).unwrap_or_default();
-        let mut revisions = self.revision.subscribe();
         let events = || -> String {
             let state = self.lock();
             let events = state.events.iter().filter(|(at, _, key, object)| *at > after && target.selects(key, object));
             events.map(|(_, event, _, object)| format!("{}\n", json!({"type": event, "object": object}))).collect()
         };
-        revisions.wait_for(|_| !events().is_empty()).await.expect("the server lives");
+        self.until(|| !events().is_empty()).await;
         events()
     }
 }
@@ -261,4 +266,26 @@ fn failed(code: u16, reason: &str) -> String {
 
 fn respond(code: u16, text: String) -> Response<Body> {
     Response::builder().status(code).body(Body::from(text.into_bytes())).expect("a response")
+}
+
+/// A deadlock here cannot time out, because it blocks the runtime's threads. So plain threads stand in for them.
+#[test]
+fn writers_and_waiters_never_block_each_other() {
+    const WRITES: usize = 2000;
+    let (server, (done, finished)) = (ApiServer::default(), std::sync::mpsc::channel());
+    for name in ["a", "b", "c"] {
+        let (writer, waiter, done) = (server.clone(), server.clone(), done.clone());
+        let path = format!("secrets/shop/{name}");
+        let last = path.clone();
+        std::thread::spawn(move || (1..=WRITES).for_each(|count| writer.put(&path, json!({"count": count}))));
+        std::thread::spawn(move || {
+            let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().unwrap();
+            runtime.block_on(waiter.wait_until(|server| server.object(&last).is_some_and(|it| it["count"] == WRITES)));
+            done.send(()).unwrap();
+        });
+    }
+    for _ in 0..3 {
+        finished.recv_timeout(std::time::Duration::from_secs(30)).expect("no deadlock");
+    }
+    assert!(server.lock().events.is_sorted_by(|earlier, later| earlier.0 < later.0));
 }
