@@ -54,7 +54,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
 /// Reads the objects, oldest first. Of those without a selector, only the oldest of each namespace is returned.
 fn read<'a>(resolved: &'a Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Layer<'a>> {
     let mut layers = Vec::new();
-    let mut without_selector = BTreeMap::new();
+    let (mut without_selector, mut patterns_left) = (BTreeMap::new(), BTreeMap::new());
     for policy in resolved.policies.iter() {
         let Manifest::Telemetry(telemetry) = policy.manifest else { continue };
         let origin = object::reference(Kind::Telemetry, &telemetry.metadata);
@@ -67,7 +67,8 @@ fn read<'a>(resolved: &'a Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<Laye
                 continue;
             }
         }
-        let reader = &mut RuleReader { origin: &origin, mesh_config: &resolved.mesh_config, findings };
+        let patterns_left = patterns_left.entry(origin.namespace.clone()).or_insert(rule_reader::PATTERNS_MAX);
+        let reader = &mut RuleReader { origin: &origin, mesh_config: &resolved.mesh_config, findings, patterns_left };
         let tracing = tracing::read(&telemetry.spec.tracing, reader);
         let access_logs = access_logs::read(&telemetry.spec.access_logging, reader);
         let metrics = metrics::read(&telemetry.spec.metrics, reader);

@@ -39,7 +39,7 @@ pub(super) fn read(rules: &[AccessLoggingRule], reader: &mut RuleReader<'_>) -> 
         let source = spec.filter.as_ref().map(|filter| filter.expression.as_str()).filter(|it| !it.is_empty());
         let filter = source.and_then(|source| {
             let path = format!("{path}.filter.expression");
-            reader.expression(&path, Expression::condition(source), "everything is logged")
+            reader.expression(&path, source, Expression::condition, "everything is logged")
         });
         let (mode, disabled) = (spec.r#match.mode, spec.disabled == Some(true));
         let is_usable = spec.providers.is_empty() || !providers.is_empty();

@@ -68,8 +68,8 @@ fn read_override(
             reader.note(&path, codes::WITHOUT_EFFECT, message, "set shared labels once, with metric: ALL_METRICS");
         } else {
             *upserts += 1;
-            let parsed = Expression::new(tag.value.as_str());
-            let value = reader.expression(&format!("{path}.value"), parsed, "the label is not set");
+            let value =
+                reader.expression(&format!("{path}.value"), &tag.value, Expression::new, "the label is not set");
             let value = value
                 .filter(|it| !reader.reads_credentials(&path, it.attributes().into_iter().filter_map(header_name)));
             labels.extend(value.map(|value| (name, Some(value))));

@@ -10,10 +10,16 @@ use crate::object;
 /// Headers that never become labels or tags: metrics are served without authentication, and traces are widely shared.
 const CREDENTIALS: [&str; 4] = ["authorization", "proxy-authorization", "cookie", "set-cookie"];
 
+/// The regular expressions of all Telemetry objects in a namespace. Each takes up to 256 KiB and is compiled after every
+/// change of the configuration, for which all namespaces wait.
+pub(super) const PATTERNS_MAX: usize = 64;
+
 pub(super) struct RuleReader<'a> {
     pub(super) origin: &'a ObjectRef,
     pub(super) mesh_config: &'a MeshConfig,
     pub(super) findings: &'a mut Vec<Finding>,
+    /// What the object's namespace has left of [`PATTERNS_MAX`].
+    pub(super) patterns_left: &'a mut usize,
 }
 
 impl RuleReader<'_> {
@@ -58,13 +64,27 @@ impl RuleReader<'_> {
         None
     }
 
+    /// Whether the namespace has room for the regular expressions in a text. They are counted before any is compiled.
+    pub(super) fn admits_patterns(&mut self, path: &str, text: &str, otherwise: &str) -> bool {
+        let calls = text.split("matches").skip(1).filter(|rest| rest.trim_start().starts_with(['(', '/']));
+        let Some(left) = self.patterns_left.checked_sub(calls.count()) else {
+            let message = format!("the namespace has more than {PATTERNS_MAX} regular expressions; {otherwise}");
+            self.note(path, codes::UNSUPPORTED_EXPRESSION, message, "use startsWith(), endsWith() or contains()");
+            return false;
+        };
+        *self.patterns_left = left;
+        true
+    }
+
     /// The expression, if it could be parsed. `otherwise` says what happens without it.
     pub(super) fn expression(
         &mut self,
         path: &str,
-        parsed: Result<Expression, ExpressionError>,
+        source: &str,
+        parse: fn(String) -> Result<Expression, ExpressionError>,
         otherwise: &str,
     ) -> Option<Expression> {
+        let parsed = self.admits_patterns(path, source, otherwise).then(|| parse(source.to_owned()))?;
         let hint = "docs/config/telemetry.md lists the supported attributes, operators and functions";
         let note = |error| self.note(path, codes::UNSUPPORTED_EXPRESSION, format!("{error}; {otherwise}"), hint);
         parsed.map_err(note).ok()

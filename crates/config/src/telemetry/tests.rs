@@ -213,3 +213,19 @@ fn whatever_has_no_effect_is_a_finding() {
         assert_eq!(compiled.workloads, BTreeMap::new(), "{spec}");
     }
 }
+
+#[test]
+fn the_regular_expressions_of_a_namespace_are_limited_without_affecting_others() {
+    let eight = ["request.id.matches ('a')"; 8].join(" || ");
+    let tags: Vec<_> = (1..=9).map(|at| format!("t{at}: {{formatter: {{value: \"%CEL({eight})%\"}}}}")).collect();
+    let greedy = format!("tracing: [{{providers: [{{name: otel}}], customTags: {{{}}}}}]", tags.join(", "));
+    let filter = |expression| format!("{WEB}, accessLogging: [{{filter: {{expression: \"{expression}\"}}}}]");
+    let (with_pattern, without) = (filter("request.id.matches('b')"), filter("request.id == 'matches'"));
+    let objects = [("shop/a", &greedy), ("shop/b", &with_pattern), ("bank/c", &with_pattern)];
+    let compiled = compile("", &objects.map(|(key, spec)| (key, spec.as_str())));
+    let expected =
+        ["ISM0014 a spec.tracing[0].customTags[\"t9\"]", "ISM0014 b spec.accessLogging[0].filter.expression"];
+    assert_eq!(findings(&compiled), expected);
+    assert!(of(&compiled, "bank/web").to_string().contains("matches('b')"));
+    assert_eq!(findings(&compile("", &[("shop/a", &greedy), ("shop/b", &without)])), expected[..1]);
+}

@@ -34,7 +34,10 @@ pub(super) fn read<'a>(rules: &'a [TracingRule], reader: &mut RuleReader<'_>) ->
             reader.provider(&format!("{path}.providers[0].name"), &first.name, "opentelemetry or zipkin", accept)
         });
         let tags = spec.custom_tags.iter().filter_map(|(name, tag)| {
-            Some((name.clone(), permitted(custom_tag(tag)?, &format!("{path}.customTags[{name:?}]"), reader)?))
+            let path = format!("{path}.customTags[{name:?}]");
+            let format = tag.formatter.as_ref().map_or("", |it| &it.value);
+            let tag = reader.admits_patterns(&path, format, "the tag is not set").then(|| custom_tag(tag))??;
+            Some((name.clone(), permitted(tag, &path, reader)?))
         });
         Rule { spec, provider, custom_tags: tags.collect() }
     };
@@ -63,7 +66,7 @@ fn permitted(tag: CustomTag, path: &str, reader: &mut RuleReader<'_>) -> Option<
     let is_root = reader.origin.namespace == reader.mesh_config.root_namespace;
     let Some(private) = variables.into_iter().find(|name| !is_root && !is_public(name)) else { return Some(tag) };
     let message = format!("only the root namespace can read the environment variable {private:?}");
-    let hint = "use HOSTNAME, NODE_NAME, or a variable that starts with POD_ or ISTIO_META_";
+    let hint = "use a public variable such as POD_NAME; docs/config/telemetry.md lists them";
     reader.note(path, codes::WITHOUT_EFFECT, message, hint);
     (!default.is_empty()).then(|| CustomTag::Literal(default.to_owned()))
 }

@@ -166,6 +166,10 @@ impl Attribute {
             "upstream.uri_san_peer_certificate" => Self::Destination(WorkloadField::Identity),
             "xds.cluster_name" | "cluster_name" => Self::UpstreamCluster,
             "xds.route_name" | "route_name" => Self::Route,
+            "node.metadata.NAME" | "xds.node.metadata.NAME" => Self::Local(WorkloadField::Pod),
+            "node.metadata.NAMESPACE" | "xds.node.metadata.NAMESPACE" => Self::Local(WorkloadField::Namespace),
+            "node.metadata.WORKLOAD_NAME" | "xds.node.metadata.WORKLOAD_NAME" => Self::Local(WorkloadField::Workload),
+            "node.metadata.CLUSTER_ID" | "xds.node.metadata.CLUSTER_ID" => Self::Local(WorkloadField::Cluster),
             _ => return Self::of_peer(name.strip_prefix("filter_state.").unwrap_or(name)),
         })
     }

@@ -22,6 +22,7 @@ impl Attributes for Request {
             Attribute::Error => text("one\n\"two\""),
             Attribute::RequestHeader(name) if name == "x-team" => text("Größe?a"),
             Attribute::Source(WorkloadField::App) => text("web"),
+            Attribute::Local(WorkloadField::Pod) => text("web-0"),
             Attribute::Status => AttributeValue::Int(503),
             Attribute::GrpcStatus => AttributeValue::Int(4),
             Attribute::Duration => AttributeValue::Duration(Duration::from_millis(250)),
@@ -58,6 +59,9 @@ fn filters_select_requests_and_connections() {
         ("request.headers['x-other'] != 'a'", false, false),
         (r"request.path.matches(r'^/books/\d+\?') && request.path.endsWith('=1')", true, false),
         ("true || false && false", true, true),
+        ("request.method != null && response.code >= 400", true, false),
+        ("response.code == null", false, true),
+        ("xds.node.metadata['NAME'] == 'web-0'", true, false),
     ];
     for (source, request, connection) in cases {
         let filter = Expression::condition(source).unwrap();

@@ -54,6 +54,13 @@ impl Parser<'_> {
         while let Some(operator) = self.take(operators) {
             node = match operator {
                 "in" => self.membership(node)?,
+                "==" | "!=" if matches!(self.rest, [Token::Name("null"), ..]) => {
+                    self.rest = &self.rest[1..];
+                    let Node::Attribute(attribute) = node else {
+                        return Err("only an attribute can be compared with null".to_owned());
+                    };
+                    if operator == "!=" { Node::Has(attribute) } else { Node::Not(Box::new(Node::Has(attribute))) }
+                }
                 _ => Node::binary(operator, node, self.binary(level + 1)?)?,
             };
         }
