@@ -1,6 +1,6 @@
 use mesh::model::Labels;
 
-use super::table::{IDLE_MAX, RESERVE, SERIES_MAX};
+use super::table::{CLIENT_MAX, CROWDED_IDLE_MAX, IDLE_MAX, RESERVE, SERIES_MAX};
 use super::*;
 use crate::records::access::{Downstream, Reporter, WorkloadMetadata, view_with};
 
@@ -40,6 +40,29 @@ fn on_overflow_the_success_rate_of_the_own_workload_stays_right() {
     assert_eq!(with(&[r#"response_code="500""#, r#"source_workload="unknown""#]), [SERIES_MAX as u64]);
     assert_eq!(values(&text, "isthmus_metrics_overflows_total", &[]), [SERIES_MAX as u64]);
     assert_eq!(values(&text, "isthmus_metrics_series", &[]), [4 * (SERIES_MAX as u64 + 1)]);
+}
+
+#[test]
+fn a_client_with_many_claims_leaves_room_for_the_others() {
+    let (metrics, registry) = registered();
+    let request = |account: &str, pod: &str| {
+        let mut record = served(pod, 200);
+        let identity = format!("spiffe://east/ns/shop/sa/{account}");
+        record.source = WorkloadMetadata { identity, ..(*record.source).clone() }.into();
+        metrics.request(&record, Duration::ZERO);
+    };
+    let counts = |label: &str| values(&registry.encode(), "istio_requests_total", &[label]);
+    (0..2 * SERIES_MAX).for_each(|claim| request("greedy", &format!("greedy-v{claim}")));
+    request("web", "web-0");
+    assert_eq!(counts("sa/greedy"), [1; CLIENT_MAX]);
+    assert_eq!(counts(r#"source_workload="unknown""#), [(2 * SERIES_MAX - CLIENT_MAX) as u64]);
+    assert_eq!(counts(r#"source_workload="web""#), [1]);
+
+    let start = Instant::now();
+    metrics.expire(start);
+    metrics.expire(start + CROWDED_IDLE_MAX);
+    request("greedy", "reformed-0");
+    assert_eq!(counts(r#"source_workload="reformed""#), [1]);
 }
 
 #[test]
