@@ -20,7 +20,7 @@ use crate::http::head_size;
 use crate::http::headers;
 use crate::http::reply;
 use crate::http::timing::TimingRequest;
-use crate::records::access::{self, GatewayPath, INTRODUCTION, Party, Server, WorkloadMetadata};
+use crate::records::access::{self, AttemptedServer, GatewayPath, INTRODUCTION, Party, Server, WorkloadMetadata};
 use crate::records::trace::OpenSpan;
 use crate::transport::http2::Pings;
 use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
@@ -59,6 +59,7 @@ pub(super) struct OutgoingRequest<'a> {
     pub(super) ingress: &'a IngressKind,
     /// The number of the attempt.
     pub(super) attempt: AtomicU32,
+    pub(super) attempted: &'a AttemptedServer,
     /// Its span, if it is sampled.
     pub(super) span: Option<&'a OpenSpan>,
 }
@@ -182,6 +183,7 @@ impl Engine {
         outgoing: &OutgoingRequest<'_>,
         server: Arc<Server>,
     ) -> Result<Exchange, UpstreamError> {
+        outgoing.attempted.set(&server);
         let upstream = &server.upstream;
         let mut introduces = false;
         let (sent, timing) = {
@@ -247,14 +249,14 @@ impl Engine {
             if is_outside(decision) {
                 request.headers_mut().remove(headers::XFCC);
             }
+            let server = Server { party: party.clone(), upstream: address.to_string().into(), ..Server::default() };
+            let server = Arc::new(server);
+            outgoing.attempted.set(&server);
             match self.direct.send(request, outgoing.authority, protocol, &target, view).await {
                 Ok((response, _)) if !head_size::may_enter(response.headers()) => {
                     return Err(UpstreamError::response_head_too_large(address));
                 }
-                Ok((response, lease)) => {
-                    let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
-                    return Ok(Exchange { response, server: Arc::new(server), lease });
-                }
+                Ok((response, lease)) => return Ok(Exchange { response, server, lease }),
                 // Nothing was sent, so the next address may be tried.
                 Err(error) if error.failure == Failure::Connect => failed.get_or_insert(error),
                 Err(error) => return Err(error),
@@ -304,6 +306,20 @@ fn server_over(
             unmeshed: unmeshed_server_label(target, connection.via.as_ref()),
         })
     })
+}
+
+/// What is known about a server to which no connection could be made.
+pub(super) fn unreached_server(view: &View, decision: &RouteDecision, target: &Target) -> Server {
+    let (pod, upstream) = match target {
+        Target::Local { endpoint, address, .. } => (endpoint.as_str(), address.to_string()),
+        Target::Hostname { host, port, .. } => (host.as_str(), format!("{host}:{port}")),
+        Target::Remote { pod, .. } => (pod.as_deref().unwrap_or_default(), String::new()),
+    };
+    let mut workload = (*server_party(view, decision, target, pod, None)).clone();
+    if let Some(cluster) = target.cluster() {
+        workload.cluster = cluster.to_string();
+    }
+    Server { party: workload.into(), upstream: upstream.into(), ..Server::default() }
 }
 
 /// The server, by the labels of a target and an authenticated identity.

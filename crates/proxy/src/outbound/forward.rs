@@ -9,7 +9,7 @@ use mesh::request::{Failure, Outcome, ResponseStatus, RouteDecision, RouteOutcom
 
 use super::Engine;
 use super::attempt::{Attempts, DeferredOutcome, RetrySafety, SelectedTarget, refusal_error};
-use super::exchange::{Exchange, Origin, OutgoingRequest, upstream_protocol};
+use super::exchange::{Exchange, Origin, OutgoingRequest, unreached_server, upstream_protocol};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, Oversize, Replay};
 use crate::http::reply;
@@ -129,6 +129,9 @@ impl Engine {
                 return Err(ForwardError { attempts: attempts.made, ..ForwardError::from(attempts.no_target_error()) });
             };
             outgoing.attempt.store(attempts.made, Ordering::Relaxed);
+            if attempts.made > 1 {
+                outgoing.attempted.take();
+            }
             if let Some(span) = outgoing.span {
                 span.attempt_started();
             }
@@ -164,6 +167,9 @@ impl Engine {
                 }
                 Err(error) => {
                     count_failure(&attempts, &chosen, &error);
+                    if error.flag != flag::UPSTREAM_OVERFLOW {
+                        outgoing.attempted.set_if_unknown(|| unreached_server(outgoing.view, decision, &chosen.target));
+                    }
                     (error, None)
                 }
             };

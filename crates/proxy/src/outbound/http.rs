@@ -175,8 +175,9 @@ impl Outbound {
         record.count_received(body.counter());
         self.mirror(decision, head, authority, &body);
         let idempotent = is_idempotent(&head.method);
-        let (attempt, span) = (AtomicU32::new(1), record.span());
-        let outgoing = OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, span };
+        let (attempt, attempted, span) = (AtomicU32::new(1), record.attempted(), record.span());
+        let outgoing =
+            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, attempted, span };
         let sent = Instant::now();
         let outcome = self.0.dispatch(decision, &outgoing).await;
         body.mark_response_started();
@@ -193,6 +194,7 @@ impl Outbound {
                 }
             }
             Err(ForwardError { error, attempts, why }) => {
+                record.blame_attempted_server();
                 record.update(|record| {
                     record.attempts = attempts;
                     record.error = why.map(|why| format!("{error}; not retried: {why}"));

@@ -95,8 +95,9 @@ impl Outbound {
         }
         let body = Replay::new(body);
         let idempotent = super::http::is_idempotent(&head.method);
-        let (ingress, attempt) = (&IngressKind::ExplicitHost(None), AtomicU32::new(1));
-        let outgoing = OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, span: None };
+        let (ingress, attempt, attempted) = (&IngressKind::ExplicitHost(None), AtomicU32::new(1), &Default::default());
+        let outgoing =
+            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, attempted, span: None };
         let answered = self.0.dispatch(decision, &outgoing).await.map_err(|failed| failed.error)?;
         body.mark_response_started();
         let (response, hold) = answered.into_parts();

@@ -1,6 +1,8 @@
 //! One record per request or connection: a line of the access log, and the source of the standard metrics.
 
+mod attempted;
 mod attributes;
+pub(crate) mod environment;
 mod grpc_messages;
 mod introduction;
 mod istio_keys;
@@ -26,6 +28,7 @@ use crate::records::metrics::Metrics;
 use crate::records::trace::Tracer;
 use crate::udp::flow::DatagramCounters;
 
+pub(crate) use attempted::AttemptedServer;
 pub(crate) use introduction::INTRODUCTION;
 pub use logs::AccessLogs;
 pub use open::OpenRecord;

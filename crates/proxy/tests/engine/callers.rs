@@ -93,3 +93,38 @@ async fn the_host_only_selects_among_the_services_of_the_port() {
         assert_eq!(records(&server, index + 1).await[index].service, Some(service(expected)), "{host}");
     }
 }
+
+#[tokio::test]
+async fn a_client_names_the_server_of_a_request_that_gets_no_response() {
+    let world = World::new();
+    let (stuck, _closed, mut arrivals) = crate::policy::gated().await;
+    let server = Server::start_meshed(&world, "east", "reviews", Protocol::Http, stuck).await;
+    let view = |ip| ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[ip]);
+    let last_record = async |client: &Client| {
+        let written = async {
+            while client.records.lock().unwrap().is_empty() {
+                tokio::time::sleep(Duration::from_millis(5)).await;
+            }
+        };
+        tokio::time::timeout(PATIENCE, written).await.unwrap();
+        let record = client.records.lock().unwrap().remove(0);
+        (record.status, record.destination.cluster.clone(), record.destination.workload.clone())
+    };
+
+    let client = Client::start(&world, view(server.ip));
+    let cancelled = send(client.capture("reviews").await, "GET / HTTP/1.1\r\nhost: reviews\r\n\r\n").await;
+    arrivals.recv().await.unwrap();
+    drop(cancelled);
+    let (status, cluster, pod) = last_record(&client).await;
+    assert_eq!((status, cluster.as_str()), (0, "east"));
+    assert!(pod.starts_with("reviews"), "{pod}");
+
+    let rule = mesh::model::HttpRule { timeout: Some(Duration::from_millis(50)), ..crate::policy::rule() };
+    let client = Client::start(&world, crate::policy::routed(view(server.ip), rule));
+    client.http1("reviews", get("/")).await;
+    assert_eq!(last_record(&client).await, (504, cluster.clone(), pod.clone()));
+
+    let client = Client::start(&world, view(address()));
+    client.http1("reviews", get("/")).await;
+    assert_eq!(last_record(&client).await, (503, cluster, pod));
+}

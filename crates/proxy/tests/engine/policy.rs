@@ -100,7 +100,7 @@ async fn statuses(status: impl Fn(u32) -> u16 + Clone + Send + Sync + 'static) -
 }
 
 /// An application that responds only as often as the semaphore has permits.
-async fn gated() -> (SocketAddr, Arc<Semaphore>, mpsc::UnboundedReceiver<()>) {
+pub(crate) async fn gated() -> (SocketAddr, Arc<Semaphore>, mpsc::UnboundedReceiver<()>) {
     let open = Arc::new(Semaphore::new(0));
     let (arrived, arrivals) = mpsc::unbounded_channel();
     let permits = open.clone();

@@ -6,6 +6,7 @@ use std::net::{IpAddr, SocketAddr};
 use mesh::model::{AddressPart, Attribute, WorkloadField};
 use mesh::request::{AttributeValue as Value, Attributes};
 
+use super::environment;
 use super::record::{Record, Reporter};
 use super::workload_metadata::{WorkloadMetadata, workload_of};
 
@@ -32,6 +33,7 @@ impl Attributes for Record {
     fn attribute(&self, attribute: &Attribute) -> Option<Value<'_>> {
         let kept = self.telemetry.as_deref();
         let is_request = matches!(self.protocol, "http" | "grpc");
+        let local = if self.reporter == Reporter::Source { self.reported_source() } else { &self.destination };
         match attribute {
             Attribute::RequestHeader(name) => Some(Value::Text(kept?.request_headers.get(name)?.into())),
             Attribute::ResponseHeader(name) => Some(Value::Text(kept?.response_headers.get(name)?.into())),
@@ -69,14 +71,20 @@ impl Attributes for Record {
                 text(&self.source.identity).filter(|_| kept.is_some_and(|it| it.downstream.mutual_tls))
             }
             Attribute::Upstream => text(&*self.upstream),
+            Attribute::UpstreamCluster
+                if self.reporter == Reporter::Destination && self.upstream_cluster.is_empty() =>
+            {
+                text(format!("inbound|{}||", kept?.downstream.port?))
+            }
             Attribute::UpstreamCluster => text(&self.upstream_cluster),
             Attribute::Route => text(&self.route),
             Attribute::TraceId => text(self.trace_id?.to_string()),
             Attribute::Source(field) => workload(&self.source, *field),
             Attribute::Destination(field) => workload(&self.destination, *field),
-            Attribute::Local(field) if self.reporter == Reporter::Source => workload(self.reported_source(), *field),
-            Attribute::Local(field) => workload(&self.destination, *field),
-            Attribute::Environment(name) => text(std::env::var(name).ok()?),
+            Attribute::Local(field) => workload(local, *field),
+            Attribute::Environment(name) => {
+                text(environment::variable(name, kept.and_then(|kept| kept.mesh.as_deref()), &local.workload)?)
+            }
         }
     }
 }

@@ -21,6 +21,7 @@ impl Record {
         if let Some(settings) = settings.filter(|settings| reads_records(settings)) {
             self.telemetry = Some(Box::new(RecordTelemetry {
                 settings: Arc::clone(settings),
+                mesh: view.mesh.clone(),
                 downstream: downstream(),
                 query: None,
                 request_headers: KeptHeaders::default(),

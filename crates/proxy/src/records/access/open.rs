@@ -7,7 +7,7 @@ use mesh::model::View;
 use mesh::request::HeadRefusal;
 
 use super::grpc_messages::MessageCount;
-use super::{ClosedBy, Record, Recorder};
+use super::{AttemptedServer, ClosedBy, Record, Recorder};
 use crate::error::flag;
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody};
 use crate::http::reply;
@@ -21,6 +21,7 @@ pub struct OpenRecord {
     record: Option<Box<Record>>,
     recorder: Recorder,
     received: Option<Received>,
+    attempted: AttemptedServer,
     /// Of a gRPC request and its response, until their series are known.
     messages: Option<[MessageCount; 2]>,
 }
@@ -28,7 +29,7 @@ pub struct OpenRecord {
 impl OpenRecord {
     pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
-        Self { record: Some(record), recorder, messages, received: None }
+        Self { record: Some(record), recorder, messages, received: None, attempted: AttemptedServer::default() }
     }
 
     /// Changes the record.
@@ -48,6 +49,20 @@ impl OpenRecord {
     /// The request's span, if it is sampled.
     pub(crate) fn span(&self) -> Option<&OpenSpan> {
         self.record.as_ref()?.span.as_deref()
+    }
+
+    /// Where each attempt notes its server.
+    pub(crate) fn attempted(&self) -> &AttemptedServer {
+        &self.attempted
+    }
+
+    /// Names the server of the latest attempt, unless a server has responded.
+    pub(crate) fn blame_attempted_server(&mut self) {
+        if let Some(record) = self.record.as_mut().filter(|record| record.status == 0)
+            && let Some(server) = self.attempted.take()
+        {
+            record.set_server(&server);
+        }
     }
 
     /// Sets how to read the number of bytes from the client when the request ends.
@@ -133,6 +148,7 @@ impl OpenRecord {
 
 impl Drop for OpenRecord {
     fn drop(&mut self) {
+        self.blame_attempted_server();
         self.update(|record| {
             record.set_response_flag(flag::DOWNSTREAM_CONNECTION_TERMINATION);
             record.closed_by = ClosedBy::Downstream;

@@ -4,12 +4,13 @@ use std::net::IpAddr;
 use std::sync::Arc;
 
 use http::HeaderName;
-use mesh::model::TelemetrySettings;
+use mesh::model::{MeshInfo, TelemetrySettings};
 
 /// The settings in effect when a request or connection began, and the facts that only they read.
 #[derive(Debug, Clone)]
 pub(crate) struct RecordTelemetry {
     pub(crate) settings: Arc<TelemetrySettings>,
+    pub(crate) mesh: Option<Arc<MeshInfo>>,
     pub(crate) downstream: Downstream,
     pub(crate) query: Option<String>,
     pub(crate) request_headers: KeptHeaders,

@@ -29,12 +29,12 @@ async fn read_to_end(mut lines: mpsc::Receiver<Bytes>) -> Vec<TapItem> {
 #[test]
 fn pods_of_a_workload_are_one_edge_and_each_request_is_reported_once() {
     let live = Live::default();
-    for (pod, status) in [("reviews-0", 200), ("reviews-1", 404), ("reviews-1", 503)] {
+    for (pod, status) in [("reviews-0", 200), ("reviews-1", 404), ("reviews-1", 503), ("reviews-1", 0)] {
         live.request_finished(&request(pod, "/", status), MILLISECOND);
     }
     let [EdgeCounts { edge, counts }] = &live.take()[..] else { panic!("not one edge") };
     assert_eq!((&*edge.destination.workload, &*edge.service), ("reviews", "default/reviews"));
-    assert_eq!((counts.requests, counts.failures, counts.latency.buckets().len()), (3, 1, 1));
+    assert_eq!((counts.requests, counts.failures, counts.latency.buckets().len()), (4, 2, 1));
     assert_eq!(live.take(), []);
 }
 

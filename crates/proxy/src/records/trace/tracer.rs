@@ -13,6 +13,7 @@ use super::open_span::{OpenSpan, ProxyDescription};
 use super::propagation::{self, Joined};
 use super::{attributes, encode};
 use crate::per_view::PerView;
+use crate::records::access::environment;
 use crate::records::access::record::{Record, Reporter};
 use crate::records::access::workload_metadata::WorkloadMetadata;
 use crate::records::export::protobuf::Message;
@@ -65,7 +66,7 @@ impl Tracer {
             Joined::Unreported(trace) => record.trace_id = Some(trace),
             Joined::Span(ids) => {
                 let proxy = self.description.get(view, &(), || Arc::new(self.describe(view)));
-                let (tracing, tags) = (tracing.clone(), read_tags(tracing, headers));
+                let (tracing, tags) = (tracing.clone(), read_tags(tracing, view, headers));
                 record.trace_id = Some(ids.trace);
                 record.span =
                     Some(Arc::new(OpenSpan { ids, tracing, proxy, scheme, tags, progress: Default::default() }));
@@ -121,13 +122,15 @@ impl Tracer {
 }
 
 /// The values of the custom tags that name a request header or an environment variable.
-fn read_tags(tracing: &Tracing, headers: &HeaderMap) -> Vec<(String, String)> {
+fn read_tags(tracing: &Tracing, view: &View, headers: &HeaderMap) -> Vec<(String, String)> {
     let value = |tag: &CustomTag| match tag {
         CustomTag::Header { name, .. } if !CREDENTIALS.contains(&name.as_str()) => {
             let value = String::from_utf8_lossy(headers.get(name)?.as_bytes());
             Some(attributes::cut(&value, tracing.provider.max_tag_length as usize).to_owned())
         }
-        CustomTag::Environment { name, .. } => std::env::var(name).ok(),
+        CustomTag::Environment { name, .. } => {
+            environment::variable(name, view.mesh.as_deref(), view.workload.as_ref().map_or("", |own| &own.name))
+        }
         _ => None,
     };
     tracing.custom_tags.iter().filter_map(|(name, tag)| Some((name.clone(), value(tag)?))).collect()

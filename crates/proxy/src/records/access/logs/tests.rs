@@ -90,3 +90,22 @@ async fn a_file_is_created_again_after_rotation_and_an_unwritable_file_only_drop
     assert_eq!([proxy.read("rotated").await, proxy.read("access").await], ["200\n", "404\n"]);
     assert_eq!(proxy.stdout.dropped(), 2);
 }
+
+#[test]
+fn a_server_has_the_cluster_name_and_the_variables_of_istio() {
+    let mut view = view_with(r#"{"telemetry": {"server": {"access_logs": []}}}"#);
+    view.mesh = Some(Arc::new(mesh::model::MeshInfo {
+        mesh_id: "demo".parse().unwrap(),
+        cluster: "east".parse().unwrap(),
+        trust_domain: "east.demo".parse().unwrap(),
+        roots: Vec::new(),
+        bundle_serial: 1,
+    }));
+    let mut record = Record::begin(Reporter::Destination, "http", String::new());
+    record.destination = crate::records::access::WorkloadMetadata::of_pod("web-1", &Default::default()).into();
+    record.set_telemetry(&view, || Downstream { port: Some(80), ..Downstream::default() });
+    let variables =
+        ["MESH_ID", "CLUSTER_ID", "WORKLOAD_NAME", "OTHER"].map(|it| format!("%ENVIRONMENT(ISTIO_META_{it})%"));
+    let format = mesh::model::Template::new(format!("%UPSTREAM_CLUSTER% {}", variables.join(" ")));
+    assert_eq!(format.render(&record, "-"), "inbound|80|| demo east web -");
+}
