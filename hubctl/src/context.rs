@@ -83,7 +83,7 @@ impl Context {
         if contexts.is_empty() {
             Box::pin(self.installation()).await
         } else {
-            Box::pin(Installation::of_readable_contexts(&contexts)).await
+            Box::pin(Installation::of_readable_contexts(&contexts, None)).await
         }
     }
 
@@ -95,7 +95,7 @@ impl Context {
             && self.installation_file.is_none()
             && let contexts @ [_, ..] = self.kubernetes_contexts()?.as_slice()
         {
-            return Installation::of_namespace(contexts, Namespace::new(namespace)?.as_str()).await;
+            return Installation::of_readable_contexts(contexts, Some(Namespace::new(namespace)?.as_str())).await;
         }
         self.partial_installation().await
     }

@@ -80,16 +80,11 @@ impl Installation {
         Ok(Self::new(clusters, Backend::Kubernetes(clients)))
     }
 
-    /// Like `of_contexts`, but fails only if no cluster can be read.
-    pub(crate) async fn of_readable_contexts(contexts: &[NamedContext]) -> Result<Self> {
-        let (clusters, clients, unreadable) = kubernetes::readable_clusters(contexts).await?;
+    /// Like `of_contexts`, but fails only if no cluster can be read. With a namespace it has only the proxies of that
+    /// namespace, which needs no permission outside it.
+    pub(crate) async fn of_readable_contexts(contexts: &[NamedContext], namespace: Option<&str>) -> Result<Self> {
+        let (clusters, clients, unreadable) = kubernetes::readable_clusters(contexts, namespace).await?;
         Ok(Self { clusters, unreadable, backend: Backend::Kubernetes(clients) })
-    }
-
-    /// The same with only the proxies of one namespace, which needs no permission outside that namespace.
-    pub(crate) async fn of_namespace(contexts: &[NamedContext], namespace: &str) -> Result<Self> {
-        let (clusters, clients) = kubernetes::namespace::clusters(contexts, namespace).await?;
-        Ok(Self::new(clusters, Backend::Kubernetes(clients)))
     }
 
     /// The processes that a file lists.

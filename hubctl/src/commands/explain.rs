@@ -94,8 +94,10 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
         });
     }
     let decision = explained.decision.read().unwrap_or_default();
-    for target in targets(installation, from.cluster, &decision).await {
-        servers.push(ask(&from, &target, &query).await);
+    let targets = targets(installation, from.cluster, &decision).await;
+    // Several at once, so that the timeouts of stalled servers do not add up.
+    for some in targets.chunks(16) {
+        servers.extend(futures_util::future::join_all(some.iter().map(|target| ask(&from, target, &query))).await);
     }
     let gateways = gateways(from.cluster).await;
     Ok(Explained { caller, to, answer, explanation: explained, servers, gateways })

@@ -22,6 +22,9 @@ impl Installation {
     /// A cluster by name.
     pub(crate) fn cluster(&self, name: &str) -> Result<&Cluster> {
         self.clusters.iter().find(|cluster| cluster.name == name).ok_or_else(|| {
+            if let Some(problem) = self.unreadable.iter().find(|problem| problem.cluster == name) {
+                return Hint::error(problem.message.clone(), "check the context with `kubectl get pods`");
+            }
             let names: Vec<_> = self.clusters.iter().map(|cluster| cluster.name.as_str()).collect();
             Hint::error(format!("there is no cluster {name:?}"), format!("available clusters: {}", names.join(", ")))
         })

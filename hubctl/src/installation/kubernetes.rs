@@ -2,7 +2,7 @@
 //! are reached through the API server.
 
 mod imports;
-pub(super) mod namespace;
+mod namespace;
 mod objects;
 mod pods;
 
@@ -64,9 +64,19 @@ pub(super) async fn clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>,
 }
 
 /// The same without the clusters that fail or stall, which are returned as problems. Fails if no cluster is left.
-pub(super) async fn readable_clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>, Clients, Vec<Problem>)> {
+/// With a namespace, only the proxies of that namespace are read.
+pub(super) async fn readable_clusters(
+    contexts: &[NamedContext],
+    namespace: Option<&str>,
+) -> Result<(Vec<Cluster>, Clients, Vec<Problem>)> {
     let reads = contexts.iter().map(|named| async move {
-        let read = tokio::time::timeout(CLUSTER_TIMEOUT, Box::pin(cluster(named))).await;
+        let read = async {
+            match namespace {
+                Some(namespace) => namespace::cluster(&named.context, named.cluster.as_deref(), namespace).await,
+                None => cluster(named).await,
+            }
+        };
+        let read = tokio::time::timeout(CLUSTER_TIMEOUT, Box::pin(read)).await;
         let read = read.unwrap_or_else(|_| Err(anyhow!("no response within {} s", CLUSTER_TIMEOUT.as_secs())));
         read.with_context(|| unreadable(named))
     });

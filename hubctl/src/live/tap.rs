@@ -30,6 +30,9 @@ pub(crate) fn tap(installation: &Installation, request: TapRequest) -> Result<mp
         let hint = "`hubctl proxy-status` lists the proxies; pods without a sidecar cannot be tapped";
         return Err(Hint::error("no sidecar or gateway matches", hint));
     }
+    if let Some(service) = &request.options.filter.service {
+        proxies.sort_by_key(|proxy| distance(service, &proxy.namespace, &proxy.workload));
+    }
     let (items, receiver) = mpsc::channel(QUEUE);
     let mut skipped: BTreeMap<String, usize> = BTreeMap::new();
     for proxy in proxies.drain(PROXIES_MAX.min(proxies.len())..) {
@@ -48,6 +51,12 @@ pub(crate) fn tap(installation: &Installation, request: TapRequest) -> Result<mp
         tokio::spawn(follow(proxy, request.options.clone(), items.clone()));
     }
     Ok(receiver)
+}
+
+/// Orders proxies by how likely they serve `[<namespace>/]<name>`, so that the limit skips the others.
+fn distance(service: &str, namespace: &str, workload: &str) -> (bool, bool) {
+    let (wanted, name) = service.split_once('/').unwrap_or((namespace, service));
+    (wanted != namespace, !workload.starts_with(name))
 }
 
 fn is_selected(request: &TapRequest, proxy: &Controlled) -> bool {
@@ -99,5 +108,18 @@ fn parse(line: &[u8], name: &str) -> Option<TapItem> {
         Ok(TapItem::Lost { count, .. }) => Some(TapItem::Lost { pod: name.to_owned(), count }),
         Ok(TapItem::Problem { .. }) => None,
         Err(_) => Some(TapItem::Lost { pod: name.to_owned(), count: 1 }),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_likely_servers_of_a_service_come_first() {
+        let mut proxies = [("blog", "web"), ("blog", "reviews"), ("shop", "web"), ("shop", "reviews-v2")];
+        proxies.sort_by_key(|(namespace, workload)| distance("shop/reviews", namespace, workload));
+        assert_eq!(proxies, [("shop", "reviews-v2"), ("shop", "web"), ("blog", "reviews"), ("blog", "web")]);
+        assert!(distance("reviews", "blog", "reviews") < distance("reviews", "blog", "web"));
     }
 }

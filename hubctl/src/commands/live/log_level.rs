@@ -9,7 +9,7 @@ use futures_util::{StreamExt as _, stream};
 use hint::Hint;
 use serde::Serialize;
 
-use super::text::escaped;
+use super::text::{self, escaped};
 use crate::cli::live::{LogLevel, Selector};
 use crate::context::Context;
 use crate::installation::{Controlled, Installation};
@@ -35,10 +35,6 @@ struct Row {
 /// Exit code 1 if a selected process did not answer or rejected the level.
 pub(crate) async fn run(context: &Context, options: LogLevel) -> Result<u8> {
     let installation = context.installation_for(options.workload.namespace.as_deref()).await?;
-    // A change must not silently skip a cluster.
-    if let Some(problem) = installation.unreadable.first() {
-        return Err(hint::Hint::error(problem.message.clone(), "select the other clusters with --context"));
-    }
     let processes = select(&installation, &options.workload)?;
     let change = match options.level {
         Some(level) => LogLevelChange::Set { level, seconds: options.duration },
@@ -48,6 +44,11 @@ pub(crate) async fn run(context: &Context, options: LogLevel) -> Result<u8> {
     let asked = processes.iter().map(|process| process.call(LOG_LEVEL_PATH, &change));
     let answers: Vec<_> = stream::iter(asked).buffered(CONCURRENCY).collect().await;
     let mut levels = Levels::default();
+    // A selector that names an unreadable cluster has failed already. A wildcard must not skip one silently.
+    if options.workload.cluster.is_none() {
+        text::report(&installation.unreadable);
+        levels.problems.clone_from(&installation.unreadable);
+    }
     for (process, answer) in processes.iter().zip(answers) {
         match answer {
             Ok(level) => levels.processes.push(Row { pod: process.full_name(), level }),

@@ -1,34 +1,26 @@
 //! One namespace of a cluster, for users who have no permissions outside it.
 
+use std::time::Duration;
+
 use admin_api::proxy::GetView;
-use anyhow::{Context as _, Result};
-use futures_util::future::try_join_all;
+use anyhow::Result;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use kube::{Api, Client};
 
-use super::{Clients, NamedContext, REQUEST_TIMEOUT, distinct, pods};
+use super::pods;
 use crate::installation::forward::Forwarder;
 use crate::installation::model::Cluster;
 use crate::kubernetes::client;
 
 /// How many proxies are asked for the name of their cluster.
 const PROXIES_ASKED: usize = 3;
+/// How long each may take. Together they stay within the time that a live view waits for a cluster.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// The clusters behind contexts, with only the proxies of one namespace. Agents and east-west gateways are absent.
-pub(in crate::installation) async fn clusters(
-    contexts: &[NamedContext],
-    namespace: &str,
-) -> Result<(Vec<Cluster>, Clients)> {
-    let found = contexts.iter().map(|named| async move {
-        let cluster = cluster(named, namespace).await;
-        cluster.with_context(|| format!("namespace {namespace} of context {} cannot be read", named.context))
-    });
-    Ok(distinct(try_join_all(found).await?))
-}
-
-async fn cluster(named: &NamedContext, namespace: &str) -> Result<(Cluster, Client)> {
-    let client = client::connect(&named.context).await?;
+/// The cluster behind a context, with only the proxies of one namespace. Agents and east-west gateways are absent.
+pub(super) async fn cluster(context: &str, name: Option<&str>, namespace: &str) -> Result<(Cluster, Client)> {
+    let client = client::connect(context).await?;
     let listed = Api::<Pod>::namespaced(client.clone(), namespace);
     let meshed = listed.list(&ListParams::default().labels(pods::MESHED)).await.map_err(|error| match error {
         kube::Error::Api(status) if status.code == 403 => {
@@ -38,9 +30,9 @@ async fn cluster(named: &NamedContext, namespace: &str) -> Result<(Cluster, Clie
     })?;
     let pods = pods::Pods { system: Vec::new(), meshed: meshed.items };
     let mut cluster = pods::cluster(&pods, &Forwarder::new(client.clone()), k8s_openapi::jiff::Timestamp::now());
-    cluster.name = match &named.cluster {
-        Some(name) => name.clone(),
-        None => name_from_proxies(&cluster).await.unwrap_or_else(|| named.context.clone()),
+    cluster.name = match name {
+        Some(name) => name.to_owned(),
+        None => name_from_proxies(&cluster).await.unwrap_or_else(|| context.to_owned()),
     };
     Ok((cluster, client))
 }

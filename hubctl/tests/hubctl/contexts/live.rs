@@ -92,3 +92,27 @@ async fn permissions_in_one_namespace_allow_a_tap_there_and_nowhere_else() {
         assert!(code != Some(0) && !stdout.contains("lost") && stderr.contains(expected), "{stdout}{stderr}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cluster_that_cannot_be_read_does_not_keep_commands_from_the_others() {
+    let (sidecar, listening, _control) = tapped_sidecar().await;
+    let pods = vec![pod("shop", "web-1", &json!({"isthmus.dev/meshed": "true"}), "web")];
+    let server = ApiServer {
+        objects: [("/api/v1/pods", pods)].into(),
+        ports: [(("web-1".to_owned(), ADMIN), sidecar), (("web-1".to_owned(), 1), listening)].into(),
+    };
+    let home = tempfile::tempdir().expect("a directory");
+    write_kubeconfig(home.path(), &server.start().await);
+    let run = async |arguments: &[&str]| {
+        hubctl(home.path(), &[&["--context", "kind-east", "--context", "gone", "-o", "json"], arguments].concat()).await
+    };
+
+    let (code, stdout, stderr) = run(&["tap", "-n", "shop"]).await;
+    assert!(code == Some(1) && stdout.contains("east/shop/web-1") && stderr.contains("gone"), "{stdout}{stderr}");
+    let (_, stdout, stderr) = run(&["log-level", "east/shop/web"]).await;
+    assert!(stdout.contains("shop/web-1") && !stderr.contains("gone"), "{stdout}{stderr}");
+    let (code, stdout, stderr) = run(&["log-level", "*/shop/web"]).await;
+    assert!(code == Some(1) && stdout.contains("shop/web-1") && stderr.contains("gone"), "{stdout}{stderr}");
+    let (code, stdout, stderr) = run(&["log-level", "gone/shop/web"]).await;
+    assert!(code != Some(0) && (stdout + &stderr).contains("context gone cannot be read"), "{stderr}");
+}

@@ -53,6 +53,7 @@ pub(super) async fn details(installation: &Installation, name: &str) -> Value {
         })
     });
     let ((mut services, mut problems), views) = tokio::join!(Box::pin(presences(installation)), join_all(views));
+    problems.extend(traffic.problems.iter().cloned());
     let (mut ports, mut route_rows, mut policy_rows) = (Vec::new(), Vec::new(), Vec::new());
     let hosts = [name.to_owned(), format!("{name} (clusterset)")];
     for (cluster, client, server) in successes(views, &mut problems) {
