@@ -4,6 +4,8 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
+# shellcheck source=multicluster-tests/tools.sh
+. multicluster-tests/tools.sh
 tools=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools
 mkdir -p "$tools"
 
@@ -38,7 +40,7 @@ need_otel_collector() {
 need_jaeger() {
   local prefix=$tools/jaeger
   PATH=$PATH:$prefix/bin
-  command -v jaeger-all-in-one >/dev/null || micromamba create -q -y -p "$prefix" -c conda-forge jaeger-all-in-one=1.31 >&2
+  command -v jaeger-all-in-one >/dev/null || from_conda_forge "$prefix" jaeger-all-in-one=1.31
 }
 
 need_prometheus

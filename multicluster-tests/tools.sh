@@ -36,9 +36,19 @@ need_kind() {
   fi
 }
 
-# Puts npm on the PATH: the one that is there, or conda-forge's. Debian 12's Node.js is too old for the console's tools.
+# Installs a package of conda-forge that has no other source.
+from_conda_forge() { # PREFIX PACKAGE
+  command -v micromamba >/dev/null || {
+    printf 'error: %s is missing\nhint: put it on the PATH, or install micromamba\n' "$2" >&2
+    return 1
+  }
+  micromamba create -q -y -p "$1" -c conda-forge "$2" >&2
+}
+
+# Puts npm and Node.js on the PATH: those that are there, or conda-forge's. Debian 12's are too old for the console's tools.
 need_node() {
   local prefix=${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}/tools/node
-  PATH=$PATH:$prefix/bin
-  command -v npm >/dev/null || micromamba create -q -y -p "$prefix" -c conda-forge 'nodejs>=20.19' >&2
+  command -v npm >/dev/null && printf 'v20.19\n%s\n' "$(node --version)" | sort --version-sort --check=quiet && return
+  PATH=$prefix/bin:$PATH
+  [ -x "$prefix/bin/npm" ] || from_conda_forge "$prefix" 'nodejs>=20.19'
 }
