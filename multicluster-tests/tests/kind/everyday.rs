@@ -16,6 +16,7 @@ async fn quick_a_fleet_file_becomes_a_mesh_on_kubernetes() {
     unmeshed_pods_take_part_once_the_mesh_allows_it(&scenario).await;
     probes_pass_strict_mtls_and_jobs_end(&scenario).await;
     observability::annotations_lead_to_metrics_under_strict_mtls(&scenario).await;
+    observability::the_add_ons_are_valid(&scenario).await;
     observability::the_console_needs_only_the_api_servers(&scenario).await;
     only_labelled_namespaces_need_the_webhook(&scenario).await;
 }

@@ -35,6 +35,12 @@ pub(crate) async fn annotations_lead_to_metrics_under_strict_mtls(scenario: &Kin
     }
 }
 
+/// Their images cannot be pulled on every machine, so the API server only validates them.
+pub(crate) async fn the_add_ons_are_valid(scenario: &KindScenario) {
+    step("add-ons");
+    scenario.sh("east apply --dry-run=server --validate=strict --warnings-as-errors -f deploy/addons").await;
+}
+
 /// `stat`, `tap` and the console with contexts and no fleet, so that hubctl knows only the API servers.
 pub(crate) async fn the_console_needs_only_the_api_servers(scenario: &KindScenario) {
     step("live traffic and the console");
