@@ -71,6 +71,18 @@ spec:
   http: [{route: [{destination: {host: front, port: {number: 9080}}}]}]
 ";
 
+/// By default a 503 of the application is not retried.
+const RETRIES: &str = "
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: {name: reviews}
+spec:
+  hosts: [reviews.default.svc.clusterset.local]
+  http:
+    - route: [{destination: {host: reviews.default.svc.clusterset.local}}]
+      retries: {attempts: 1, retryOn: '503'}
+";
+
 /// The gateway, both sides of `front`, and two attempts at `reviews`.
 const SPANS: usize = 5;
 
@@ -96,7 +108,7 @@ async fn a_trace_through_two_clusters_arrives_complete() {
     let [grpc, http, zipkin] = ports.map(|listener| listener.local_addr().expect("an address"));
     let collector = start_collector(&scenario, grpc, http).await;
     let (_jaeger, query) = start_jaeger(&scenario, zipkin).await;
-    scenario.apply("east", &format!("{PROVIDERS}---{INGRESS}")).await;
+    scenario.apply("east", &format!("{PROVIDERS}---{INGRESS}---{RETRIES}")).await;
     scenario.apply("west", PROVIDERS).await;
     for provider in ["grpc", "http", "zipkin"] {
         step(&format!("the provider {provider}"));
