@@ -1,5 +1,6 @@
 //! Receives the traffic reports of proxies, and serves their sums on the admin listener (ADR 22).
 
+mod pace;
 mod rows;
 mod store;
 mod tenant;
@@ -84,7 +85,7 @@ impl Traffic for RecentTraffic {
         let edges = edges.into_iter().filter_map(from_wire).filter_map(|edge| vouch(edge, &client.id, &self.cluster));
         let mut store = self.store.lock().await;
         store.record(client.id.namespace().as_str(), edges, self.now());
-        Ok(Response::new(ReportResponse {}))
+        Ok(Response::new(ReportResponse { interval_seconds: store.report_seconds().try_into().unwrap_or_default() }))
     }
 }
 

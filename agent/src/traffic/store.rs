@@ -7,10 +7,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use admin_api::live::{
-    AgentHistory, AgentTraffic, Counts, EdgeCounts, EdgeKey, HISTORY_SECONDS, Observer, Peer, REPORT_SECONDS,
-    STEP_SECONDS, StepCounts,
+    AgentHistory, AgentTraffic, Counts, EdgeCounts, EdgeKey, HISTORY_SECONDS, Observer, Peer, STEP_SECONDS, StepCounts,
 };
 
+use super::pace::Pace;
 use super::tenant::{FINE_SECONDS, Tenant, step_of};
 
 /// The memory for all namespaces, in bytes.
@@ -26,6 +26,7 @@ pub(super) struct Store {
     started: u64,
     /// The step during which old reports were last added up and dropped.
     advanced: u64,
+    pace: Pace,
 }
 
 /// What the history takes from the rows of an edge.
@@ -39,7 +40,7 @@ enum Part {
 
 impl Store {
     pub(super) fn new(now: u64, budget: usize) -> Self {
-        Self { tenants: BTreeMap::new(), budget, bytes: 0, started: now, advanced: 0 }
+        Self { tenants: BTreeMap::new(), budget, bytes: 0, started: now, advanced: 0, pace: Pace::new() }
     }
 
     #[cfg(test)]
@@ -47,9 +48,15 @@ impl Store {
         self.tenants.values().map(Tenant::bytes).sum()
     }
 
+    /// The time that proxies should leave between their reports.
+    pub(super) fn report_seconds(&self) -> u64 {
+        self.pace.seconds()
+    }
+
     /// Adds a report from a proxy of this namespace.
     pub(super) fn record(&mut self, namespace: &str, edges: impl Iterator<Item = EdgeCounts>, now: u64) {
         self.advance(now);
+        self.pace.count_report();
         let before = self.tenants.get(namespace).map_or(0, Tenant::bytes);
         let tenant = self.tenants.entry(namespace.to_owned()).or_default();
         tenant.record(edges, now);
@@ -68,6 +75,7 @@ impl Store {
 
     fn advance(&mut self, now: u64) {
         if std::mem::replace(&mut self.advanced, step_of(now)) != step_of(now) {
+            self.pace.end_step();
             self.tenants.values_mut().for_each(|tenant| tenant.advance(now));
             self.tenants.retain(|_, tenant| !tenant.is_empty() || tenant.dropped_before + HISTORY_SECONDS > now);
             self.bytes = self.tenants.values().map(Tenant::bytes).sum();
@@ -87,16 +95,17 @@ impl Store {
             let all = tenant.edges().map(|(id, edge)| EdgeCounts { edge, counts: std::mem::take(&mut sums[id]) });
             edges.extend(all.filter(|edge| !edge.counts.is_empty()));
         }
-        let seconds = (times.end - times.start).max(REPORT_SECONDS);
+        let seconds = (times.end - times.start).max(self.report_seconds());
         AgentTraffic { seconds, edges, truncated: self.truncated(times.start) }
     }
 
     /// Complete seconds, as many as make a whole number of reports from each proxy. A long window starts with a step.
     fn times_of(&self, window: u64, now: u64) -> Range<u64> {
-        let window = window.clamp(1, HISTORY_SECONDS).next_multiple_of(REPORT_SECONDS);
+        let interval = self.report_seconds();
+        let window = window.clamp(1, HISTORY_SECONDS).next_multiple_of(interval);
         let start = now.saturating_sub(window);
         let start = if window > FINE_SECONDS { step_of(start) } else { start };
-        if start <= self.started { self.started..now } else { start..now - (now - start) % REPORT_SECONDS }
+        if start <= self.started { self.started..now } else { start..now - (now - start) % interval }
     }
 
     /// The complete steps of one service, or of all traffic.

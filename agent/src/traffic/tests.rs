@@ -41,6 +41,27 @@ fn a_steady_rate_is_exact_in_every_window_at_every_time() {
 }
 
 #[test]
+fn many_proxies_report_less_often_and_their_rates_stay_exact() {
+    let (mut store, mut now) = (Store::new(START, store::BUDGET), START);
+    // The times of each proxy's last and next report.
+    let mut proxies: Vec<_> = (0..500).map(|number| (START, START + 1 + number % 5)).collect();
+    for (count, seconds) in [(350, 5), (500, 15), (350, 15), (200, 5)] {
+        proxies.iter_mut().filter(|(_, next)| *next < now).for_each(|times| *times = (now, now + 5));
+        for _ in 0..120 {
+            for (last, next) in proxies[..count].iter_mut().filter(|(_, next)| *next == now) {
+                store.record("shop", [edge("web", "reviews", 8 * (now - *last))].into_iter(), now);
+                (*last, *next) = (now, now + store.report_seconds());
+            }
+            now += 1;
+        }
+        assert_eq!(store.report_seconds(), seconds, "{count} proxies");
+        for window in [1, 10, 20, 60] {
+            assert_eq!(rate(&mut store, window, now), 8.0 * count as f64, "{count} proxies, {window} s");
+        }
+    }
+}
+
+#[test]
 fn a_flood_stays_within_the_budget_and_costs_only_its_own_namespace() {
     const BUDGET: usize = 256 * 1024;
     let (mut store, end) = (Store::new(START, BUDGET), START + 300);

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, UNIX_EPOCH};
 
-use admin_api::live::{GetTraffic, REPORT_SECONDS};
+use admin_api::live::{GetTraffic, REPORT_SECONDS, STEP_SECONDS};
 use fleet::plan::port;
 use multicluster_tests::{ExternalServer, Scenario, binaries, eventually, step};
 use serde_json::{Value, json};
@@ -62,6 +62,8 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     step("they report traffic");
     subscribers.0.stdin.as_mut().expect("a pipe").write_all(b"\n").expect("the clients run");
     wait_for_reports(scenario).await;
+    // A warm-up: the agent chooses the interval of reports after the first whole step.
+    tokio::time::sleep(Duration::from_secs(2 * STEP_SECONDS)).await;
     all.rounds(&REPORTING, arguments).await;
     Report { tables: vec![all.table], svg: None }
 }

@@ -9,13 +9,15 @@ use admin_api::live::{EdgeCounts, REPORT_SECONDS};
 use api::traffic::ReportRequest;
 use api::traffic::traffic_client::TrafficClient;
 use tokio::sync::watch;
-use tokio::time::{Instant, MissedTickBehavior};
+use tokio::time::{Instant, Interval, MissedTickBehavior};
 use tonic::Code;
 use tonic::transport::Channel;
 
 use crate::traffic::{EDGES_PER_REPORT, to_wire};
 
+/// The time between reports, unless the agent asks for a longer one.
 const INTERVAL: Duration = Duration::from_secs(REPORT_SECONDS);
+const INTERVAL_MAX: Duration = Duration::from_secs(60);
 /// How long the last report may delay the exit of the process.
 const LAST_REPORT_TIMEOUT: Duration = Duration::from_millis(250);
 
@@ -43,11 +45,10 @@ impl TrafficReporter {
 
     async fn run(mut self) {
         // Proxies that start together must not report together.
-        let mut ticks = tokio::time::interval_at(Instant::now() + INTERVAL.mul_f64(rand::random()), INTERVAL);
-        ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut ticks = ticks_from(Instant::now() + INTERVAL.mul_f64(rand::random()), INTERVAL);
         let mut is_unsupported = false;
         loop {
-            ticks.tick().await;
+            let due = ticks.tick().await;
             let Ok(has_reconnected) = self.channel.has_changed() else { return };
             let edges = (self.take)();
             if is_unsupported && !has_reconnected {
@@ -55,25 +56,33 @@ impl TrafficReporter {
             }
             let sent = tokio::time::timeout(INTERVAL, self.send(edges)).await.unwrap_or(Err(Code::DeadlineExceeded));
             is_unsupported = sent == Err(Code::Unimplemented);
-            if let Err(code) = sent {
-                tracing::debug!(%code, "a traffic report was dropped");
+            match sent {
+                Ok(Some(interval)) if interval != ticks.period() => ticks = ticks_from(due + interval, interval),
+                Ok(_) => {}
+                Err(code) => tracing::debug!(%code, "a traffic report was dropped"),
             }
         }
     }
 
-    async fn send(&mut self, edges: Vec<EdgeCounts>) -> Result<(), Code> {
-        let mut edges = edges.into_iter().map(to_wire).peekable();
+    /// Returns the interval that the agent asks for; `None` if there was nothing to send.
+    async fn send(&mut self, edges: Vec<EdgeCounts>) -> Result<Option<Duration>, Code> {
+        let (mut edges, mut interval) = (edges.into_iter().map(to_wire).peekable(), None);
         while edges.peek().is_some() {
             // The stream is replaced briefly whenever the certificate is renewed.
             let channel = self.channel.wait_for(Option::is_some).await.ok().and_then(|channel| channel.clone());
             let report = ReportRequest { edges: edges.by_ref().take(EDGES_PER_REPORT).collect() };
-            TrafficClient::new(channel.ok_or(Code::Unavailable)?)
-                .report(report)
-                .await
-                .map_err(|status| status.code())?;
+            let response = TrafficClient::new(channel.ok_or(Code::Unavailable)?).report(report).await;
+            let seconds = response.map_err(|status| status.code())?.into_inner().interval_seconds;
+            interval = Some(Duration::from_secs(seconds.into()).clamp(INTERVAL, INTERVAL_MAX));
         }
-        Ok(())
+        Ok(interval)
     }
+}
+
+fn ticks_from(first: Instant, interval: Duration) -> Interval {
+    let mut ticks = tokio::time::interval_at(first, interval);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Skip);
+    ticks
 }
 
 #[cfg(test)]
@@ -81,6 +90,8 @@ mod tests {
     use std::convert::Infallible;
     use std::sync::atomic::{AtomicUsize, Ordering};
 
+    use api::traffic::ReportResponse;
+    use api::traffic::traffic_server::{Traffic, TrafficServer};
     use hyper_util::rt::TokioIo;
     use tokio_stream::StreamExt;
     use tonic::service::Routes;
@@ -88,8 +99,8 @@ mod tests {
 
     use super::*;
 
-    #[tokio::test(start_paused = true)]
-    async fn an_agent_without_the_method_is_asked_once_for_each_connection() {
+    /// Starts a reporter and an agent with these routes. Returns the reporter's connection and the number of its calls.
+    async fn report_to(routes: Routes) -> (watch::Sender<Option<Channel>>, Arc<AtomicUsize>) {
         let (client, server) = tokio::io::duplex(4096);
         let calls = Arc::new(AtomicUsize::new(0));
         let counted = Arc::clone(&calls);
@@ -98,13 +109,39 @@ mod tests {
             request
         });
         let incoming = tokio_stream::once(Ok::<_, Infallible>(server)).chain(tokio_stream::pending());
-        tokio::spawn(Server::builder().layer(count).add_routes(Routes::default()).serve_with_incoming(incoming));
+        tokio::spawn(Server::builder().layer(count).add_routes(routes).serve_with_incoming(incoming));
         let mut client = Some(TokioIo::new(client));
         let connect = tower::service_fn(move |_| std::future::ready(client.take().ok_or("closed")));
         let channel = Endpoint::from_static("http://agent").connect_with_connector(connect).await.unwrap();
         let (connection, current) = watch::channel(Some(channel));
 
-        let _reporter = TrafficReporter::start(current, || vec![EdgeCounts::default()]);
+        TrafficReporter::start(current, || vec![EdgeCounts::default()]);
+        (connection, calls)
+    }
+
+    struct Asks(u32);
+
+    #[tonic::async_trait]
+    impl Traffic for Asks {
+        async fn report(&self, _: tonic::Request<ReportRequest>) -> tonic::Result<tonic::Response<ReportResponse>> {
+            Ok(tonic::Response::new(ReportResponse { interval_seconds: self.0 }))
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn the_agent_chooses_the_interval_within_limits() {
+        for (seconds, expected) in [(0, 24), (15, 8), (u32::MAX, 2)] {
+            let (_connection, calls) = report_to(Routes::new(TrafficServer::new(Asks(seconds)))).await;
+            tokio::time::sleep(2 * INTERVAL).await;
+            let before = calls.load(Ordering::Relaxed);
+            tokio::time::sleep(2 * INTERVAL_MAX).await;
+            assert!((calls.load(Ordering::Relaxed) - before).abs_diff(expected) <= 1, "{seconds}: {calls:?}");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn an_agent_without_the_method_is_asked_once_for_each_connection() {
+        let (connection, calls) = report_to(Routes::default()).await;
         tokio::time::sleep(10 * INTERVAL).await;
         assert_eq!(calls.load(Ordering::Relaxed), 1);
         connection.send_modify(|_| {});
