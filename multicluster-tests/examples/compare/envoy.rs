@@ -5,7 +5,7 @@ use std::net::{Ipv4Addr, SocketAddr};
 use multicluster_tests::Certificates;
 use serde_json::{Value, json};
 
-/// One way through two Envoys to the local server.
+/// One way through two Envoys to a server.
 #[derive(Clone, Copy)]
 pub(crate) struct Hop {
     pub(crate) name: &'static str,
@@ -40,15 +40,28 @@ pub(crate) const TRACED_OVER_HTTP2: Hop = Hop { client_port: 8009, is_traced: tr
 const HOPS: [Hop; 9] =
     [HTTP1, HTTP1_OVER_HTTP2, GUARDED, GUARDED_OVER_HTTP2, HTTP2, GRPC, TCP, TRACED, TRACED_OVER_HTTP2];
 
-/// Where the client's Envoy takes requests for the server of the other cluster.
-pub(crate) const FAR_PORT: u16 = 8010;
+/// The hops that also lead to the server of the other cluster.
+const FAR_HOPS: [Hop; 4] = [HTTP1, HTTP1_OVER_HTTP2, GRPC, TCP];
+
+/// Where the client's Envoy takes HTTP/1.1 requests for the server of the other cluster.
+pub(crate) const FAR_PORT: u16 = HTTP1.far_port();
 const SERVER_OFFSET: u16 = 7100;
 /// One of the ports at which a server's Envoy terminates mTLS.
 pub(crate) const SERVER: u16 = HTTP1.client_port + SERVER_OFFSET;
 /// The port of Envoy's east-west gateway.
 pub(crate) const GATEWAY: u16 = 15443;
-/// The SNI of the remote server, in Istio's form.
-const SNI: &str = "outbound_.9080_._.far.default.svc.cluster.local";
+
+impl Hop {
+    /// Where the client's Envoy listens for the server of the other cluster.
+    pub(crate) const fn far_port(&self) -> u16 {
+        self.client_port + 100
+    }
+
+    /// In Istio's form. The gateway finds the hop's listener at the server by it.
+    fn sni(&self) -> String {
+        format!("outbound_.{}_._.far.default.svc.cluster.local", self.client_port)
+    }
+}
 
 fn typed(name: &str, mut config: Value) -> Value {
     config["@type"] = format!("type.googleapis.com/envoy.extensions.{name}").into();
@@ -94,10 +107,10 @@ fn speaking(http2: bool, mut cluster: Value) -> Value {
     cluster
 }
 
-fn upstream(certificates: &Certificates) -> Option<Value> {
+fn upstream(certificates: &Certificates, hop: &Hop) -> Option<Value> {
     Some(typed(
         "transport_sockets.tls.v3.UpstreamTlsContext",
-        json!({"common_tls_context": tls(certificates), "sni": SNI}),
+        json!({"common_tls_context": tls(certificates), "sni": hop.sni()}),
     ))
 }
 
@@ -165,15 +178,14 @@ fn local(port: u16) -> SocketAddr {
 
 /// The client's.
 pub(crate) fn client(certificates: &Certificates, near: Ipv4Addr, gateway: Ipv4Addr, collector: SocketAddr) -> Value {
-    let mut listeners = vec![listener("far", local(FAR_PORT), http("far"), None)];
-    let mut clusters =
-        vec![cluster("far", (gateway, GATEWAY).into(), upstream(certificates)), cluster("collector", collector, None)];
-    for hop in &HOPS {
-        let (name, server) = (hop.client_port.to_string(), (near, hop.client_port + SERVER_OFFSET).into());
-        listeners.push(listener(&name, local(hop.client_port), filter(hop, &name, false), None));
+    let (mut listeners, mut clusters) = (Vec::new(), vec![cluster("collector", collector, None)]);
+    let nearby = HOPS.iter().map(|hop| (hop, hop.client_port, (near, hop.client_port + SERVER_OFFSET)));
+    for (hop, port, next) in nearby.chain(FAR_HOPS.iter().map(|hop| (hop, hop.far_port(), (gateway, GATEWAY)))) {
+        let name = port.to_string();
+        listeners.push(listener(&name, local(port), filter(hop, &name, false), None));
         clusters.push(speaking(
             hop.http2.is_some_and(|[between, _]| between),
-            cluster(&name, server, upstream(certificates)),
+            cluster(&name, next.into(), upstream(certificates, hop)),
         ));
     }
     json!({"listeners": listeners, "clusters": clusters})
@@ -195,8 +207,14 @@ pub(crate) fn server(certificates: &Certificates, collector: SocketAddr) -> Valu
 /// The gateway's: it reads only the SNI.
 pub(crate) fn gateway(far: Ipv4Addr) -> Value {
     let inspector = typed("filters.listener.tls_inspector.v3.TlsInspector", json!({}));
-    let mut passing = listener("sni", everywhere(GATEWAY), tcp("far"), None);
-    passing["filter_chains"][0]["filter_chain_match"] = json!({"server_names": [SNI]});
-    passing["listener_filters"] = json!([{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}]);
-    json!({"listeners": [passing], "clusters": [cluster("far", (far, SERVER).into(), None)]})
+    let chains =
+        FAR_HOPS.map(|hop| json!({"filter_chain_match": {"server_names": [hop.sni()]}, "filters": [tcp(&hop.sni())]}));
+    let passing = json!({
+        "name": "sni",
+        "address": address(everywhere(GATEWAY)),
+        "listener_filters": [{"name": "envoy.filters.listener.tls_inspector", "typed_config": inspector}],
+        "filter_chains": chains,
+    });
+    let clusters = FAR_HOPS.map(|hop| cluster(&hop.sni(), (far, hop.client_port + SERVER_OFFSET).into(), None));
+    json!({"listeners": [passing], "clusters": clusters})
 }

@@ -1,4 +1,4 @@
-//! Two clusters with nothing but a veth pair between them: what limits bulk is the CPU.
+//! Two clusters with nothing but a veth pair between them: the CPU is the limit.
 
 use std::process::Stdio;
 use std::time::Duration;
@@ -6,33 +6,65 @@ use std::time::Duration;
 use multicluster_tests::step;
 
 use super::arguments::Arguments;
-use super::load;
+use super::envoy::{self, Hop};
+use super::load::{self, Client};
+use super::ratios::{GBIT, add_ratio};
 use super::report::{Report, Table};
+use super::requests::{Case, Requests};
 use super::setup::{ENVOY_CLIENT, EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT, OUR_WAN_PATH, example, in_pod};
 use super::usage::{self, Profile, Proxy, Usage};
 
-pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
-    setup.set_tunnels("{}").await;
-    let mut table = Table::new("one download");
-    let of_envoy = format!("127.0.0.1:{}", super::envoy::FAR_PORT);
-    for round in 1..=arguments.rounds {
-        step(&format!("fast, round {round} of {}", arguments.rounds));
-        let proxied = [
-            ("Isthmus", OUR_CLIENT, FAR, setup.ours(&OUR_WAN_PATH)),
-            ("Envoy", ENVOY_CLIENT, &of_envoy, setup.envoys(&[ENVOY_CLIENT, "west/egateway", "west/efar"])),
-        ];
-        for (name, from, authority, proxies) in proxied.iter().filter(|(name, ..)| arguments.wants(name)) {
-            let _profile =
-                (arguments.profile && round == 1).then(|| Profile::start(proxies, &arguments.output(), name));
-            let url = format!("http://{authority}/big");
-            let (run, used) = usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
-            add(&mut table, name, &run, proxies, &used);
-        }
-        if arguments.wants("raw quinn") {
-            raw_quinn(setup, arguments.seconds, &mut table).await;
+const CPU_OF_BULK: &str = "CPU s a GB";
+
+/// A kind of traffic: its name, its client, the server's port, and Envoy's ways to carry it.
+type Traffic = (&'static str, Client, u16, &'static [Hop]);
+
+const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
+const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP]);
+const TRAFFIC: [Traffic; 3] = [HTTP1, ("gRPC", Client::Grpc, 9082, &[envoy::GRPC]), TCP];
+const BULK: Traffic = ("bulk", Client::Http1, 9080, &[envoy::HTTP1]);
+
+/// For each kind ours, then Envoy's.
+fn cases(setup: &EnvoySetup<'_>, traffic: &[Traffic]) -> Vec<Case> {
+    let mut cases = Vec::new();
+    for &(name, client, port, hops) in traffic {
+        let mut add = |carrier: &str, from, authority, proxies| {
+            cases.push(Case { name: format!("{name}: {carrier}"), client, from, authority, proxies, is_traced: false });
+        };
+        add("Isthmus", OUR_CLIENT, FAR.replace(":9080", &format!(":{port}")), setup.ours(&OUR_WAN_PATH));
+        for hop in hops {
+            let proxies = setup.envoys(&[ENVOY_CLIENT, "west/egateway", "west/efar"]);
+            add(hop.name, ENVOY_CLIENT, format!("127.0.0.1:{}", hop.far_port()), proxies);
         }
     }
-    Report { tables: vec![table], svg: None }
+    cases
+}
+
+pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
+    setup.set_tunnels("{}").await;
+    let (mut requests, mut bulk) = (Requests::new(), Table::new("one download"));
+    for round in 1..=arguments.rounds {
+        step(&format!("fast, round {round} of {}", arguments.rounds));
+        let profile = arguments.profile && round == 1;
+        for Case { name, from, authority, proxies, .. } in
+            cases(setup, &[BULK]).iter().filter(|case| arguments.wants(&case.name))
+        {
+            let _profile = profile.then(|| Profile::start(proxies, &arguments.output(), name));
+            let url = format!("http://{authority}/big");
+            let (run, used) = usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
+            add(&mut bulk, name, &run, proxies, &used);
+        }
+        if arguments.wants("bulk: raw quinn") {
+            raw_quinn(setup, arguments.seconds, &mut bulk).await;
+        }
+        requests.pace(setup, &cases(setup, &[HTTP1, TCP]), arguments).await;
+        requests.saturate(setup, &cases(setup, &TRAFFIC), arguments, profile).await;
+    }
+    let names = TRAFFIC.map(|(name, ..)| name);
+    let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "all proxies"));
+    add_ratio(&mut ratios, &bulk, BULK.0, (GBIT, "throughput"));
+    add_ratio(&mut ratios, &bulk, BULK.0, (CPU_OF_BULK, "CPU"));
+    Report { tables: [ratios, bulk].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
 }
 
 fn add(table: &mut Table, case: &str, run: &load::Bulk, proxies: &[Proxy], used: &[Usage]) {
@@ -40,8 +72,8 @@ fn add(table: &mut Table, case: &str, run: &load::Bulk, proxies: &[Proxy], used:
         let those = proxies.iter().zip(used).filter(|((name, _), _)| name.contains(text));
         those.map(|(_, used)| used.cpu_seconds).sum::<f64>() * 1e9 / run.bytes
     };
-    table.add(case, "Gbit/s", run.mbit / 1e3);
-    table.add(case, "CPU s a GB", cpu(""));
+    table.add(case, GBIT, run.mbit / 1e3);
+    table.add(case, CPU_OF_BULK, cpu(""));
     table.add(case, "of that in gateways", cpu("gateway"));
 }
 
@@ -72,5 +104,5 @@ async fn raw_quinn(setup: &EnvoySetup<'_>, seconds: u64, table: &mut Table) {
     let proxies = ends.each_ref().map(|end| ("gateway".to_owned(), end.0.id().cast_signed()));
     let ((), used) = usage::during(&proxies, tokio::time::sleep(Duration::from_secs(seconds))).await;
     let bytes = so_far().expect("a number") - before;
-    add(table, "raw quinn", &load::Bulk { mbit: bytes * 8.0 / 1e6 / seconds as f64, bytes }, &proxies, &used);
+    add(table, "bulk: raw quinn", &load::Bulk { mbit: bytes * 8.0 / 1e6 / seconds as f64, bytes }, &proxies, &used);
 }

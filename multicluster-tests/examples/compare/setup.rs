@@ -234,8 +234,8 @@ impl<'a> EnvoySetup<'a> {
 
     /// Keeps the disk from filling up, and from writing back one run's lines during the next.
     pub(crate) fn empty_access_logs(&self) {
-        let ours = ["web", "near", "guarded", "plain"]
-            .map(|workload| self.scenario.fleet.layout.log(&format!("east/{workload}-1/sidecar")));
+        let ours = ["east/web", "east/near", "east/guarded", "east/plain", "west/far"]
+            .map(|workload| self.scenario.fleet.layout.log(&format!("{workload}-1/sidecar")));
         for log in ours.into_iter().chain(self.envoys.iter().map(|(pod, _)| self.log_of(pod))) {
             std::fs::File::options().write(true).open(log).and_then(|log| log.set_len(0)).expect("a log");
         }
