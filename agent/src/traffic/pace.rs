@@ -1,6 +1,6 @@
 //! How often proxies report. Pure.
 //!
-//! Most of the cost of a report is the call itself, so an agent with many proxies asks for fewer reports.
+//! Every report costs the agent CPU time, so an agent with many proxies asks for fewer reports.
 
 use admin_api::live::{REPORT_SECONDS, STEP_SECONDS};
 
