@@ -12,6 +12,7 @@ mod wiring;
 
 use std::time::{Duration, Instant};
 
+use anyhow::Context as _;
 use discovery::server::Server;
 use telemetry::{Control, Readiness, Registry, Shutdown};
 
@@ -32,8 +33,25 @@ pub use serving::Listeners;
 /// How long the exit waits for the release of the Lease. Without one the Lease expires.
 const RELEASE_TIMEOUT: Duration = Duration::from_secs(4);
 
-/// Runs an agent on the addresses of its configuration until shutdown.
-pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
+/// Runs an agent on the addresses of its configuration until a signal stops it.
+///
+/// This is not `async`, because the crate that awaits a future compiles it: the binary would compile the agent again.
+pub fn run(config: Config) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .enable_all()
+        .build()
+        .context("cannot start the async runtime")?;
+    let outcome = runtime.block_on(async {
+        let shutdown = Shutdown::on_signals().context("cannot install signal handlers")?;
+        Ok(Box::pin(listen_and_serve(config, shutdown)).await?)
+    });
+    // A blocking file write must not delay the exit.
+    runtime.shutdown_timeout(Duration::from_secs(1));
+    outcome
+}
+
+async fn listen_and_serve(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let listeners = listen(&config).await?;
     let served = Box::pin(serve(config, listeners, shutdown.clone())).await;
     shutdown.end();

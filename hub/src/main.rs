@@ -47,7 +47,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     identity::install_crypto();
     match (arguments.command, arguments.config) {
         (Some(Command::Init { mesh_id, dir, members }), _) => init(mesh_id, dir, &members),
-        (None, Some(config)) => serve(&config),
+        (None, Some(config)) => hub::run(hub::Config::load(&config)?),
         (None, None) => anyhow::bail!("--config is missing"),
     }
 }
@@ -57,17 +57,4 @@ fn init(mesh_id: String, dir: PathBuf, members: &[String]) -> anyhow::Result<()>
     let mesh_id = MeshId::new(mesh_id).context("--mesh-id")?;
     hub_client::init(&hub_client::InitRequest { mesh_id, dir, members })?;
     Ok(())
-}
-
-fn serve(path: &std::path::Path) -> anyhow::Result<()> {
-    let config = hub::Config::load(path)?;
-    let runtime = tokio::runtime::Builder::new_multi_thread()
-        .worker_threads(2)
-        .enable_all()
-        .build()
-        .context("cannot start the async runtime")?;
-    runtime.block_on(async {
-        let shutdown = telemetry::Shutdown::on_signals().context("cannot install signal handlers")?;
-        hub::run(config, shutdown).await
-    })
 }

@@ -56,8 +56,22 @@ pub struct Listeners {
     pub admin: TcpListener,
 }
 
-/// Binds the configured listeners and serves until the shutdown.
-pub async fn run(config: Config, shutdown: Shutdown) -> anyhow::Result<()> {
+/// Runs a node on the addresses of its configuration until a signal stops it.
+///
+/// This is not `async`, because the crate that awaits a future compiles it: the binary would compile the node again.
+pub fn run(config: Config) -> anyhow::Result<()> {
+    let runtime = tokio::runtime::Builder::new_multi_thread()
+        .worker_threads(2)
+        .enable_all()
+        .build()
+        .context("cannot start the async runtime")?;
+    runtime.block_on(async {
+        let shutdown = Shutdown::on_signals().context("cannot install signal handlers")?;
+        listen_and_serve(config, shutdown).await
+    })
+}
+
+async fn listen_and_serve(config: Config, shutdown: Shutdown) -> anyhow::Result<()> {
     let bind = async |name: &str, address| {
         let bound = telemetry::listen(address).await;
         bound.with_context(|| format!("listen.{name}: cannot listen on {address}"))
