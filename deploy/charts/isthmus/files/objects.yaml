@@ -727,7 +727,7 @@ Deployment agent:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.2.0
+          image: isthmus:0.3.0
           lifecycle:
             preStop:
               exec:
@@ -960,7 +960,7 @@ StatefulSet gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.2.0
+          image: isthmus:0.3.0
           lifecycle:
             preStop:
               exec:
@@ -1146,7 +1146,7 @@ Deployment dns:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.2.0
+          image: isthmus:0.3.0
           lifecycle:
             preStop:
               exec:
@@ -1371,7 +1371,7 @@ DaemonSet cni:
             valueFrom:
               fieldRef:
                 fieldPath: spec.nodeName
-          image: isthmus:0.2.0
+          image: isthmus:0.3.0
           livenessProbe:
             failureThreshold: 6
             httpGet:
@@ -1612,7 +1612,7 @@ Deployment the-gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.2.0
+          image: isthmus:0.3.0
           lifecycle:
             preStop:
               exec:
