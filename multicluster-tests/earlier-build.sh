@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Builds the programs of a commit of this repository once, and prints their directory: earlier-build.sh COMMIT
-# They are kept below ${ISTHMUS_CI_CACHE}.
+# Builds the programs of a commit of this repository once, and prints their directory: earlier-build.sh [COMMIT]
+# The default is the latest release. The programs are kept below ${ISTHMUS_CI_CACHE}.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-commit=${1:?"usage: multicluster-tests/earlier-build.sh COMMIT"}
+commit=${1:-9a0535f1}
 kept="$(realpath -m "${ISTHMUS_CI_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/isthmus-ci}")/released/$commit"
 
 build() {
@@ -15,9 +15,12 @@ build() {
   fi
   echo "building $commit in $kept" >&2
   mkdir -p "$kept/source" "$kept/bin"
-  git archive "$commit" | tar -x -C "$kept/source"
-  (cd "$kept/source" && CARGO_TARGET_DIR="$kept/target" CARGO_INCREMENTAL=0 cargo build --quiet --locked --bins \
-    --config 'profile.dev.debug=false' --config 'profile.dev.package."*".opt-level=0')
+  git archive "$commit" | tar --extract --touch -C "$kept/source"
+  # This checkout's target directory already has most of the dependencies. Its binaries stay as they are.
+  local shared
+  shared=$(realpath -m "${CARGO_TARGET_DIR:-target}")
+  (cd "$kept/source" && CARGO_TARGET_DIR="$kept/target" CARGO_BUILD_BUILD_DIR="$shared" CARGO_INCREMENTAL=0 \
+    CARGO_PROFILE_DEV_DEBUG=false cargo build --quiet --locked --bins)
   # hubctl last: it says that all are there.
   find "$kept/target/debug" -maxdepth 1 -name 'isthmus-*' -executable -exec mv -t "$kept/bin" {} +
   mv "$kept/target/debug/hubctl" "$kept/bin/"

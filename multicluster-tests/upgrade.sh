@@ -4,6 +4,6 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
-ISTHMUS_RELEASED_BIN_DIR=$(multicluster-tests/earlier-build.sh "${ISTHMUS_RELEASE:-8ce4727}")
+ISTHMUS_RELEASED_BIN_DIR=$(multicluster-tests/earlier-build.sh "${ISTHMUS_RELEASE:-}")
 export ISTHMUS_RELEASED_BIN_DIR
 cargo test --workspace --test upgrade -- --nocapture --test-threads 1 "$@"

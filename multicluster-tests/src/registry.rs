@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use fleet::block;
 
 /// The blocks that the stored addresses of the released fleets are in.
-pub(crate) const RELEASED_BLOCKS: [u8; 2] = [16, 19];
+pub(crate) const RELEASED_BLOCKS: [u8; 3] = [16, 17, 19];
 
 /// Keeps other fleets out of [`RELEASED_BLOCKS`] until this process exits. Otherwise, one test after another would take
 /// them.

@@ -19,17 +19,21 @@ use crate::{Scenario, binaries, eventually};
 pub struct Released {
     /// The commit, as its directory is called.
     pub commit: &'static str,
+    /// The version that its binaries report.
+    pub version: &'static str,
     /// The feature level of its hub.
     pub feature_level: u32,
 }
 
 impl Released {
     /// The first release.
-    pub const FIRST: Self = Self { commit: "1db5370", feature_level: 1 };
+    pub const FIRST: Self = Self { commit: "1db5370", version: "0.1.0", feature_level: 1 };
+    /// The first release that runs on Kubernetes.
+    pub const SECOND: Self = Self { commit: "8ce4727", version: "0.1.0", feature_level: 2 };
     /// The latest release. Upgrade tests start from it.
-    pub const LATEST: Self = Self { commit: "8ce4727", feature_level: 2 };
+    pub const LATEST: Self = Self { commit: "9a0535f1", version: "0.2.0", feature_level: 2 };
     /// All releases, oldest first.
-    pub const ALL: [Self; 2] = [Self::FIRST, Self::LATEST];
+    pub const ALL: [Self; 3] = [Self::FIRST, Self::SECOND, Self::LATEST];
 
     /// Unpacks the fleet and claims the addresses that its data name. Nothing runs yet.
     pub async fn open(self) -> Scenario {

@@ -120,6 +120,11 @@ async fn command_lines_of_the_first_release_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn command_lines_of_the_second_release_work() {
+    command_lines_work(Released::SECOND).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_lines_of_the_latest_release_work() {
     command_lines_work(Released::LATEST).await;
 }
@@ -212,7 +217,9 @@ fn released_commands_keep_their_flags() {
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
     let today = sections.map(|(command, help)| (command.to_owned(), flags(help))).collect();
-    compare(Released::LATEST, "flags.json", &today);
+    for release in [Released::SECOND, Released::LATEST] {
+        compare(release, "flags.json", &today);
+    }
 }
 
 fn compare(release: Released, file: &str, surface: &Surface) {
@@ -284,15 +291,23 @@ fn released_crds_keep_their_fields() {
         }
         found
     };
-    let today = read_yaml(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts/isthmus/files/crds.yaml"));
-    let today: Vec<&Value> = ["istio", "others"].iter().filter_map(|it| today[it].as_array()).flatten().collect();
+    let today = read_crds(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts/isthmus/files/crds.yaml"));
     for path in files("crds") {
-        let released = read_yaml(&path);
-        let now = today.iter().find(|crd| crd["metadata"]["name"] == released["metadata"]["name"]);
-        let now = surface(now.unwrap_or_else(|| panic!("{}: the CRD is not installed", path.display())));
-        let lost: Vec<_> = surface(&released).difference(&now).cloned().collect();
-        assert!(lost.is_empty(), "{}: no longer there: {lost:#?}", path.display());
+        for released in read_crds(&path) {
+            let name = &released["metadata"]["name"];
+            let now = today.iter().find(|crd| crd["metadata"]["name"] == *name);
+            let now = surface(now.unwrap_or_else(|| panic!("{}: {name} is not installed", path.display())));
+            let lost: Vec<_> = surface(&released).difference(&now).cloned().collect();
+            assert!(lost.is_empty(), "{}: {name}: no longer there: {lost:#?}", path.display());
+        }
     }
+}
+
+/// The CRDs of a file that is either one CRD or the chart's lists of CRDs.
+fn read_crds(path: &Path) -> Vec<Value> {
+    let file = read_yaml(path);
+    let listed: Vec<_> = ["istio", "others"].iter().filter_map(|it| file[it].as_array()).flatten().cloned().collect();
+    if listed.is_empty() { vec![file] } else { listed }
 }
 
 fn read_yaml(path: &Path) -> Value {
@@ -302,8 +317,9 @@ fn read_yaml(path: &Path) -> Value {
 
 #[test]
 fn released_chart_values_keep_their_keys_and_types() {
-    for chart in ["isthmus", "isthmus-hub"] {
-        let released = Released::LATEST.file("charts").join(chart);
+    let charts = [Released::SECOND, Released::LATEST].map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
+    for (release, chart) in charts.into_iter().flatten() {
+        let released = release.file("charts").join(chart);
         let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
         let [old, new] = [&released, &today].map(|directory| {
             let schema = read_yaml(&directory.join("values.schema.json"));

@@ -9,7 +9,6 @@ use crate::support::{
 };
 
 const EARLIER: &str = Released::LATEST.commit;
-const EARLIER_VERSION: &str = "0.1.0";
 const CURRENT_IMAGE: &str = concat!("isthmus:", env!("CARGO_PKG_VERSION"));
 
 /// What is replaced in one go.
@@ -58,7 +57,7 @@ async fn a_mesh_is_upgraded_and_taken_back_without_a_failed_request() {
         for (index, part) in parts.into_iter().enumerate() {
             step(&format!("{name}: {part:?}"));
             replace(&scenario, part, build).await;
-            if index == 1 && EARLIER_VERSION != env!("CARGO_PKG_VERSION") {
+            if index == 1 && Released::LATEST.version != env!("CARGO_PKG_VERSION") {
                 scenario.until("hubctl check 2>&1", "version skew").await;
             }
         }
