@@ -44,6 +44,10 @@ pub(crate) struct Arguments {
     /// Keep a profile of the proxies for each case of the first round, for `perf report`. It slows them down.
     #[arg(long)]
     pub(crate) profile: bool,
+    /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
+    /// build. For `pair`, `wan` and `instructions`; the figures are not for publication.
+    #[arg(long, conflicts_with = "write_docs")]
+    pub(crate) quick: bool,
     /// Where results and profiles go [default: target/compare].
     #[arg(long, value_name = "DIR")]
     output: Option<PathBuf>,
@@ -81,6 +85,11 @@ impl Part {
         }
     }
 
+    /// Whether the sidecar and the gateway are the only programs of this workspace whose speed the part reports.
+    pub(crate) fn measures_only_proxies(self) -> bool {
+        matches!(self, Self::Pair | Self::Wan | Self::Instructions)
+    }
+
     /// The page that shows the part's tables, relative to the repository.
     pub(crate) fn page(self) -> &'static str {
         if self == Self::Instructions { "docs/development/benchmarks.md" } else { "docs/benchmarks.md" }
@@ -93,8 +102,6 @@ impl Arguments {
     }
 
     pub(crate) fn output(&self) -> PathBuf {
-        // target/<profile>/examples/<this>
-        let this = std::env::current_exe().expect("the path of this");
-        self.output.clone().unwrap_or_else(|| this.ancestors().nth(3).expect("a target directory").join("compare"))
+        self.output.clone().unwrap_or_else(|| crate::programs::target().join("compare"))
     }
 }

@@ -13,6 +13,7 @@ mod load;
 mod open_loop;
 mod pair;
 mod plot;
+mod programs;
 mod ratios;
 mod report;
 mod requests;
@@ -40,9 +41,15 @@ fn main() -> ExitCode {
         measure(*arguments.parts.iter().find(|part| part.name() == name).expect("one of the parts"), &arguments);
         return ExitCode::SUCCESS;
     }
+    if let Some(part) = arguments.parts.iter().find(|part| arguments.quick && !part.measures_only_proxies()) {
+        eprintln!("error: --quick does not optimise the programs that `{}` measures", part.name());
+        eprintln!("hint: measure this part without --quick");
+        return ExitCode::FAILURE;
+    }
     multicluster_tests::require_netns();
     step("tools");
     setup::install(&arguments);
+    let build = if arguments.quick { programs::build_quick } else { programs::build_release };
     let programs = std::env::var_os(PROGRAMS_VARIABLE).map_or_else(build, PathBuf::from);
     for part in &arguments.parts {
         let wrapped = (*part == Part::Instructions).then(|| instructions::under_callgrind(&programs));
@@ -58,17 +65,6 @@ fn main() -> ExitCode {
         }
     }
     ExitCode::SUCCESS
-}
-
-/// Builds the programs for release, and returns their directory.
-fn build() -> PathBuf {
-    step("programs");
-    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    cargo.args(["build", "--release", "--bins"]).args(setup::EXAMPLES.map(|name| format!("--example={name}")));
-    let status = cargo.current_dir(report::repository()).status();
-    assert!(status.expect("cargo runs").success(), "the programs do not build");
-    // target/<profile>/examples/<this>
-    std::env::current_exe().expect("the path of this").ancestors().nth(3).expect("a target directory").join("release")
 }
 
 fn measure(part: Part, arguments: &Arguments) {

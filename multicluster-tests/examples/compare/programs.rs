@@ -1,0 +1,50 @@
+//! Builds the programs that are measured.
+
+use std::path::PathBuf;
+use std::process::Command;
+
+use multicluster_tests::step;
+
+use crate::{report, setup};
+
+const PROXIES: [&str; 2] = ["isthmus-sidecar", "isthmus-gateway"];
+
+/// Builds every program for release, and returns their directory.
+pub(crate) fn build_release() -> PathBuf {
+    step("programs");
+    build(cargo_build().args(["--release", "--bins"]).args(setup::EXAMPLES.map(|name| format!("--example={name}"))));
+    target().join("release")
+}
+
+/// Builds the proxies with the profile `quick`, and returns a directory with them and the dev build's other programs.
+pub(crate) fn build_quick() -> PathBuf {
+    step("programs");
+    build(cargo_build().arg("--bins"));
+    build(cargo_build().arg("--profile=quick").args(PROXIES.map(|name| format!("--bin={name}"))));
+    let directory = target().join("quick/programs");
+    // It is missing in the first run.
+    let _removed = std::fs::remove_dir_all(&directory);
+    std::fs::create_dir(&directory).expect("a directory");
+    for name in fleet::handle::BINARIES.iter().chain(&["hubctl", "isthmus-wan"]) {
+        let profile = if PROXIES.contains(name) { "quick" } else { "debug" };
+        // Not a symbolic link: hubctl looks for the other programs next to its real path.
+        std::fs::hard_link(target().join(profile).join(name), directory.join(name)).expect("the program is built");
+    }
+    directory
+}
+
+/// Cargo's target directory.
+pub(crate) fn target() -> PathBuf {
+    // target/<profile>/examples/<this>
+    std::env::current_exe().expect("the path of this").ancestors().nth(3).expect("a target directory").to_owned()
+}
+
+fn cargo_build() -> Command {
+    let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+    cargo.arg("build").current_dir(report::repository());
+    cargo
+}
+
+fn build(cargo: &mut Command) {
+    assert!(cargo.status().expect("cargo runs").success(), "the programs do not build");
+}
