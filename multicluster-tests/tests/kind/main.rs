@@ -1,4 +1,4 @@
-//! The kind tier: real Kubernetes clusters. `multicluster-tests/kind.sh` runs it; CI runs the tests named `quick_`.
+//! The kind tier: real Kubernetes clusters. `multicluster-tests/kind.sh` runs it.
 
 #![expect(clippy::expect_used, reason = "whatever fails here is a failed test")]
 

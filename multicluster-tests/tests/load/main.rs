@@ -10,6 +10,7 @@ mod cluster_policy;
 mod failover;
 mod fairness;
 mod floods;
+mod hang;
 mod isolation;
 
 /// Each test holds this from its first line.

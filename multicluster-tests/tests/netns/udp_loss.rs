@@ -1,6 +1,6 @@
 //! The cost of packet loss in the WAN for UDP flows, as datagrams of QUIC and on streams.
 //!
-//! `cargo netns udp_loss:: --nocapture`, as root; not in CI, for it measures.
+//! `cargo netns udp_loss:: --nocapture`, as root.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -1,8 +1,8 @@
 //! The cost of a bad WAN: scenarios over a fleet with `ground: netns`, each with a budget, and with results that are
 //! printed as rows of docs/benchmarks.md.
 //!
-//! `cargo netns wan:: --nocapture`, as root; CI runs those whose
-//! names begin with `quick_`. The emulator's seed is printed; the same seed makes the same decisions for the same packets.
+//! `cargo netns wan:: --nocapture`, as root. The emulator's seed is printed; the same seed makes the same decisions
+//! for the same packets.
 
 mod fault_test;
 mod gateways;
