@@ -47,7 +47,7 @@ fn explain(view: &View, zones: Zones, query: Explain) -> Result<Explanation, Fai
     let kind = QuestionKind::from_text(&record_type)
         .ok_or_else(|| Failure::new(format!("type: unsupported query type {record_type:?}"), TYPE_HINT))?;
     let name = name.trim_end_matches('.').to_ascii_lowercase();
-    let decision = mesh::request::resolve(view, zones, &Question { name: &name, kind });
+    let decision = mesh::request::resolve(view, zones, &Question { name: &name, kind, without_entries: false });
     Ok(Explanation {
         name,
         record_type,

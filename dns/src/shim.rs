@@ -24,6 +24,8 @@ pub(crate) struct ClientQuery {
     pub(crate) checking_disabled: bool,
     /// The client requests DNSSEC records (DO).
     pub(crate) dnssec_ok: bool,
+    /// The client is a proxy that must not be given the address of a ServiceEntry.
+    pub(crate) without_entries: bool,
 }
 
 /// Answers queries from the current view, or from upstreams.
@@ -58,7 +60,7 @@ impl Shim {
     pub(crate) fn resolve_locally(&self, query: &ClientQuery) -> Resolution {
         let view = Arc::clone(&self.view.borrow());
         let rotation = self.rotation.fetch_add(1, Ordering::Relaxed);
-        match reply::answer_from_view(&view, self.zones, &query.question, rotation) {
+        match reply::answer_from_view(&view, self.zones, &query.question, query.without_entries, rotation) {
             ZoneAnswer::Reply(zone, reply) => Resolution::Done(reply, label(zone)),
             // Zone transfers and classes such as CHAOS are for the upstream's operators only.
             ZoneAnswer::Forward if !may_be_forwarded(&query.question) => {

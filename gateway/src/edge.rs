@@ -123,7 +123,7 @@ impl Edge {
             http2_websockets: true,
             ..ListenerLimits::default()
         };
-        let guard = PolicyEnforcer::new(outbound.clone());
+        let guard = PolicyEnforcer::new(outbound.own_calls());
         let edge = Arc::new(Self {
             reauthorizer: Reauthorizer::start(guard.clone(), parts.directory.clone()),
             guard,

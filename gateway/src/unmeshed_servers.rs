@@ -141,7 +141,7 @@ impl UnmeshedServers {
             limits: ListenerLimits { listener: "stand-in", ..ListenerLimits::default() },
             ports: ports.iter().map(port).collect(),
             application: None,
-            policy_enforcer: PolicyEnforcer::new(context.outbound.clone()),
+            policy_enforcer: PolicyEnforcer::new(context.outbound.own_calls()),
             dialer: Dialer::unmarked(),
             unmeshed_server: Some(access::unmeshed(&gateway)),
         })

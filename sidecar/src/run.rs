@@ -163,7 +163,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         limits: ListenerLimits::default(),
         ports: config.ports.clone(),
         application: config.capture.map(|capture| application(&config, capture.mode)),
-        policy_enforcer: PolicyEnforcer::new(outbound.clone()),
+        policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
         dialer,
     });
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);

@@ -9,12 +9,14 @@
 //! | policy to pods | [`policies`] | only from the root namespace |
 //! | route to parent | [`routes`] | where the Gateway's hosts allow it |
 //! | backend to host | [`hosts`] | where `exportTo` allows it |
+//! | a proxy's own call to its destination | [`calls`] | only to the namespace that it names, and the root namespace |
 //! | object to Secret | [`secrets`] | a Secret goes only to proxies of its own namespace |
 //! | namespace to object | [`scoping`] | as `exportTo`, its defaults and `discoverySelectors` say |
 //! | lost object to what it configured | [`lost`] | on Kubernetes only from the root namespace |
 //! | address to pod | [`addresses`] | the endpoint gets the pod's identity, and the pod gets nothing |
 
 pub mod addresses;
+pub(crate) mod calls;
 pub(crate) mod gateway_names;
 pub(crate) mod gateways;
 pub(crate) mod hosts;
@@ -35,6 +37,7 @@ use crate::input::{ImportedService, Input};
 use crate::local::LocalCluster;
 use crate::mesh_config::MeshConfig;
 use crate::object::{self, has_labels, namespace_of_key};
+use calls::Calls;
 use gateways::{Gateways, Proxy};
 use hosts::Hosts;
 use policies::Policies;
@@ -67,8 +70,7 @@ impl<'a> Resolved<'a> {
         let Input { manifests, local, mesh, imported } = *input;
         let mut findings = Vec::new();
         let mut mesh_config = MeshConfig::read(manifests, &mut findings);
-        hosts::resolve_providers(&mut mesh_config, local);
-        let root = mesh_config.root_namespace.as_str();
+        let root = &mesh_config.root_namespace.clone();
         let scoping = Scoping::new(manifests, &mesh_config);
         let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
         findings.extend(ignored.into_iter().map(not_discovered));
@@ -76,8 +78,14 @@ impl<'a> Resolved<'a> {
         let gateways = Gateways::resolve(&manifests, proxies, root);
         let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
         let hosts = Hosts::new(&manifests, local, imported, &scoping);
+        calls::resolve_collectors(&mut mesh_config, Calls { hosts: &hosts, local, root }, &mut findings);
         let secrets = Secrets::resolve(&manifests, &gateways, root);
         Self { manifests, local, mesh, imported, mesh_config, scoping, hosts, gateways, policies, secrets, findings }
+    }
+
+    /// Resolves the hosts that proxies call for themselves.
+    pub(crate) fn calls(&self) -> Calls<'_> {
+        Calls { hosts: &self.hosts, local: self.local, root: &self.mesh_config.root_namespace }
     }
 
     /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.

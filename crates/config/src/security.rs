@@ -9,6 +9,8 @@ mod sources;
 mod tokens;
 mod warnings;
 
+use std::sync::Arc;
+
 use mesh::model::InboundPolicy;
 
 use crate::compiled::Compiled;
@@ -20,6 +22,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     let peers = peer_authentication::PeerAuthentications::read(resolved, &mut compiled.findings);
     let access = authorization::read(resolved, &mut compiled.findings);
     let tokens = tokens::read(resolved);
+    let key_servers = tokens::key_servers(resolved, &tokens);
     warnings::read(resolved, &mut compiled.findings);
     let limits = rate_limits::read(resolved, &mut compiled.findings);
     for (key, workload) in &resolved.local.workloads {
@@ -32,6 +35,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             mtls,
             port_mtls,
             tokens: selected(&tokens, key, workload),
+            key_servers: selected(&key_servers, key, workload).into_iter().map(Arc::unwrap_or_clone).collect(),
             authorization: selected(&access, key, workload),
             rate_limits: selected(&limits.rates, key, workload),
             body_limits: selected(&limits.bodies, key, workload),

@@ -3,6 +3,7 @@
 //! Values are valid by construction: `api::wire` converts wire messages to these types, or rejects them. Nothing here
 //! depends on how decisions are made.
 
+mod call;
 mod cluster;
 mod derived;
 mod difference;
@@ -21,6 +22,7 @@ mod unmeshed_workload;
 mod view;
 mod virtual_port;
 
+pub use call::{CallTarget, ProviderAddress, UrlServer};
 pub use cluster::{ClusterState, cluster_state, drain_share};
 pub use derived::Derived;
 pub use difference::{changed_keys, changed_shared_keys};

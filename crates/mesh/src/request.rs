@@ -57,7 +57,7 @@ pub use raw_target::{escape_target, restore_target};
 pub use remote_ip::remote_ip;
 pub(crate) use resolve::ip_to_label;
 pub use resolve::{
-    ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind, Zone, Zones,
+    ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind, WITHOUT_ENTRIES_OPTION, Zone, Zones,
     resolve,
 };
 pub use retry::{
@@ -65,7 +65,7 @@ pub use retry::{
     retry,
 };
 pub use route::{
-    Affinity, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault, LocalTiers,
+    Affinity, CallPurpose, OwnCall, route_call, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault, LocalTiers,
     REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie, Target, Tier,
     apply_headers, cors, has_address, rewrite, route, route_to,
 };

@@ -14,11 +14,12 @@
 //! client's. **Invariant:** nothing here grows with the size of the mesh, only with what the workload connects to;
 //! every pool, buffer and label set has a bound.
 //!
-//! The engines use [`request`], [`policy`], [`records`] and [`transport`]; those use [`mod@http`], [`udp`] and [`tls`]; and all of
-//! them use [`io`]. Start reading at [`outbound`].
+//! The engines use [`request`], [`policy`], [`records`] and [`transport`]; those use [`calls`], [`mod@http`], [`udp`] and
+//! [`tls`]; and all of them use [`io`]. Start reading at [`outbound`].
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
+pub mod calls;
 pub mod error;
 pub mod http;
 pub mod inbound;

@@ -28,7 +28,7 @@ mod stream;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use ::http::HeaderValue;
@@ -39,6 +39,7 @@ use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 use tokio::sync::watch;
 
+use crate::calls::CallClient;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::io::stream::BoxFuture;
 use crate::per_view::PerView;
@@ -102,6 +103,7 @@ impl Directory for watch::Receiver<Arc<View>> {
 }
 
 /// Configuration of the outbound engine.
+#[derive(Clone)]
 pub struct OutboundConfig {
     /// Where views come from.
     pub directory: Arc<dyn Directory>,
@@ -140,6 +142,7 @@ struct Engine {
     destinations: Destinations,
     dns_cache: DnsCache,
     mirrors: Mirrors,
+    own_calls: OnceLock<CallClient>,
     /// The workload in records, by its identity.
     own_party: PerView<Option<SpiffeId>, Party>,
 }
@@ -223,6 +226,7 @@ impl Outbound {
             destinations: Destinations::default(),
             dns_cache: DnsCache::default(),
             mirrors: Mirrors::default(),
+            own_calls: OnceLock::new(),
             own_party: PerView::default(),
             config,
         });

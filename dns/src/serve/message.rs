@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use hickory_proto::op::{Edns, Message, MessageType, OpCode, ResponseCode};
+use mesh::request::WITHOUT_ENTRIES_OPTION;
 
 use crate::forward::UDP_PAYLOAD;
 use crate::reply::Reply;
@@ -169,6 +170,7 @@ fn check_header(message: &Message) -> Result<ClientQuery, ResponseCode> {
         recursion_desired: message.metadata.recursion_desired,
         checking_disabled: message.metadata.checking_disabled,
         dnssec_ok: message.edns.as_ref().is_some_and(|edns| edns.flags().dnssec_ok),
+        without_entries: message.edns.as_ref().is_some_and(|edns| edns.option(WITHOUT_ENTRIES_OPTION.into()).is_some()),
     })
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use federation_crds::istio::parse_duration;
-use mesh::model::{Collector, CollectorProtocol, ContextFormat, Destination, TracingProvider};
+use mesh::model::{Collector, CollectorProtocol, ContextFormat, ProviderAddress, TracingProvider};
 use serde::Deserialize;
 
 use super::field_reader::{FieldReader, Number, OtherFields};
@@ -110,7 +110,7 @@ impl RawZipkin {
 }
 
 /// The provider of `defaultConfig.tracing.zipkin.address`.
-pub(super) fn default_zipkin(destination: Destination, max_tag_length: Option<Number>) -> TracingProvider {
+pub(super) fn default_zipkin(destination: ProviderAddress, max_tag_length: Option<Number>) -> TracingProvider {
     let protocol = CollectorProtocol::Zipkin { path: ZIPKIN_PATH.to_owned() };
     let collector = Collector { destination, protocol, headers: BTreeMap::new(), timeout: EXPORT_TIMEOUT };
     tracer("zipkin", collector, ContextFormat::B3, max_tag_length)
@@ -132,7 +132,7 @@ impl RawTransport {
 
     fn collector(
         &self,
-        destination: Destination,
+        destination: ProviderAddress,
         protocol: CollectorProtocol,
         path: &str,
         reader: &mut FieldReader<'_>,

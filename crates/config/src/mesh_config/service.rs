@@ -1,6 +1,6 @@
 //! The `service` and `port` of an extension provider.
 
-use mesh::model::{Destination, Host, Namespace};
+use mesh::model::{Host, Namespace, ProviderAddress};
 
 use super::field_reader::{InvalidField, Number};
 use super::settings::ROOT_NAMESPACE;
@@ -8,13 +8,13 @@ use super::settings::ROOT_NAMESPACE;
 /// The hint for `service`.
 const SERVICE: &str = "use <service>.<namespace>.svc.cluster.local, or <namespace>/<host>";
 
-pub(super) fn destination(service: &str, port: Number) -> Result<Destination, InvalidField> {
+pub(super) fn destination(service: &str, port: Number) -> Result<ProviderAddress, InvalidField> {
     let port = u16::try_from(port.0).ok().filter(|port| *port != 0);
     let port = port.ok_or_else(|| ("port", "is not a valid port".to_owned(), "use a number from 1 to 65535"))?;
-    Ok(Destination { host: host(service)?, subset: None, port: Some(port) })
+    Ok(ProviderAddress { service: service.to_owned(), ..ProviderAddress::new(host(service)?, port) })
 }
 
-/// `[namespace/]host`; the namespace is only a hint for Istio's registry, because the host is a full name.
+/// Checks `[namespace/]host`. What it refers to depends on the cluster's objects: see `resolve::calls`.
 fn host(service: &str) -> Result<Host, InvalidField> {
     let name = service.rsplit_once('/').map_or(service, |(_, name)| name);
     let namespace = service.rsplit_once('/').map_or(ROOT_NAMESPACE, |(namespace, _)| namespace);

@@ -66,7 +66,7 @@ fn authorizers_have_istios_defaults() {
     assert_eq!(*include_request_headers, [StringMatch::Prefix("x-auth".to_owned())]);
     let grpc = &config.authorizers["grpc"];
     let body = grpc.body.as_ref().unwrap();
-    assert_eq!((grpc.destination.port, body.max_bytes), (Some(9000), 1024), "numbers may be strings");
+    assert_eq!((grpc.destination.port, body.max_bytes), (9000, 1024), "numbers may be strings");
     assert_eq!((grpc.timeout.as_millis(), grpc.fail_open, grpc.status_on_error), (500, true, 503));
     assert_eq!(grpc.destination.host, Host::Cluster("foo/authz".parse().unwrap()));
 }

@@ -4,7 +4,6 @@ mod lookup;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use federation_crds::{Kind, Manifest};
 use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonical_host};
@@ -12,7 +11,6 @@ use mesh::model::{Host, HostPattern, Namespace, ServiceName, Visibility, canonic
 use super::scoping::Scoping;
 use crate::input::ImportedService;
 use crate::local::LocalCluster;
-use crate::mesh_config::MeshConfig;
 
 pub(crate) use lookup::{HostLookupError, KnownHost};
 
@@ -34,7 +32,7 @@ pub(crate) struct Hosts<'a> {
 pub(crate) struct Entry<'a> {
     pub(crate) manifest: &'a Manifest,
     pub(crate) visible_to: Visibility,
-    ports: BTreeSet<u16>,
+    pub(super) ports: BTreeSet<u16>,
 }
 
 impl<'a> Hosts<'a> {
@@ -117,18 +115,6 @@ pub(crate) fn alias_target(external_name: &str, alias: &ServiceName, local: &Loc
     }
 }
 
-/// Recognizes the services of extension providers that are named with the cluster's own domain.
-pub(super) fn resolve_providers(config: &mut MeshConfig, local: &LocalCluster) {
-    let authorizers = config.authorizers.values_mut().map(|authorizer| &mut Arc::make_mut(authorizer).destination);
-    for destination in authorizers.chain(config.telemetry.collectors_mut().map(|it| &mut it.destination)) {
-        if let Host::External(name) = &destination.host
-            && let Some(service) = cluster_service(&canonical_host(name, local.cluster_domain.as_deref()))
-        {
-            destination.host = Host::Cluster(service);
-        }
-    }
-}
-
 /// The service whose `….svc.cluster.local` this is.
 pub(crate) fn cluster_service(host: &str) -> Option<ServiceName> {
     let (name, namespace) = host.strip_suffix(CLUSTER_SUFFIX)?.split_once('.')?;
@@ -155,6 +141,6 @@ fn service(name: &str, namespace: &str) -> Option<ServiceName> {
     ServiceName::new(Namespace::new(namespace).ok()?, name).ok()
 }
 
-fn normal(host: &str) -> String {
+pub(super) fn normal(host: &str) -> String {
     host.trim_end_matches('.').to_ascii_lowercase()
 }

@@ -40,7 +40,7 @@ fn rules(
     let dry_run =
         annotations.and_then(|all| all.get(DRY_RUN_ANNOTATION)).is_some_and(|value| parse_dry_run(value) == Some(true));
     let reader = RuleReader::new(&origin.namespace, resolved, mesh_config);
-    let compiled = action(policy, mesh_config).and_then(|action| {
+    let compiled = action(policy, &origin.namespace, resolved).and_then(|action| {
         let rules = policy.spec.rules.iter().enumerate();
         let rules = rules.map(|(index, rule)| one_rule(&origin, index, rule, &reader)).collect::<Result<_, _>>()?;
         Ok((action, rules))
@@ -70,19 +70,17 @@ fn deny_all(origin: ObjectRef, dry_run: bool) -> AuthorizationRules {
     AuthorizationRules { origin, action: AuthorizationAction::Deny, rules: vec![rule], dry_run }
 }
 
-fn action(policy: &AuthorizationPolicy, mesh_config: &MeshConfig) -> Result<AuthorizationAction, InvalidValue> {
+fn action(policy: &AuthorizationPolicy, namespace: &str, resolved: &Resolved<'_>) -> Result<AuthorizationAction, InvalidValue> {
     Ok(match policy.spec.action {
         Action::Allow => AuthorizationAction::Allow,
         Action::Deny => AuthorizationAction::Deny,
         Action::Audit => AuthorizationAction::Audit,
         Action::Custom => {
             let name = policy.spec.provider.as_ref().map(|provider| provider.name.as_str()).unwrap_or_default();
-            let authorizer = mesh_config.authorizers.get(name);
-            let missing = || {
-                let message = format!("external authorizer {name:?} not found in MeshConfig's extensionProviders");
-                ("spec.provider.name".to_owned(), message)
-            };
-            AuthorizationAction::Custom(authorizer.ok_or_else(missing)?.clone())
+            let missing = || format!("external authorizer {name:?} not found in MeshConfig's extensionProviders");
+            let authorizer = resolved.mesh_config.authorizers.get(name).ok_or_else(missing);
+            let authorizer = authorizer.and_then(|authorizer| resolved.calls().authorizer(authorizer, namespace));
+            AuthorizationAction::Custom(Arc::new(authorizer.map_err(|why| ("spec.provider.name".to_owned(), why))?))
         }
     })
 }

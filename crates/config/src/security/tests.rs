@@ -221,7 +221,7 @@ fn policy(namespace: &str, annotations: &str, spec: &str) -> String {
 }
 
 const MESH_CONFIG: &str = "---\napiVersion: v1\nkind: ConfigMap\nmetadata: {name: istio, namespace: istio-system}\ndata:\n  mesh: |\n    \
-                           trustDomainAliases: [old.demo]\n    extensionProviders: [{name: authz, envoyExtAuthzGrpc: {service: authz.shop, port: 9000}}]\n";
+                           trustDomainAliases: [old.demo]\n    extensionProviders: [{name: authz, envoyExtAuthzGrpc: {service: authz.shop.svc, port: 9000}}]\n";
 
 /// Namespace and scope of a policy → the workloads that it applies to.
 #[test]
@@ -341,7 +341,7 @@ fn an_authorizer_is_compiled_and_an_unknown_one_denies() {
     let known = compile(&[custom("authz").as_str(), MESH_CONFIG].concat());
     let rules = &workload(&known, "default/backend-0").inbound.authorization[0];
     let AuthorizationAction::Custom(authorizer) = &rules.action else { panic!("not CUSTOM") };
-    assert_eq!((authorizer.name.as_str(), authorizer.destination.port), ("authz", Some(9000)));
+    assert_eq!((authorizer.name.as_str(), authorizer.destination.port), ("authz", 9000));
     let unknown = compile(&[custom("nobody").as_str(), MESH_CONFIG].concat());
     let rules = &workload(&unknown, "default/backend-0").inbound.authorization[0];
     assert_eq!(rules.action, AuthorizationAction::Deny);

@@ -6,7 +6,7 @@ use std::time::Duration;
 use federation_crds::istio::parse_duration;
 use federation_crds::istio::request_authentication::{JwtRule, Presence};
 use federation_crds::{Kind, Manifest};
-use mesh::model::{JwksSource, ObjectRef, Origin, TokenHeader, TokenRule};
+use mesh::model::{JwksSource, KeyServer, ObjectRef, Origin, TokenHeader, TokenRule};
 
 use super::scope::Scoped;
 use crate::object;
@@ -29,6 +29,15 @@ pub(super) fn read(resolved: &Resolved<'_>) -> Vec<Scoped<TokenRule>> {
         }
     }
     scoped
+}
+
+/// The servers of the rules that fetch their keys.
+pub(super) fn key_servers(resolved: &Resolved<'_>, rules: &[Scoped<TokenRule>]) -> Vec<Scoped<KeyServer>> {
+    let server = |Scoped { scope, part: rule }: &Scoped<TokenRule>| {
+        let target = resolved.calls().key_server(&rule.keys, &rule.origin.object.namespace)?;
+        Some(Scoped { scope: scope.clone(), part: Arc::new(KeyServer { rule: rule.origin.clone(), target }) })
+    };
+    rules.iter().filter_map(server).collect()
 }
 
 fn token_rule(origin: &Arc<ObjectRef>, path: String, rule: &JwtRule) -> TokenRule {

@@ -26,6 +26,9 @@ pub const DNS_TTL: u32 = 5;
 const VERSION_TTL: u32 = 28_800;
 /// Maximum length of a chain of aliases (Services of type ExternalName): in DNS, for proxies and in analysis.
 pub const ALIASES_MAX: usize = 8;
+/// The EDNS option with which a proxy asks the shim to ignore ServiceEntries, because any namespace can create one. Its
+/// code is in the range for local use (RFC 6891, section 9).
+pub const WITHOUT_ENTRIES_OPTION: u16 = 65_210;
 
 /// A query.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -34,6 +37,8 @@ pub struct Question<'a> {
     pub name: &'a str,
     /// The record type.
     pub kind: QuestionKind,
+    /// The query has the option [`WITHOUT_ENTRIES_OPTION`].
+    pub without_entries: bool,
 }
 
 /// The record types that our zones can answer.
@@ -276,7 +281,7 @@ pub fn resolve(view: &View, zones: Zones, question: &Question<'_>) -> DnsDecisio
     let mut zone = None;
     let mut name = question.name.to_owned();
     loop {
-        let query = Question { name: &name, kind: question.kind };
+        let query = Question { name: &name, ..*question };
         let mut decision = resolve_without_aliases(view, zones, &query);
         zone = zone.or(decision.zone);
         reasons.append(&mut decision.reasons);

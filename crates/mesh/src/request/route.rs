@@ -7,6 +7,7 @@
 //! ([`rewrite`], [`apply_headers`], [`cors`]).
 
 mod affinity;
+mod call;
 mod clusters;
 mod context;
 mod cors;
@@ -34,6 +35,7 @@ use crate::request::{Claims, ConnectionFacts, HttpRequest};
 use context::Context;
 use lookup::LookupResult;
 
+pub use call::{CallPurpose, OwnCall, route_call};
 pub use cors::{CorsDecision, cors};
 pub use decision::{
     Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, SetCookie, Target, Tier,
@@ -93,8 +95,8 @@ pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
     decision
 }
 
-/// Decides where a request to a destination may go, whatever rules its host has: for mirrors, for the proxy's own
-/// requests, for an egress proxy.
+/// Decides where a request to a destination may go, whatever rules its host has: for mirrors, and for an egress
+/// proxy.
 pub fn route_to(view: &View, destination: &Destination, request: &RouteRequest<'_>) -> RouteDecision {
     let context = Context::new(view, request);
     let mut decision = RouteDecision::undecided(view, request);

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use http::request::Parts;
 use http::uri::Authority;
-use mesh::model::{Destination, Host, Reason, ServiceName, View};
+use mesh::model::{Host, Reason, ServiceName, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision, RouteRequest};
 
 use super::context::{ExplainRequest, IngressKind, RequestContext};
@@ -159,17 +159,8 @@ impl Engine {
         self.decide_with(view, query, mesh::request::route).await
     }
 
-    /// The decision for the proxy's own requests: route rules do not apply.
-    pub(super) async fn decide_to(
-        &self,
-        view: &mut Arc<View>,
-        to: &Destination,
-        query: &RouteQuery<'_>,
-    ) -> RouteDecision {
-        self.decide_with(view, query, |view, request| mesh::request::route_to(view, to, request)).await
-    }
-
-    async fn decide_with(
+    /// The decision of `route`, after demanding the services that it needs.
+    pub(super) async fn decide_with(
         &self,
         view: &mut Arc<View>,
         query: &RouteQuery<'_>,

@@ -9,11 +9,11 @@ impl Outbound {
     /// Sends the batches of an exporter until the process exits. They get mutual TLS and reach other clusters like the
     /// workload's requests, but route rules and the egress hosts of a Sidecar do not apply.
     pub fn export(&self, exporter: Exporter) {
-        let outbound = self.clone();
+        let client = self.own_calls();
         tokio::spawn(exporter.run(Arc::new(move |collector, request| {
-            let outbound = outbound.clone();
+            let client = client.clone();
             // The exporter's own timeout, which includes the response's body, expires first.
-            Box::pin(async move { outbound.call(&collector.destination, request, 2 * collector.timeout).await })
+            Box::pin(async move { client.call(&collector.destination, request, 2 * collector.timeout).await })
         })));
     }
 }

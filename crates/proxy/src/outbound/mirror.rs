@@ -73,7 +73,7 @@ impl Outbound {
             };
             metrics.policy_event(MetricEvent::Mirrored, &service);
             let request = copy.map(|()| if bytes.is_empty() { body::empty() } else { body::full(bytes) });
-            match outbound.call_with_port(&destination, request, port, timeout).await {
+            match outbound.send_to(&destination, request, port, timeout).await {
                 Ok(response) => {
                     // Read to its end, so that the connection can be used again.
                     let mut rest = response.into_body();

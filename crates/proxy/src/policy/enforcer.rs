@@ -31,7 +31,7 @@ use mesh::request::{AccessDecision, AccessRequest, Claims, ConnectionFacts, Http
 use crate::error::flag;
 use crate::http::body::Body;
 use crate::http::headers;
-use crate::outbound::Outbound;
+use crate::calls::CallClient;
 use crate::records::access::OpenRecord;
 
 use authorizer::{BodyPrefix, HeaderEdit, Verdict};
@@ -45,7 +45,7 @@ pub use tokens::is_valid_token;
 pub struct PolicyEnforcer(Arc<Engine>);
 
 struct Engine {
-    outbound: Outbound,
+    calls: CallClient,
     keys: tokens::KeyStore,
     limiter: rate_limit::RateLimiter,
 }
@@ -166,15 +166,15 @@ struct PolicyEvaluation {
 }
 
 impl PolicyEnforcer {
-    /// An enforcer that reaches key servers and authorizers through the process's outbound engine.
-    pub fn new(outbound: Outbound) -> Self {
-        let fetching = outbound.clone();
-        let fetch: tokens::Fetch = Arc::new(move |url, timeout| {
-            let outbound = fetching.clone();
-            Box::pin(async move { outbound.fetch(&url, timeout).await.map_err(|error| error.message) })
+    /// An enforcer that reaches key servers and authorizers with this client.
+    pub fn new(calls: CallClient) -> Self {
+        let fetching = calls.clone();
+        let fetch: tokens::Fetch = Arc::new(move |url, fetch| {
+            let calls = fetching.clone();
+            Box::pin(async move { calls.fetch(&url, &fetch).await.map_err(|error| error.message) })
         });
         let (keys, limiter) = (tokens::KeyStore::new(fetch), rate_limit::RateLimiter::default());
-        Self(Arc::new(Engine { outbound, keys, limiter }))
+        Self(Arc::new(Engine { calls, keys, limiter }))
     }
 
     /// Decides on a request before any of it is forwarded: tokens, then policies, then limits. The request has been
@@ -242,7 +242,8 @@ impl PolicyEnforcer {
             return Ok(None);
         }
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let accepted = tokens::authenticate(&self.0.keys, &policy.tokens, request, now).await;
+        let keys = self.0.keys.with_servers(&policy.key_servers);
+        let accepted = tokens::authenticate(&keys, &policy.tokens, request, now).await;
         let Some(accepted) = accepted.map_err(RefusalReason::InvalidToken)? else { return Ok(None) };
         evaluation.reasons.push(Reason::Rule { origin: accepted.rule.origin.clone() });
         Ok(Some(accepted.claims))
@@ -284,7 +285,7 @@ impl PolicyEnforcer {
             BodyPrefix::read(body, authorizer.body).await.map_err(RefusalReason::BodyUnavailable)?;
         *request.body_mut() = body;
         let verdict =
-            authorizer::check_request(&self.0.outbound, authorizer, downstream, &clone_head(request), &body_prefix)
+            authorizer::check_request(&self.0.calls, authorizer, downstream, &clone_head(request), &body_prefix)
                 .await;
         evaluation.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
         match verdict {
@@ -311,7 +312,7 @@ impl PolicyEnforcer {
         let AccessDecision { outcome, external_authorizers: ask, audit, mut reasons } = decision;
         let refuse = |flag, reasons| ConnectionRefusal { denial: Denial::Policy, flag, reasons, audit };
         for authorizer in ask {
-            let verdict = Box::pin(authorizer::check_connection(&self.0.outbound, &authorizer, downstream)).await;
+            let verdict = Box::pin(authorizer::check_connection(&self.0.calls, &authorizer, downstream)).await;
             reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
             let passes = match verdict {
                 Verdict::Allowed(_) => true,

@@ -6,6 +6,7 @@ use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 
 pub use shim::ShimResolver;
 
@@ -13,6 +14,11 @@ pub use shim::ShimResolver;
 pub trait Resolve: Send + Sync + 'static {
     /// The addresses of `host`, which is no IP address, best first, each with `port`.
     fn resolve<'a>(&'a self, host: &'a str, port: u16) -> ResolveFuture<'a>;
+
+    /// A resolver that never answers with the address of a ServiceEntry; `None` if this one does not either.
+    fn without_entries(&self) -> Option<Arc<dyn Resolve>> {
+        None
+    }
 }
 
 /// A pending response.

@@ -213,7 +213,7 @@ async fn http2_streams_beyond_the_limit_get_connections_of_their_own() {
     for _ in 0..3 {
         let request = Request::get("http://reviews:9080/").body(body::empty()).unwrap();
         // Its stream counts until the body is read.
-        let answer = client.outbound.call(&destination("reviews"), request, Duration::from_secs(10)).await;
+        let answer = client.outbound.send_to(&destination("reviews"), request, 80, Duration::from_secs(10)).await;
         held.push(answer.unwrap());
     }
     let open = client.outbound.pools().into_iter().filter(|entry| entry.kind == "direct").count();

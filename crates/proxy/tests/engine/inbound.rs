@@ -218,7 +218,7 @@ fn authorizer(fail_open: bool) -> Arc<ExternalAuthorizer> {
     let exact = |text: &str| vec![StringMatch::Exact(text.into())];
     Arc::new(ExternalAuthorizer {
         name: "opa".into(),
-        destination: Destination { host: Host::Cluster(service("opa")), subset: None, port: Some(PORT) },
+        destination: ProviderAddress::new(Host::Cluster(service("opa")), PORT),
         timeout: Duration::from_secs(5),
         fail_open,
         status_on_error: 403,
@@ -332,7 +332,7 @@ async fn opaque_bytes_do_not_bypass_an_http_authorizer() {
     let world = World::new();
     let authorizer = ExternalAuthorizer {
         name: "opa".into(),
-        destination: Destination { host: Host::External("opa.example".into()), subset: None, port: Some(80) },
+        destination: ProviderAddress::new(Host::External("opa.example".into()), 80),
         timeout: Duration::from_secs(1),
         fail_open: false,
         status_on_error: 403,

@@ -132,7 +132,7 @@ async fn a_server_behind_tls_gets_the_http_version_of_its_port_or_of_alpn() {
         for _ in 0..2 {
             let mut request = Request::get("http://reviews:9080/").body(body::empty()).unwrap();
             *request.version_mut() = Version::HTTP_2;
-            let response = client.outbound.call(&destination("reviews"), request, TIMEOUT).await;
+            let response = client.outbound.send_to(&destination("reviews"), request, 80, TIMEOUT).await;
             let body = response.unwrap().into_body().collect().await.unwrap().to_bytes();
             assert_eq!(body, expected, "{protocol:?} {alpn:?}");
         }
@@ -192,7 +192,8 @@ async fn documents_are_fetched_over_tls_with_the_roots_of_the_machine() {
 async fn a_document_is_fetched_in_a_child_process() {
     let Ok(url) = std::env::var(FETCH) else { return };
     let client = Client::start(&World::new(), ViewBuilder::cluster("east"));
-    assert_eq!(client.outbound.fetch(&url, TIMEOUT).await.unwrap(), "HTTP/1.1");
+    let how = &proxy::calls::KeyFetch { owner: "default".into(), target: None, timeout: TIMEOUT };
+    assert_eq!(client.outbound.own_calls().fetch(&url, how).await.unwrap(), "HTTP/1.1");
 }
 
 #[tokio::test]

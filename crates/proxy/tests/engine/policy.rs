@@ -9,6 +9,7 @@ use std::time::Duration;
 use http::{HeaderMap, Request, Response, StatusCode};
 use http_body_util::BodyExt;
 use mesh::model::*;
+use proxy::calls::KeyFetch;
 use proxy::http::body::{self, Body};
 use proxy::outbound::ExplainRequest;
 use tokio::io::AsyncReadExt;
@@ -454,9 +455,11 @@ async fn the_proxy_itself_calls_services_and_fetches_documents() {
     let app = app_with(|_: Request<Body>| async { Response::<Body>::new(body::full("{}")) }).await;
     let client = Client::start(&world, unmeshed(&[app]));
     let request = Request::get("http://reviews:9080/check").body(body::empty()).unwrap();
-    let response = client.outbound.call(&destination("reviews"), request, Duration::from_secs(5)).await.unwrap();
+    let (calls, timeout) = (client.outbound.own_calls(), Duration::from_secs(5));
+    let response = calls.call(&ProviderAddress::new(destination("reviews").host, PORT), request, timeout).await.unwrap();
     assert_eq!(response.into_body().collect().await.unwrap().to_bytes(), "{}");
-    let document = client.outbound.fetch(&format!("http://{app}/keys"), Duration::from_secs(5)).await.unwrap();
-    assert_eq!(document, "{}");
-    assert!(client.outbound.fetch("ftp://x/", Duration::from_secs(5)).await.is_err());
+    let how = &KeyFetch { owner: "default".into(), target: Some(CallTarget::Outside), timeout };
+    assert_eq!(calls.fetch(&format!("http://{app}/keys"), how).await.unwrap(), "{}");
+    let error = calls.fetch("ftp://x/", how).await.unwrap_err();
+    assert_eq!(error.message, "ftp://x/: not an http or https URL");
 }

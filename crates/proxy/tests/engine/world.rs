@@ -284,7 +284,7 @@ impl Server {
             directory: Arc::new(directory),
             credentials,
             recorder,
-            policy_enforcer: PolicyEnforcer::new(outbound),
+            policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
             life: life.clone(),
             limits,
             application: None,

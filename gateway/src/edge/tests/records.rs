@@ -16,7 +16,7 @@ async fn with_authorizer(body: Option<ExternalAuthorizerBody>) -> (World, TcpLis
     let authorizer = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let provider = ExternalAuthorizer {
         name: "test".into(),
-        destination: reviews(),
+        destination: mesh::model::ProviderAddress::new(reviews().host, reviews().port.unwrap()),
         timeout: Duration::from_secs(600),
         fail_open: false,
         status_on_error: 403,

@@ -8,8 +8,8 @@ use ipnet::IpNet;
 use serde::{Deserialize, Serialize};
 
 use super::limit::millis;
-use super::{BodyLimit, ConnectionPool, Destination, InboundListener, ObjectRef, Origin, RateLimit, StringMatch};
-use crate::model::MtlsMode;
+use super::{BodyLimit, ConnectionPool, InboundListener, ObjectRef, Origin, RateLimit, StringMatch};
+use crate::model::{CallTarget, MtlsMode, ProviderAddress};
 
 /// All inbound policies of a workload or gateway.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -23,6 +23,9 @@ pub struct InboundPolicy {
     /// Tokens to verify. A request with an invalid token is rejected; one without a token has no claims.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tokens: Vec<Arc<TokenRule>>,
+    /// Where the keys of `tokens` are fetched. An older proxy would reject all tokens of a rule that had this field.
+    #[serde(default, skip_serializing_if = "<[KeyServer]>::is_empty")]
+    pub key_servers: Arc<[KeyServer]>,
     /// Authorization policies; their order does not matter.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub authorization: Vec<Arc<AuthorizationRules>>,
@@ -96,6 +99,15 @@ pub struct TokenRule {
     pub required: bool,
 }
 
+/// The server of the `jwksUri` or the issuer of a [`TokenRule`].
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct KeyServer {
+    /// The origin of the rule.
+    pub rule: Origin,
+    /// What the host of its URL refers to.
+    pub target: CallTarget,
+}
+
 /// A header that contains a token.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -117,6 +129,16 @@ pub enum JwksSource {
     Uri(String),
     /// Keys fetched from the `jwks_uri` of this issuer (OpenID Connect Discovery 1.0 §4).
     Issuer(String),
+}
+
+impl JwksSource {
+    /// The URL of the keys or of the issuer; `None` for inline keys.
+    pub fn url(&self) -> Option<&str> {
+        match self {
+            Self::Inline(_) => None,
+            Self::Uri(url) | Self::Issuer(url) => Some(url),
+        }
+    }
 }
 
 /// One AuthorizationPolicy that selects the workload.
@@ -156,7 +178,7 @@ pub struct ExternalAuthorizer {
     /// The provider's name.
     pub name: String,
     /// Its service and port.
-    pub destination: Destination,
+    pub destination: ProviderAddress,
     /// Timeout of one check (default 600 s in Istio).
     #[serde(with = "millis")]
     pub timeout: Duration,

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::Destination;
 use super::limit::millis;
 use super::template::Template;
+use crate::model::ProviderAddress;
 
 /// How a proxy propagates trace context and reports spans.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ pub struct TracingProvider {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Collector {
     /// Its service and port.
-    pub destination: Destination,
+    pub destination: ProviderAddress,
     /// The protocol of exports.
     pub protocol: CollectorProtocol,
     /// Headers, or gRPC metadata, of every export. Names are lower case.

@@ -89,7 +89,7 @@ fn authorizer(name: &str) -> ExternalAuthorizer {
     } else {
         ExternalAuthorizerProtocol::Grpc
     };
-    let destination = Destination { host: Host::External(name.into()), subset: None, port: Some(9000) };
+    let destination = ProviderAddress::new(Host::External(name.into()), 9000);
     ExternalAuthorizer {
         name: name.into(),
         destination,

@@ -8,7 +8,7 @@ use crate::model::{HostEntry, View};
 /// The proxy maps the address of a ServiceEntry back to the host. Other record types (mail, keys …) are still answered
 /// by the host's own servers.
 pub(super) fn answer(view: &View, question: &Question<'_>) -> Option<DnsDecision> {
-    if !question.kind.wants_addresses() {
+    if question.without_entries || !question.kind.wants_addresses() {
         return None;
     }
     let mut best: Option<((bool, usize), &HostEntry)> = None;

@@ -88,7 +88,7 @@ fn check(view: &View, zones: Zones, table: &str) {
     for line in table.lines().map(str::trim).filter(|line| !line.is_empty()) {
         let (question, expected) = line.split_once(" => ").unwrap_or_else(|| panic!("no answer: {line}"));
         let (name, of) = question.rsplit_once(' ').unwrap();
-        let decision = resolve(view, zones, &Question { name: name.trim(), kind: kind(of) });
+        let decision = resolve(view, zones, &Question { name: name.trim(), kind: kind(of), without_entries: false });
         assert_eq!(shown(&decision), expected, "{question}: {:?}", decision.reasons);
         assert!(!decision.reasons.is_empty(), "{question}");
     }
@@ -223,7 +223,7 @@ fn cluster_local_answers_as_coredns_does() {
 
 #[test]
 fn srv_of_a_headless_service_names_every_pod() {
-    let query = Question { name: "_http._tcp.hdls1.testns.svc.cluster.local", kind: QuestionKind::Srv };
+    let query = Question { name: "_http._tcp.hdls1.testns.svc.cluster.local", kind: QuestionKind::Srv, without_entries: false };
     let decision = resolve(&kubernetes(), BOTH, &query);
     let DnsOutcome::Records(records) = &decision.outcome else { panic!("{decision:?}") };
     let targets: Vec<String> = records
@@ -350,7 +350,7 @@ fn clusterset_local_answers_as_the_specification_says() {
 
 #[test]
 fn srv_of_a_headless_import_names_pods_with_their_cluster() {
-    let query = Question { name: "_http._tcp.hdls1.testns.svc.clusterset.local", kind: QuestionKind::Srv };
+    let query = Question { name: "_http._tcp.hdls1.testns.svc.clusterset.local", kind: QuestionKind::Srv, without_entries: false };
     let decision = resolve(&clusterset(), CLUSTERSET, &query);
     let DnsOutcome::Records(records) = &decision.outcome else { panic!("{decision:?}") };
     let targets: Vec<String> = records
@@ -410,7 +410,24 @@ fn dashes_are_read_back() {
 
 #[test]
 fn the_local_name_of_an_import_is_missing_for_a_reason_of_its_own() {
-    let question = Question { name: "svc1.testns.svc.cluster.local", kind: QuestionKind::A };
+    let question = Question { name: "svc1.testns.svc.cluster.local", kind: QuestionKind::A, without_entries: false };
     let decision = resolve(&view(vec![shared("svc1", &["243.0.0.1"])]), Zones { cluster: true }, &question);
     assert_eq!((decision.outcome, decision.reasons), (DnsOutcome::NxDomain, vec![DnsReason::ExportedElsewhere]));
+}
+
+#[test]
+fn a_proxy_can_ask_without_service_entries() {
+    let entry = |host: &str| {
+        let name = ServiceName::of_service_entry(Namespace::new("shop").unwrap(), &host.parse().unwrap());
+        HostEntry::of_service_entry(name, addresses(&["192.0.2.6"]))
+    };
+    let alias = ClusterLocalHost { external_name: Some("login.example".into()), ..ClusterLocalHost::default() };
+    let view = view(vec![entry("login.example"), entry("gone.testns.svc.cluster.local"), local("alias", alias)]);
+    for name in ["login.example", "gone.testns.svc.cluster.local", "alias.testns.svc.cluster.local"] {
+        let has_address = |without_entries| {
+            let outcome = resolve(&view, BOTH, &Question { name, kind: QuestionKind::A, without_entries }).outcome;
+            format!("{outcome:?}").contains("192.0.2.6")
+        };
+        assert_eq!([false, true].map(has_address), [true, false], "{name}");
+    }
 }

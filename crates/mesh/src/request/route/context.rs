@@ -1,7 +1,7 @@
 //! The client and its request.
 
 use super::{EntryPoint, RouteRequest};
-use crate::model::{DestinationRules, Labels, Namespace, OutboundPolicy, TopologyLabels, View, Visibility, Workload};
+use crate::model::{DestinationRules, Labels, Namespace, OutboundPolicy, Service, TopologyLabels, View, Visibility, Workload};
 
 /// The arguments of a decision.
 pub(super) struct Context<'a> {
@@ -9,11 +9,37 @@ pub(super) struct Context<'a> {
     pub(super) request: &'a RouteRequest<'a>,
     /// The client: the sidecar's workload, or the gateway itself. Without one only what all namespaces see is visible.
     workload: Option<&'a Workload>,
+    /// Set for a call of the proxy itself.
+    pub(super) call: Option<CallScope<'a>>,
+}
+
+/// Whose objects apply to a call of the proxy itself.
+#[derive(Clone, Copy)]
+pub(super) struct CallScope<'a> {
+    /// The name to resolve if DNS is needed.
+    pub(super) name: &'a str,
+    /// The namespace of the reference; `None` for MeshConfig.
+    pub(super) owner: Option<&'a str>,
+    /// The only namespace whose ServiceEntries apply.
+    pub(super) entries_of: Option<&'a str>,
+    /// The URL requires TLS, which no DestinationRule may weaken.
+    pub(super) https: bool,
 }
 
 impl<'a> Context<'a> {
     pub(super) fn new(view: &'a View, request: &'a RouteRequest<'a>) -> Self {
-        Self { view, request, workload: view.workload.as_deref() }
+        Self { view, request, workload: view.workload.as_deref(), call: None }
+    }
+
+    pub(super) fn of_call(view: &'a View, request: &'a RouteRequest<'a>, call: CallScope<'a>) -> Self {
+        Self { call: Some(call), ..Self::new(view, request) }
+    }
+
+    /// Whether a host that a ServiceEntry or a VirtualService defines may answer the request.
+    pub(super) fn may_use_entry(&self, entry: &Service) -> bool {
+        self.call.is_none_or(|call| {
+            call.entries_of == Some(entry.name.namespace().as_str()) && entry.port(self.request.port).is_some()
+        })
     }
 
     pub(super) fn workload(&self) -> Option<&'a Workload> {
@@ -57,6 +83,10 @@ impl<'a> Context<'a> {
     }
 
     pub(super) fn applies(&self, rules: &DestinationRules) -> bool {
+        let is_trusted = |call: CallScope<'_>| rules.of_service || call.owner == Some(rules.origin.namespace.as_str());
+        if self.call.is_some_and(|call| call.https || !is_trusted(call)) {
+            return false;
+        }
         match self.workload {
             Some(workload) => rules.applies_to(&workload.namespace, &workload.labels),
             None => rules.of_service && rules.workload_selector.is_empty() && self.sees(&rules.visible_to),

@@ -124,7 +124,7 @@ fn protocol(service: &Service, port: u16, udp: bool) -> Option<Protocol> {
     service.port_over(port, udp).map(|port| port.protocol).or_else(any)
 }
 
-fn route_to_service(
+pub(super) fn route_to_service(
     context: &Context<'_>,
     resolved: &ResolvedService<'_>,
     subset: Option<&str>,
@@ -151,7 +151,8 @@ fn route_to_service(
             None => return decision.refuse(Reason::UnknownSubset { subset: name.to_owned() }),
         },
     };
-    let mut cacheable = true;
+    // A call with TLS brings a policy that is not part of the view.
+    let mut cacheable = !context.call.is_some_and(|call| call.https);
     if let (Some((policies, _)), Some(rules)) = (chosen, rules) {
         let policy = policies.of_port(port);
         decision.policy = with_subject_alt_names(resolved.entry(), policy);

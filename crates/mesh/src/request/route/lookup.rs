@@ -176,7 +176,7 @@ fn entry<'a>(context: &Context<'a>, host: &str) -> Option<ResolvedService<'a>> {
             Some(suffix) => host.len() > suffix.len() && host.ends_with(suffix),
             None => name == host,
         };
-        if !matches || !is_visible(context, service) {
+        if !matches || !is_visible(context, service) || !context.may_use_entry(service) {
             continue;
         }
         let rank = (!name.starts_with('*'), name.len(), context.is_in(service.name.namespace()));

@@ -44,7 +44,7 @@ pub(super) fn route_unknown_host(context: &Context<'_>, decision: &mut RouteDeci
 
 /// To the original destination. A pod of the cluster with a sidecar must authenticate, also at ports that no service
 /// maps to, unless it is known to take plain text there.
-fn passthrough(context: &Context<'_>, decision: &mut RouteDecision) -> RouteOutcome {
+pub(super) fn passthrough(context: &Context<'_>, decision: &mut RouteDecision) -> RouteOutcome {
     let Host::Address(address) = context.request.host else { return RouteOutcome::Passthrough };
     let Some((pod, identity, is_plain)) = meshed_pod(context, *address) else { return RouteOutcome::Passthrough };
     decision.reasons.push(Reason::Note { text: format!("the address belongs to the pod {pod}") });

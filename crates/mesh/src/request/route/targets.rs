@@ -206,6 +206,9 @@ fn own_host(context: &Context<'_>, resolved: &ResolvedService<'_>) -> String {
     if !resolved.wildcard {
         return name.to_owned();
     }
+    if let Some(call) = context.call {
+        return call.name.to_owned();
+    }
     let sni = || context.request.connection.sni.map(str::to_owned);
     context.request.http.map(|http| http.host()).or_else(sni).unwrap_or_else(|| name.to_owned())
 }

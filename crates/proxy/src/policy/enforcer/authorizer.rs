@@ -8,7 +8,6 @@ mod grpc;
 mod http_check;
 
 use std::future::Future;
-use std::pin::Pin;
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, Request, Response, StatusCode};
@@ -17,7 +16,7 @@ use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol};
 use super::{DownstreamInfo, ResponseHeaders};
 use crate::error::UpstreamError;
 use crate::http::body::Body;
-use crate::outbound::Outbound;
+use crate::calls::CallClient;
 
 pub(super) use body_prefix::{BodyPrefix, BodyPrefixError};
 
@@ -68,7 +67,7 @@ pub(super) struct DeniedResponse {
 
 /// Queries about a request; its head stays as it is.
 pub(super) async fn check_request(
-    outbound: &Outbound,
+    calls: &CallClient,
     authorizer: &ExternalAuthorizer,
     downstream: &DownstreamInfo,
     request: &Request<()>,
@@ -77,10 +76,10 @@ pub(super) async fn check_request(
     let check = async {
         match &authorizer.protocol {
             ExternalAuthorizerProtocol::Grpc => {
-                grpc::check(outbound, authorizer, downstream, Some((request, body_prefix))).await
+                grpc::check(calls, authorizer, downstream, Some((request, body_prefix))).await
             }
             ExternalAuthorizerProtocol::Http { .. } => {
-                http_check::check(outbound, authorizer, downstream, request, body_prefix).await
+                http_check::check(calls, authorizer, downstream, request, body_prefix).await
             }
         }
     };
@@ -89,11 +88,11 @@ pub(super) async fn check_request(
 
 /// Queries about a connection whose bytes are opaque; there is nothing to change.
 pub(super) async fn check_connection(
-    outbound: &Outbound,
+    calls: &CallClient,
     authorizer: &ExternalAuthorizer,
     downstream: &DownstreamInfo,
 ) -> Verdict {
-    with_timeout(authorizer, grpc::check(outbound, authorizer, downstream, None)).await
+    with_timeout(authorizer, grpc::check(calls, authorizer, downstream, None)).await
 }
 
 async fn with_timeout(authorizer: &ExternalAuthorizer, check: impl Future<Output = Verdict>) -> Verdict {
@@ -145,13 +144,12 @@ impl HeaderEdit {
     }
 }
 
-/// Calls an authorizer. The future is boxed: it contains the outbound engine, whose futures contain this one.
-fn call<'a>(
-    outbound: &'a Outbound,
-    authorizer: &'a ExternalAuthorizer,
+async fn call(
+    calls: &CallClient,
+    authorizer: &ExternalAuthorizer,
     request: Request<Body>,
-) -> Pin<Box<dyn Future<Output = Result<Response<Body>, UpstreamError>> + Send + 'a>> {
-    Box::pin(outbound.call(&authorizer.destination, request, authorizer.timeout))
+) -> Result<Response<Body>, UpstreamError> {
+    calls.call(&authorizer.destination, request, authorizer.timeout).await
 }
 
 /// Headers that an authorizer cannot change.

@@ -110,7 +110,7 @@ async fn accept<'a>(
 async fn check(store: &KeyStore, rule: &TokenRule, token: &Token, now: u64) -> Result<(), TokenError> {
     token.check_time(now)?;
     token.check_audience(&rule.audiences)?;
-    let keys = store.keys(&rule.keys, token.key_id.as_deref(), rule.timeout).await.map_err(TokenError::new)?;
+    let keys = store.keys(rule, token.key_id.as_deref()).await.map_err(TokenError::new)?;
     token.check_signature(&keys)
 }
 

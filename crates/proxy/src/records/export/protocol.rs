@@ -3,7 +3,7 @@
 use http::header::{CONTENT_TYPE, TE};
 use http::{HeaderValue, Request, Response, Version};
 use http_body_util::{BodyExt, Limited};
-use mesh::model::{Collector, CollectorProtocol, Host};
+use mesh::model::{Collector, CollectorProtocol};
 use prost::Message as _;
 
 use super::protobuf::{Message, field_len};
@@ -56,12 +56,7 @@ pub(super) fn request(
             (path.as_str(), "application/json")
         }
     };
-    let host = match &collector.destination.host {
-        Host::Address(std::net::IpAddr::V6(ip)) => format!("[{ip}]"),
-        host => host.text(),
-    };
-    let authority = format!("{host}:{}", collector.destination.port.unwrap_or(80));
-    let uri = http::Uri::builder().scheme("http").authority(authority).path_and_query(path).build()?;
+    let uri = http::Uri::builder().scheme("http").authority(collector.destination.authority()).path_and_query(path).build()?;
     let mut request = Request::post(uri);
     for (name, value) in &collector.headers {
         request = request.header(name, value);

@@ -1,5 +1,5 @@
 use http_body_util::BodyExt;
-use mesh::model::{CollectorProtocol, Destination, Host};
+use mesh::model::{CollectorProtocol, ProviderAddress, Host};
 use tokio::sync::{mpsc, oneshot};
 
 use super::*;
@@ -22,7 +22,7 @@ fn start() -> (Exporter, mpsc::UnboundedReceiver<Call>) {
 }
 
 fn collector(port: u16, protocol: CollectorProtocol) -> Collector {
-    let destination = Destination { host: Host::External("collector.example".into()), subset: None, port: Some(port) };
+    let destination = ProviderAddress::new(Host::External("collector.example".into()), port);
     Collector { destination, protocol, headers: [("api-key".into(), "secret".into())].into(), timeout: TIMEOUT }
 }
 

@@ -1,8 +1,11 @@
 //! Resolves hosts outside the mesh by the cluster's DNS shim.
 
+mod connections;
+
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::time::Duration;
 
 use dial::Dialer;
@@ -13,9 +16,11 @@ use hickory_resolver::config::{
 use hickory_resolver::net::runtime::iocompat::AsyncIoTokioAsStd;
 use hickory_resolver::net::runtime::{RuntimeProvider, TokioHandle, TokioRuntimeProvider, TokioTime};
 use hickory_resolver::proto::rr::Name;
+use mesh::request::WITHOUT_ENTRIES_OPTION;
 use tokio::net::{TcpStream, UdpSocket};
 
 use super::{Resolve, ResolveFuture};
+use connections::WithOption;
 
 /// Timeout of one query; it is sent twice.
 const TIMEOUT: Duration = Duration::from_secs(3);
@@ -25,7 +30,11 @@ const CACHED_RESPONSES_MAX: u64 = 256;
 
 /// Queries the DNS shim and nobody else: neither `/etc/hosts` nor `/etc/resolv.conf` is read.
 #[derive(Clone)]
-pub struct ShimResolver(Resolver<Sockets>);
+pub struct ShimResolver {
+    resolver: Resolver<WithOption<Sockets>>,
+    /// Has a separate cache, because it gets other answers for the same names.
+    without_entries: Resolver<WithOption<Sockets>>,
+}
 
 impl ShimResolver {
     /// No query is sent before a name is needed.
@@ -37,8 +46,11 @@ impl ShimResolver {
         let server = NameServerConfig::new(shim.ip(), true, connections.to_vec());
         let config = ResolverConfig::from_parts(None, Vec::new(), vec![server]);
         let sockets = Sockets { dialer, runtime: TokioRuntimeProvider::default() };
-        let builder = Resolver::builder_with_config(config, sockets);
-        builder.with_options(options()).build().map(Self).map_err(io::Error::other)
+        let build = |option| {
+            let builder = Resolver::builder_with_config(config.clone(), WithOption { inner: sockets.clone(), option });
+            builder.with_options(options()).build().map_err(io::Error::other)
+        };
+        Ok(Self { resolver: build(None)?, without_entries: build(Some(WITHOUT_ENTRIES_OPTION))? })
     }
 }
 
@@ -99,8 +111,12 @@ impl Resolve for ShimResolver {
             let mut name = Name::from_str_relaxed(host)
                 .map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error.to_string()))?;
             name.set_fqdn(true);
-            let found = self.0.lookup_ip(name).await.map_err(io::Error::other)?;
+            let found = self.resolver.lookup_ip(name).await.map_err(io::Error::other)?;
             Ok(found.iter().map(|ip| SocketAddr::new(ip, port)).collect())
         })
+    }
+
+    fn without_entries(&self) -> Option<Arc<dyn Resolve>> {
+        Some(Arc::new(Self { resolver: self.without_entries.clone(), ..self.clone() }))
     }
 }

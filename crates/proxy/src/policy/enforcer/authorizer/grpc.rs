@@ -17,14 +17,14 @@ use prost::Message;
 use super::{AppendAction, BodyPrefix, DeniedResponse, HeaderEdit, RequestEdits, Verdict};
 use crate::http::body;
 use crate::http::headers;
-use crate::outbound::Outbound;
+use crate::calls::CallClient;
 use crate::policy::enforcer::{DownstreamInfo, ResponseHeaders};
 
 const PATH: &str = "/envoy.service.auth.v3.Authorization/Check";
 
 /// One check; `request` is `None` for opaque connections.
 pub(super) async fn check(
-    outbound: &Outbound,
+    calls: &CallClient,
     authorizer: &ExternalAuthorizer,
     downstream: &DownstreamInfo,
     request: Option<(&Request<()>, &BodyPrefix)>,
@@ -34,7 +34,7 @@ pub(super) async fn check(
         Ok(call) => call,
         Err(error) => return Verdict::Failed(error.to_string()),
     };
-    let response = match super::call(outbound, authorizer, call).await {
+    let response = match super::call(calls, authorizer, call).await {
         Ok(response) => response,
         Err(fault) => return Verdict::Failed(fault.message),
     };
@@ -63,9 +63,7 @@ fn grpc_request(
     framed.put_u8(0);
     framed.put_u32(u32::try_from(message.len()).unwrap_or(u32::MAX));
     framed.extend_from_slice(&message);
-    let host = super::http_check::host_text(&authorizer.destination.host);
-    let port = authorizer.destination.port.unwrap_or(80);
-    let uri = Uri::builder().scheme("http").authority(format!("{host}:{port}")).path_and_query(PATH).build()?;
+    let uri = Uri::builder().scheme("http").authority(authorizer.destination.authority()).path_and_query(PATH).build()?;
     Request::builder()
         .method(Method::POST)
         .version(http::Version::HTTP_2)

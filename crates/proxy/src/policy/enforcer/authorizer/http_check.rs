@@ -3,16 +3,16 @@
 use bytes::Bytes;
 use http::header::{AUTHORIZATION, CONTENT_LENGTH, CONTENT_TYPE, HOST, LOCATION, WWW_AUTHENTICATE};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
-use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol, Host, StringMatch};
+use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol, StringMatch};
 
 use super::{AppendAction, BodyPrefix, DeniedResponse, HeaderEdit, RequestEdits, Verdict};
 use crate::http::body::{self, Body};
 use crate::http::headers;
-use crate::outbound::Outbound;
+use crate::calls::CallClient;
 use crate::policy::enforcer::{DownstreamInfo, ResponseHeaders};
 
 pub(super) async fn check(
-    outbound: &Outbound,
+    calls: &CallClient,
     authorizer: &ExternalAuthorizer,
     downstream: &DownstreamInfo,
     request: &Request<()>,
@@ -21,7 +21,7 @@ pub(super) async fn check(
     let Some(call) = check_request(authorizer, downstream, request, body_prefix) else {
         return Verdict::Failed("cannot build the check request".into());
     };
-    let response = match super::call(outbound, authorizer, call).await {
+    let response = match super::call(calls, authorizer, call).await {
         Ok(response) => response,
         Err(error) => return Verdict::Failed(error.message),
     };
@@ -128,12 +128,4 @@ pub(super) fn verdict(
 
 fn any(patterns: &[StringMatch], name: &HeaderName) -> bool {
     patterns.iter().any(|pattern| pattern.matches_ignoring_case(name.as_str()))
-}
-
-/// The host as it is written in an authority.
-pub(super) fn host_text(host: &Host) -> String {
-    match host {
-        Host::Address(std::net::IpAddr::V6(ip)) => format!("[{ip}]"),
-        host => host.text(),
-    }
 }

@@ -7,15 +7,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use mesh::model::JwksSource;
+use mesh::model::{JwksSource, KeyServer, TokenRule, UrlServer};
 use serde_json::Value;
 use tokio::time::Instant;
 
 use super::signature::{KeyType, PublicKey};
+use crate::calls::KeyFetch;
 
-/// Fetches a document within a timeout; the error is for people.
+/// Fetches the document at a URL; the error is for people.
 pub(in crate::policy::enforcer) type Fetch =
-    Arc<dyn Fn(String, Duration) -> Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>> + Send + Sync>;
+    Arc<dyn Fn(String, KeyFetch) -> Pin<Box<dyn Future<Output = Result<Bytes, String>> + Send>> + Send + Sync>;
 
 /// A JSON Web Key Set (RFC 7517), reduced to keys that can verify.
 pub(super) struct KeySet(Vec<Key>);
@@ -62,9 +63,15 @@ impl Key {
 
 /// The key sets that rules use. Both kinds are bounded; configurations use far fewer.
 pub(in crate::policy::enforcer) struct KeyStore {
+    cache: Arc<Cache>,
+    servers: Arc<[KeyServer]>,
+}
+
+struct Cache {
     fetch: Fetch,
     inline: Mutex<BTreeMap<String, Arc<KeySet>>>,
-    remote: Mutex<BTreeMap<JwksSource, Arc<RemoteKeySet>>>,
+    /// One URL can lead to different servers for the rules of different namespaces.
+    remote: Mutex<BTreeMap<(JwksSource, KeyFetch), Arc<RemoteKeySet>>>,
 }
 
 /// The maximum number of keys in a set: a token without a key id is tried with all of them.
@@ -80,31 +87,36 @@ const FAILED_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl KeyStore {
     pub(in crate::policy::enforcer) fn new(fetch: Fetch) -> Self {
-        Self { fetch, inline: Mutex::default(), remote: Mutex::default() }
+        let cache = Cache { fetch, inline: Mutex::default(), remote: Mutex::default() };
+        Self { cache: Arc::new(cache), servers: Arc::default() }
     }
 
-    /// The keys of a source, among them one with this id if it has one. The error is the response text.
-    pub(super) async fn keys(
-        &self,
-        source: &JwksSource,
-        id: Option<&str>,
-        timeout: Duration,
-    ) -> Result<Arc<KeySet>, String> {
-        match source {
-            JwksSource::Inline(document) => self.read(document),
+    /// The same cache, for the rules of a policy with these servers.
+    pub(in crate::policy::enforcer) fn with_servers(&self, servers: &Arc<[KeyServer]>) -> Self {
+        Self { cache: Arc::clone(&self.cache), servers: Arc::clone(servers) }
+    }
+
+    /// The keys of a rule, among them one with this id if it has one. The error is the response text.
+    pub(super) async fn keys(&self, rule: &TokenRule, id: Option<&str>) -> Result<Arc<KeySet>, String> {
+        match &rule.keys {
+            JwksSource::Inline(document) => self.cache.read(document),
             JwksSource::Uri(_) | JwksSource::Issuer(_) => {
-                let remote = {
-                    let mut all = lock(&self.remote);
-                    if all.len() >= SETS_MAX && !all.contains_key(source) {
-                        all.clear();
-                    }
-                    all.entry(source.clone())
-                        .or_insert_with(|| Arc::new(RemoteKeySet::new(source, &self.fetch)))
-                        .clone()
-                };
-                remote.keys(id, timeout).await
+                let target = self.servers.iter().find(|server| server.rule == rule.origin).map(|it| it.target.clone());
+                let how = KeyFetch { owner: rule.origin.object.namespace.clone(), target, timeout: rule.timeout };
+                self.cache.remote((rule.keys.clone(), how)).keys(id).await
             }
         }
+    }
+}
+
+impl Cache {
+    fn remote(&self, source: (JwksSource, KeyFetch)) -> Arc<RemoteKeySet> {
+        let mut all = lock(&self.remote);
+        if all.len() >= SETS_MAX && !all.contains_key(&source) {
+            all.clear();
+        }
+        let new = |(source, how): &(JwksSource, KeyFetch)| Arc::new(RemoteKeySet::new(source, how, &self.fetch));
+        Arc::clone(all.entry(source).or_insert_with_key(new))
     }
 
     fn read(&self, document: &str) -> Result<Arc<KeySet>, String> {
@@ -124,6 +136,7 @@ impl KeyStore {
 /// One key set that is fetched.
 struct RemoteKeySet {
     source: JwksSource,
+    how: KeyFetch,
     fetch: Fetch,
     state: Mutex<State>,
     /// Held while fetching; others wait for the result.
@@ -139,16 +152,17 @@ struct State {
 }
 
 impl RemoteKeySet {
-    fn new(source: &JwksSource, fetch: &Fetch) -> Self {
+    fn new(source: &JwksSource, how: &KeyFetch, fetch: &Fetch) -> Self {
         Self {
             source: source.clone(),
+            how: how.clone(),
             fetch: fetch.clone(),
             state: Mutex::default(),
             fetch_lock: tokio::sync::Mutex::default(),
         }
     }
 
-    async fn keys(self: &Arc<Self>, id: Option<&str>, timeout: Duration) -> Result<Arc<KeySet>, String> {
+    async fn keys(self: &Arc<Self>, id: Option<&str>) -> Result<Arc<KeySet>, String> {
         let now = Instant::now();
         let state = lock(&self.state).clone();
         let pause = if state.keys.is_some() { RETRY_INTERVAL } else { FAILED_RETRY_INTERVAL };
@@ -156,24 +170,24 @@ impl RemoteKeySet {
         if let Some(keys) = state.keys.filter(|keys| keys.may_contain(id)) {
             if may_try && state.last_fetch.is_none_or(|fetched| now.duration_since(fetched) >= REFRESH_INTERVAL) {
                 let remote = self.clone();
-                tokio::spawn(async move { remote.refresh(now, timeout).await });
+                tokio::spawn(async move { remote.refresh(now).await });
             }
             return Ok(keys);
         }
         // During a fetch `last_attempt` is old: requests that come meanwhile wait for that attempt.
         if may_try {
-            self.refresh(now, timeout).await;
+            self.refresh(now).await;
         }
         lock(&self.state).keys.clone().ok_or_else(|| "Jwks remote fetch is failed".to_owned())
     }
 
     /// Fetches, unless another attempt ended since `requested_at`.
-    async fn refresh(&self, requested_at: Instant, timeout: Duration) {
+    async fn refresh(&self, requested_at: Instant) {
         let _guard = self.fetch_lock.lock().await;
         if lock(&self.state).last_attempt.is_some_and(|tried| tried >= requested_at) {
             return;
         }
-        let keys = self.fetch_keys(timeout).await;
+        let keys = self.fetch_keys().await;
         let now = Instant::now();
         let mut state = lock(&self.state);
         state.last_attempt = Some(now);
@@ -193,17 +207,20 @@ impl RemoteKeySet {
         }
     }
 
-    /// `timeout` applies to each document.
-    async fn fetch_keys(&self, timeout: Duration) -> Result<KeySet, String> {
+    async fn fetch_keys(&self) -> Result<KeySet, String> {
+        let mut how = self.how.clone();
         let url = match &self.source {
             JwksSource::Inline(document) => return KeySet::parse(document.as_bytes()),
             JwksSource::Uri(url) => url.clone(),
             JwksSource::Issuer(issuer) => {
                 let url = format!("{}/.well-known/openid-configuration", issuer.trim_end_matches('/'));
-                keys_url(&(self.fetch)(url, timeout).await?, issuer)?
+                let url = keys_url(&(self.fetch)(url, how.clone()).await?, issuer)?;
+                // The agent resolved only the issuer's server.
+                how.target = how.target.filter(|_| UrlServer::of(&url) == UrlServer::of(issuer));
+                url
             }
         };
-        KeySet::parse(&(self.fetch)(url, timeout).await?)
+        KeySet::parse(&(self.fetch)(url, how).await?)
     }
 }
 
