@@ -118,7 +118,7 @@ impl Context {
     }
 }
 
-/// Reaches an endpoint by TCP. Tenants choose the address, and the dialer keeps them from the control listener.
+/// Reaches an endpoint by TCP. Tenants choose the address, and the dialer keeps them from the gateway's listeners.
 pub(crate) fn dial_tcp(address: SocketAddr) -> DialFuture {
     Box::pin(async move {
         let stream = dial::Dialer::unmarked().connect(address).await?;

@@ -161,6 +161,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let readiness = Readiness::new();
     let waiting = readiness.block("waiting for a certificate or configuration from the agent");
     let (mtls, admin_listener) = (bind(listen_config.mtls).await?, bind(config.admin).await?);
+    let _own_listeners = crate::own_listeners::protect(config.admin, &[listen_config.mtls]);
     let credential = Credential::load(&config.credential)?;
     let (workload, namespace) = (credential.workload.clone(), credential.namespace()?);
     let client_config =

@@ -28,6 +28,7 @@ mod context;
 mod flow;
 mod flow_bytes;
 mod metrics;
+mod own_listeners;
 mod quota;
 mod record;
 

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use admin_api::sidecar::{DnsCapture, GetDnsCapture};
-use dial::Dialer;
+use dial::{Access, Chooser, Dialer, OwnListener};
 use discovery::{Client, ClientConfig, Role};
 use identity::bootstrap::Credential;
 use mesh::model::NameError;
@@ -113,6 +113,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let scraped = app_metrics::Target::from_environment(config.bind, &config.reserved_ports());
     let scraped = scraped.map_err(RunError::AppMetrics)?;
     let listeners = bind(&config).await?;
+    let _own_listeners = own_listeners(&config);
     let dialer = dialer(&config)?;
     if config.capture.is_some_and(|capture| capture.mode == InterceptionMode::Tproxy) {
         Dialer::check_transparent().map_err(RunError::Transparent)?;
@@ -169,7 +170,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
     let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry.clone(), readiness));
     let admin = app_metrics::serve_on(admin, scraped, &registry, dialer);
-    let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer), dialer, &shutdown).await?;
+    let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer.chosen_by(Chooser::Pod)), dialer, &shutdown).await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);
@@ -215,6 +216,16 @@ async fn serve_pod(config: &Config, admin: Admin, dialer: Dialer, shutdown: &Shu
         let relay = relay.clone();
         async move { DnsCapture { reaches_shim: relay.reaches_shim().await } }
     }))
+}
+
+/// Keeps routes away from every listener but those that stand in for the application's ports.
+fn own_listeners(config: &Config) -> Vec<OwnListener> {
+    let anywhere = |port| SocketAddr::new(Ipv6Addr::UNSPECIFIED.into(), port);
+    let of_capture = config.capture.iter().flat_map(|it| [it.outbound_port, it.inbound_port, telemetry::STATUS_PORT]);
+    let of_dns = config.dns_capture.iter().flat_map(|dns| &dns.name_servers).map(|server| server.listener());
+    let local = of_capture.map(anywhere).chain(of_dns).chain(config.listen_outbound).chain([config.listen_admin]);
+    let local = local.map(|address| OwnListener::new(address, Access::Local));
+    local.chain([OwnListener::new(config.listen_mtls, Access::Public)]).collect()
 }
 
 /// Marks the sidecar's own sockets if the kernel identifies them by a mark.

@@ -8,7 +8,7 @@
 //! **Invariant:** a socket has its mark before its first packet leaves. `clippy.toml` of the crates that run next to a
 //! workload forbids every other way to open one.
 
-mod private;
+mod own_listener;
 mod source;
 
 use std::io;
@@ -17,24 +17,31 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket, lookup_host};
 
-pub use private::PrivateListener;
+pub use own_listener::{Access, Chooser, OwnListener};
 pub use source::{PLACEHOLDER_V6, Source};
 
 /// Opens sockets, marked or not.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub struct Dialer {
     mark: Option<u32>,
+    chooser: Chooser,
 }
 
 impl Dialer {
     /// For a process whose connections are not captured.
     pub const fn unmarked() -> Self {
-        Self { mark: None }
+        Self { mark: None, chooser: Chooser::Route }
     }
 
     /// Marks every socket with this `SO_MARK`.
     pub const fn marked(mark: u32) -> Self {
-        Self { mark: Some(mark) }
+        Self { mark: Some(mark), chooser: Chooser::Route }
+    }
+
+    /// The same dialer for addresses that no route chose, which may be [listeners of the proxy](OwnListener).
+    #[must_use]
+    pub const fn chosen_by(self, chooser: Chooser) -> Self {
+        Self { chooser, ..self }
     }
 
     /// Whether the process may mark sockets (`CAP_NET_ADMIN`, or `CAP_NET_RAW` since Linux 5.17).
@@ -54,7 +61,7 @@ impl Dialer {
 
     /// Connects to an application, which sees `source` as its client.
     pub async fn connect_from(&self, source: Source, address: SocketAddr) -> io::Result<TcpStream> {
-        private::check(address)?;
+        own_listener::check(address, self.chooser)?;
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
         self.mark(&socket)?;
         source.bind(&socket, address.ip())?;
@@ -82,6 +89,7 @@ impl Dialer {
 
     /// A socket for datagrams to and from one address. It is ready to send: the first datagram is not lost.
     pub async fn connect_udp(&self, address: SocketAddr) -> io::Result<UdpSocket> {
+        own_listener::check(address, self.chooser)?;
         let any: IpAddr = if address.is_ipv4() { Ipv4Addr::UNSPECIFIED.into() } else { Ipv6Addr::UNSPECIFIED.into() };
         let socket = self.bind_udp(SocketAddr::new(any, 0)).await?;
         socket.connect(address).await?;

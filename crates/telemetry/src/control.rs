@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use admin_api::live::{ControlAddress, GetControl};
-use dial::PrivateListener;
+use dial::{Access, OwnListener};
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 use tokio_util::sync::{CancellationToken, DropGuard};
@@ -87,9 +87,9 @@ impl Control {
         let listener = std::net::TcpListener::bind((self.ip, port))?;
         listener.set_nonblocking(true)?;
         let (address, stop) = (listener.local_addr()?, self.ended.child_token());
-        let private = PrivateListener::new(address);
+        let own = OwnListener::new(address, Access::Control);
         let accepting =
-            accept(TcpListener::from_std(listener)?, private, Arc::clone(&self.handlers), self.ended.clone());
+            accept(TcpListener::from_std(listener)?, own, Arc::clone(&self.handlers), self.ended.clone());
         tokio::spawn(stop.clone().run_until_cancelled_owned(accepting));
         *self.listening() = Some(Listening { address, _stop: stop.drop_guard() });
         Ok(())
@@ -100,7 +100,7 @@ impl Control {
     }
 }
 
-async fn accept(listener: TcpListener, _private: PrivateListener, handlers: Arc<Handlers>, ended: CancellationToken) {
+async fn accept(listener: TcpListener, _own: OwnListener, handlers: Arc<Handlers>, ended: CancellationToken) {
     let slots = Arc::new(Semaphore::new(CONNECTIONS_MAX));
     loop {
         let Ok((stream, peer)) = listener.accept().await else {

@@ -99,6 +99,8 @@ impl Edge {
         let (edge, own) = (self.clone(), life.clone());
         // The process waits for the listener, and the listener for its connections.
         self.life.spawn(async move {
+            // A route to this listener would loop, and its requests would have the gateway's address as their source.
+            let _own = dial::OwnListener::new(address, dial::Access::Public);
             accept(listener, &edge.limits, &own, |accepted| {
                 let (edge, life) = (edge.clone(), own.clone());
                 async move { edge.serve_connection(accepted, port, life).await }

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicU32;
 use std::time::Duration;
 
+use dial::Chooser;
 use http::uri::Authority;
 use http::{Request, Response, request};
 use mesh::model::{Destination, Host, View};
@@ -28,7 +29,9 @@ impl Outbound {
         let start = || {
             let config = self.0.config.clone();
             let resolver = config.resolver.without_entries().unwrap_or(config.resolver);
-            CallClient::new(Self::start(OutboundConfig { resolver, ..config }))
+            // An issuer can be behind the gateway that needs its keys.
+            let dialer = config.dialer.chosen_by(Chooser::Proxy);
+            CallClient::new(Self::start(OutboundConfig { resolver, dialer, ..config }))
         };
         self.0.own_calls.get_or_init(start).clone()
     }

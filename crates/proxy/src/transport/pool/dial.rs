@@ -8,7 +8,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use api::tunnel::{Accepted, GroupSelector, Header, Mode, Reply, reply};
-use dial::Dialer;
+use dial::{Chooser, Dialer};
 use http::{HeaderMap, HeaderName};
 use identity::{Credentials, PeerIdentity, PeerPolicy};
 use mesh::model::{ClusterName, Denial, GroupKey, LocalGateway, MTLS_PORT, ServiceName, SpiffeId, TcpKeepAlive, View};
@@ -78,7 +78,8 @@ pub async fn local(
     wait_for_identity(credentials).await?;
     let peer = key.address;
     let dial = async {
-        let connected = dialer.connect(key.address).await;
+        // A workload can be an endpoint of the service that it calls.
+        let connected = dialer.chosen_by(Chooser::Proxy).connect(key.address).await;
         let stream = connected.map_err(|error| UpstreamError::connect(format!("{peer}: {error}")))?;
         let _ = stream.set_nodelay(true);
         if let Some(keep_alive) = keep_alive {

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::tunnel::PathEvent;
-use dial::Dialer;
+use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{LocalGateway, View};
@@ -161,7 +161,7 @@ impl Gateways {
     async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
         let upstream = format!("the gateway {} at {}", gateway.name, gateway.hbone_address);
         let dial = async {
-            let connected = self.dialer.connect(gateway.hbone_address).await;
+            let connected = self.dialer.chosen_by(Chooser::Proxy).connect(gateway.hbone_address).await;
             let stream = connected.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
             let _ = stream.set_nodelay(true);
             let config = self
