@@ -23,6 +23,7 @@ pub mod istio;
 mod manifest;
 pub mod mcs;
 mod parse;
+mod patterns;
 pub mod pem;
 pub mod rate_limit_policy;
 mod schema;
@@ -42,6 +43,7 @@ pub use parse::{
     FILE_MAX, Purpose, Reading, admit_served, decode, is_of_other_kind, parse_manifests, parse_served, parse_untyped,
     read_manifests, split_json, too_large, yaml_options,
 };
+pub use patterns::{CostlyPattern, costly_pattern};
 pub use suggest::nearest;
 pub use validate::{validate, validate_manifest_set};
 

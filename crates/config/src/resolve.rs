@@ -28,7 +28,7 @@ pub mod secrets;
 
 use std::collections::BTreeMap;
 
-use federation_crds::Manifest;
+use federation_crds::{CostlyPattern, Kind, Manifest, costly_pattern};
 use mesh::model::{Labels, MeshInfo, ServiceName};
 
 use crate::analyze::codes;
@@ -72,8 +72,9 @@ impl<'a> Resolved<'a> {
         let mut mesh_config = MeshConfig::read(manifests, &mut findings);
         let root = &mesh_config.root_namespace.clone();
         let scoping = Scoping::new(manifests, &mesh_config);
-        let (ignored, manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
+        let (ignored, mut manifests): (Vec<&Manifest>, Vec<_>) = manifests.iter().partition(|it| scoping.ignores(it));
         findings.extend(ignored.into_iter().map(not_discovered));
+        manifests.retain(|manifest| too_costly(manifest).map(|finding| findings.push(finding)).is_none());
         let proxies = local.workloads.iter().map(|(key, workload)| Proxy::new(key, &workload.labels, &local.pods));
         let gateways = Gateways::resolve(&manifests, proxies, root);
         let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
@@ -107,6 +108,14 @@ impl<'a> Resolved<'a> {
         });
         readers.map(|(pod, _)| pod.as_str()).collect()
     }
+}
+
+/// Such an object is stored only if it bypassed admission. Of a Telemetry, only the expression is left out.
+fn too_costly(manifest: &Manifest) -> Option<Finding> {
+    let CostlyPattern { path, message } = (manifest.kind() != Kind::Telemetry).then(|| costly_pattern(manifest))??;
+    let message = format!("{message}, so the object has no effect");
+    let finding = object::finding(&object::reference_of(manifest.key()), path, codes::COSTLY_PATTERN, message);
+    Some(finding.hint(CostlyPattern::HINT))
 }
 
 fn not_discovered(manifest: &Manifest) -> Finding {

@@ -9,9 +9,13 @@ mod virtual_service;
 
 use crate::error::FieldErrors;
 use crate::manifest::Manifest;
+use crate::patterns::{CostlyPattern, costly_pattern};
 
 pub(super) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
     security::dry_run(manifest, errors);
+    if let Some(CostlyPattern { path, message }) = costly_pattern(manifest) {
+        errors.add(path, message, CostlyPattern::HINT);
+    }
     match manifest {
         Manifest::VirtualService(object) => virtual_service::check(&object.spec, errors),
         Manifest::DestinationRule(object) => {

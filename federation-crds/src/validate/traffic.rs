@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::time::Duration;
 
+use mesh::model::Pattern;
+
 use super::rules::{self, ValidationResult};
 use crate::error::{FieldErrors, ValidationError};
 use crate::istio::parse_duration;
@@ -139,11 +141,9 @@ pub(super) fn regex(path: impl Into<String>, value: &str, errors: &mut FieldErro
             "match a prefix, or split the expression into several matches",
         );
     }
-    // The proxies have the same limit, so valid expressions compile there.
-    if let Err(error) = regex::RegexBuilder::new(&format!("^(?:{value})$")).size_limit(1 << 20).build() {
-        let why = error.to_string();
-        let why = why.lines().last().unwrap_or_default().trim_start_matches("error: ");
-        errors.add(path, format!("invalid regular expression {value:?}: {why}"), HINT);
+    // The cost is an admission rule.
+    if let Some(error) = Pattern::new(value).err().filter(|error| !error.is_too_costly()) {
+        errors.add(path, error.to_string(), HINT);
     }
 }
 

@@ -49,13 +49,14 @@ fn binaries_never_depend_on_each_other() {
 
 #[test]
 fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
-    const OF_MODEL: [&str; 11] = [
+    const OF_MODEL: [&str; 12] = [
         "http",
         "imbl",
         "ipnet",
         "isthmus-mesh",
         "postcard",
         "regex",
+        "regex-syntax",
         "serde",
         "serde_ignored",
         "serde_json",

@@ -126,6 +126,9 @@ codes! {
         "A Telemetry names a provider that is invalid, is not supported, or has the wrong type for the field.";
     UNSUPPORTED_EXPRESSION = "ISM0014", "UnsupportedExpression", Error:
         "A CEL expression in a Telemetry is invalid or not supported, so the filter or label has no effect.";
+    COSTLY_PATTERN = "ISM0015", "RegularExpressionTooCostly", Error:
+        "A stored VirtualService or RateLimitPolicy has regular expressions that would take too long to compile, so \
+         the object has no effect.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -10,8 +10,8 @@ use crate::object;
 /// Headers that never become labels or tags: metrics are served without authentication, and traces are widely shared.
 const CREDENTIALS: [&str; 4] = ["authorization", "proxy-authorization", "cookie", "set-cookie"];
 
-/// The regular expressions of all Telemetry objects in a namespace. Each takes up to 256 KiB and is compiled after every
-/// change of the configuration, for which all namespaces wait.
+/// The regular expressions of all Telemetry objects in a namespace. Every proxy of the namespace compiles and
+/// evaluates them.
 pub(super) const PATTERNS_MAX: usize = 64;
 
 pub(super) struct RuleReader<'a> {

@@ -12,6 +12,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::attribute::{Attribute, ValueType};
+use crate::model::regular_expression::{RegexError, RegularExpression};
 
 pub(crate) use node::{Arithmetic, Comparison, Function, Node};
 
@@ -46,6 +47,17 @@ impl Expression {
             ValueType::Bool => Ok(expression),
             other => Err(ExpressionError(format!("the expression has type {}: expected bool", other.name()))),
         }
+    }
+
+    /// Whether a text passes `matches()` a regular expression that would take too long to compile.
+    pub fn has_costly_pattern(source: &str) -> bool {
+        let Some(Ok(tokens)) = (source.len() <= LENGTH_MAX).then(|| tokens::read(source)) else { return false };
+        let calls = tokens.split(|token| matches!(token, tokens::Token::Name("matches"))).skip(1);
+        let patterns = calls.filter_map(|arguments| {
+            let end = arguments.iter().position(|token| matches!(token, tokens::Token::Symbol(")")))?;
+            if let Some(tokens::Token::Text(pattern)) = arguments[..end].last() { Some(pattern) } else { None }
+        });
+        patterns.map(|pattern| RegularExpression::new(pattern)).any(|it| it.err() == Some(RegexError::TooCostly))
     }
 
     /// Its source text.

@@ -7,29 +7,32 @@ use std::sync::{Arc, OnceLock};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
+use crate::model::regular_expression::{RegexError, RegularExpression};
+
 /// A regular expression in RE2 syntax that must match the whole text, as Envoy's `safe_regex` does. Matching takes time
 /// linear in the text.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct Pattern {
     source: String,
-    anchored: Regex,
-    /// Compiled at the first search; most patterns are only matched as a whole.
-    searching: Arc<OnceLock<Option<Regex>>>,
+    anchored: Arc<RegularExpression>,
+    /// Checked at the first search; most patterns are only matched as a whole.
+    searching: OnceLock<Option<Arc<RegularExpression>>>,
 }
 
-/// Maximum size of a compiled pattern in bytes; a larger one is rejected.
-const PATTERN_SIZE_MAX: usize = 1 << 20;
-
 impl Pattern {
-    /// Compiles it; the error is the parser's, without its excerpt of the text.
+    /// Checks it without compiling it.
     pub fn new(source: impl Into<String>) -> Result<Self, PatternError> {
         let source = source.into();
-        let anchored = regex::RegexBuilder::new(&format!("^(?:{source})$")).size_limit(PATTERN_SIZE_MAX).build();
-        match anchored {
-            Ok(anchored) => Ok(Self { source, anchored, searching: Arc::default() }),
-            Err(error) => Err(PatternError { source_text: source, why: error.to_string() }),
+        match RegularExpression::new(&format!("^(?:{source})$")) {
+            Ok(anchored) => Ok(Self { source, anchored, searching: OnceLock::new() }),
+            Err(why) => Err(PatternError { source_text: source, why }),
         }
+    }
+
+    /// The work of compiling it, at most [`PATTERN_COST_MAX`](crate::model::PATTERN_COST_MAX).
+    pub fn cost(&self) -> u64 {
+        self.anchored.cost()
     }
 
     /// Whether the whole text matches.
@@ -39,8 +42,7 @@ impl Pattern {
 
     /// The expression without anchors, which `uriRegexRewrite` searches for.
     pub(crate) fn searching(&self) -> Option<&Regex> {
-        let compile = || regex::RegexBuilder::new(&self.source).size_limit(PATTERN_SIZE_MAX).build().ok();
-        self.searching.get_or_init(compile).as_ref()
+        self.searching.get_or_init(|| RegularExpression::new(&self.source).ok()).as_ref()?.compiled()
     }
 
     /// Its source text.
@@ -54,7 +56,14 @@ impl Pattern {
 #[error("invalid regular expression {source_text:?}: {why}")]
 pub struct PatternError {
     source_text: String,
-    why: String,
+    why: RegexError,
+}
+
+impl PatternError {
+    /// Whether its syntax may be right, but compiling it would take too long.
+    pub fn is_too_costly(&self) -> bool {
+        self.why == RegexError::TooCostly
+    }
 }
 
 impl PartialEq for Pattern {

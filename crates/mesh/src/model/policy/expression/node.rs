@@ -1,10 +1,10 @@
 //! The syntax tree of an expression, and its type rules.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use regex::Regex;
-
 use crate::model::policy::attribute::{Attribute, ValueType};
+use crate::model::regular_expression::RegularExpression;
 
 /// An expression whose operands have the right types.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ pub(crate) enum Node {
     Choose(Box<[Node; 3]>),
     /// The receiver of a method is the first argument.
     Call(Function, Vec<Node>),
-    Matches(Box<Node>, Regex),
+    Matches(Box<Node>, Arc<RegularExpression>),
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

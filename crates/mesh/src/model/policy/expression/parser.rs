@@ -5,6 +5,7 @@ use std::time::Duration;
 use super::node::Node;
 use super::tokens::Token;
 use crate::model::policy::attribute::{Attribute, ValueType};
+use crate::model::regular_expression::RegularExpression;
 
 /// Binary operators, from the loosest to the tightest.
 const PRECEDENCE: [&[&str]; 5] =
@@ -13,8 +14,6 @@ const PRECEDENCE: [&[&str]; 5] =
 const DEPTH_MAX: usize = 24;
 /// Maximum number of regular expressions in one expression.
 const PATTERNS_MAX: usize = 8;
-/// Maximum size of one compiled regular expression in bytes.
-const PATTERN_SIZE_MAX: usize = 256 << 10;
 
 type Parsed = Result<Node, String>;
 
@@ -155,11 +154,8 @@ impl Parser<'_> {
         if self.patterns > PATTERNS_MAX {
             return Err(format!("the expression has more than {PATTERNS_MAX} regular expressions"));
         }
-        let regex = regex::RegexBuilder::new(&pattern).size_limit(PATTERN_SIZE_MAX).build().map_err(|error| {
-            let error = error.to_string();
-            let why = error.lines().last().unwrap_or_default().trim_start_matches("error: ");
-            format!("invalid regular expression {pattern:?}: {why}")
-        })?;
+        let regex = RegularExpression::new(&pattern);
+        let regex = regex.map_err(|why| format!("invalid regular expression {pattern:?}: {why}"))?;
         Ok(Node::Matches(Box::new(text.of_type(ValueType::Text, "the receiver of matches()")?), regex))
     }
 

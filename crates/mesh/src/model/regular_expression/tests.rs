@@ -1,0 +1,93 @@
+use proptest::prelude::*;
+
+use super::*;
+
+#[test]
+fn costly_expressions_are_rejected_without_compiling_them() {
+    let costly = [
+        format!("(?i){}", r"[\s\S]{0}".repeat(440)),
+        format!("(?i:{})", r"[\x00-\x{10FFFF}]".repeat(8)),
+        format!("(?i){}", r"\p{Any}{0}".repeat(8)),
+        format!("(?i){}", r"\PL".repeat(8)),
+        format!("(?i){}a{}", "[b[^".repeat(8), "]]".repeat(8)),
+        format!("(?i)[{}a]", r"\D&&".repeat(8)),
+        r"\pL{0}".repeat(600),
+        r"\pL{100}".to_owned(),
+        "((a{100}){100}){100}".to_owned(),
+        "(((){1000}){1000}){1000}".to_owned(),
+        "a{4294967295}{4294967295}{4294967295}".to_owned(),
+    ];
+    for source in costly {
+        assert_eq!(RegularExpression::new(&source).err(), Some(RegexError::TooCostly), "{source}");
+    }
+}
+
+#[test]
+fn everyday_expressions_are_cheap() {
+    let everyday = [
+        (r"^(.*?;)?(user=jason)(;.*)?$", "a=b;user=jason"),
+        (r"(?i).*(android|iphone|ipad).*", "Mozilla iPhone"),
+        (r"/api/v\d+/users/[\w-]{1,64}/[^/]+", "/api/v2/users/ann-1/cart"),
+        (r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "123e4567-e89b-12d3-a456-426614174000"),
+        (r"(?i)https://([a-z0-9-]{1,63}\.){0,5}example\.com", "https://A.b.example.com"),
+        (r"(?i)[^/]+\S*", "a/b"),
+        (r"\pL+ .{0,100}", "é x"),
+    ];
+    for (source, text) in everyday {
+        let expression = RegularExpression::new(source).unwrap();
+        assert!(expression.cost() < PATTERN_COST_MAX / 10, "{source}: {}", expression.cost());
+        assert!(expression.is_match(text), "{source}");
+    }
+}
+
+#[test]
+fn the_costliest_permitted_expressions_compile() {
+    for (source, text) in [(r"\pL{65}", "é".repeat(65)), (".{4000}", "x".repeat(4000)), (r"(?i)[\s\S][\S\d]", "ab".into())] {
+        let expression = RegularExpression::new(&format!("^{source}$")).unwrap();
+        assert!(expression.cost() > PATTERN_COST_MAX / 3 && expression.is_match(&text), "{source}");
+    }
+}
+
+#[test]
+fn perl_classes_are_ascii_as_in_re2() {
+    let matches = |source: &str, text| RegularExpression::new(&format!("^(?:{source})$")).unwrap().is_match(text);
+    assert!(matches(r"\w\d\s\W\D\S", "a1 é٣\u{a0}") && matches(r"(?x) [\w\s]+ [^\d]", "a b-") && matches(r"a\bé", "aé"));
+    assert!(!matches(r"\w", "é") && !matches(r"[\d]", "٣") && !matches(r"\s", "\u{a0}"));
+}
+
+#[test]
+fn invalid_expressions_are_rejected_without_compiling_them() {
+    for (source, why) in [("(", "unclosed group"), (r"[\p{Klingon}]", "not found"), ("(?-u).", "invalid UTF-8")] {
+        let error = RegularExpression::new(source).unwrap_err().to_string();
+        assert!(error.contains(why), "{source}: {error}");
+    }
+}
+
+#[test]
+fn an_expression_is_compiled_at_its_first_use_and_only_once() {
+    let first = RegularExpression::new("compiled on(ce)").unwrap();
+    assert!(first.compiled.get().is_none());
+    assert!(first.is_match("compiled once"));
+    assert!(RegularExpression::new("compiled on(ce)").unwrap().compiled.get().is_some());
+}
+
+#[test]
+fn unused_expressions_are_forgotten() {
+    (0..10_000).for_each(|number| drop(RegularExpression::new(&format!("forgotten {number}"))));
+    assert!(IN_USE.lock().unwrap().0.keys().filter(|source| source.starts_with("forgotten")).count() < 1000);
+}
+
+proptest! {
+    /// On ASCII text, the library is the reference for what is valid and what matches.
+    #[test]
+    fn the_analysis_agrees_with_the_library(
+        source in r"(\\[dDsSwWb]|\\pN|\(\?[ix]\)|\(\?-u\)|\[\^?|\{2\}|[\]()|*+.a1 -]){0,8}",
+        text in "[aA1 _-]{0,4}",
+    ) {
+        match (RegularExpression::new(&source), Regex::new(&source)) {
+            (Ok(ours), Ok(theirs)) => prop_assert_eq!(ours.is_match(&text), theirs.is_match(&text)),
+            (Err(RegexError::TooCostly), _) | (Err(_), Err(_)) => {}
+            (ours, theirs) => prop_assert!(false, "{ours:?}, but {theirs:?}"),
+        }
+    }
+}
