@@ -5,6 +5,7 @@ mod addresses;
 mod changes;
 mod hosts;
 mod imports;
+mod interim;
 mod lost;
 mod services;
 mod sources;
@@ -81,10 +82,21 @@ impl Compiler {
 
     /// Continues with other sources.
     pub fn update(&mut self, sources: Sources, allocate: AllocatePorts<'_>) -> Recompiled {
-        self.compile_touched(&sources, allocate).unwrap_or_else(|| {
+        self.update_touched(&sources, allocate).unwrap_or_else(|| {
             *self = Self::new(sources, allocate);
             Recompiled::Everything
         })
+    }
+
+    /// The same if only endpoints or pods changed. After `None`, the compiler still has its snapshot and can make
+    /// [interim](Self::interim) ones, but cannot be updated.
+    pub(crate) fn update_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
+        let before = self.sources.clone();
+        let recompiled = self.compile_touched(sources, allocate);
+        if recompiled.is_none() {
+            self.sources = before;
+        }
+        recompiled
     }
 
     /// What proxies get, at revision 0.
@@ -117,7 +129,7 @@ impl Compiler {
         self.put_topology_and_services(&self.local.services.keys().chain(self.imported.keys()).cloned().collect());
     }
 
-    /// `None` if that is not enough; the compiler is then of no further use.
+    /// `None` if that is not enough. The snapshot and the configuration are then unchanged.
     fn compile_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
         let Changes { mut services, workloads } = Changes::between(&self.sources, sources)?;
         if sources.accepted != self.sources.accepted && imported(sources) != *self.imported {

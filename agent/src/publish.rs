@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use config::{Finding, LostObject};
@@ -26,6 +27,11 @@ use crate::trust::peer_trust::PeerTrust;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// The pause after a compilation. A single change is compiled at once, and those of a burst together.
 const DEBOUNCE: Duration = Duration::from_millis(20);
+/// How long revocations, roots and endpoints wait for a compilation of everything. A shorter compilation is published as
+/// one change.
+const INTERIM_AFTER: Duration = Duration::from_millis(500);
+/// How often they are looked at during a longer one.
+const INTERIM_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The task that compiles.
 pub(crate) struct Publisher {
@@ -44,10 +50,13 @@ pub(crate) struct Publisher {
     /// The files that the newest snapshot was compiled from, with hashes.
     pub(crate) in_force: watch::Sender<Arc<BTreeMap<String, String>>>,
     pub(crate) revisions: RevisionAllocator,
-    pub(crate) listeners: PortAllocator,
+    /// Shared with the thread that compiles everything.
+    pub(crate) listeners: Arc<Mutex<PortAllocator>>,
     pub(crate) metrics: Metrics,
     /// What the newest snapshot was compiled from, and the compiler that has it.
     pub(crate) last: Option<(CompiledInputs, Compiler)>,
+    /// The published snapshot also has parts of inputs that are newer than those.
+    pub(crate) is_interim: bool,
 }
 
 /// What a snapshot is compiled from. Apart from the authority, the rest is fixed as long as the agent runs.
@@ -122,7 +131,7 @@ impl Publisher {
             .as_ref()
             .is_some_and(|(last, _)| last.matches(&content, &facts, registrations) && last.trust == trust);
         let is_rotated = self.authority.borrow().has_changed();
-        (!same || is_rotated || self.listeners.is_outdated()).then(|| CompiledInputs {
+        (!same || self.is_interim || is_rotated || lock(&self.listeners).is_outdated()).then(|| CompiledInputs {
             content,
             facts,
             trust,
@@ -130,23 +139,16 @@ impl Publisher {
         })
     }
 
-    fn mesh(&mut self) -> MeshInfo {
-        let authority = self.authority.borrow_and_update();
-        MeshInfo {
-            mesh_id: self.mesh_id.clone(),
-            cluster: self.cluster.clone(),
-            trust_domain: authority.ca.trust_domain().clone(),
-            roots: authority.roots(),
-            bundle_serial: authority.serial,
-        }
-    }
-
-    fn compile(&mut self, from: CompiledInputs) {
-        let CompiledInputs { content, facts, trust, registrations } = &from;
-        let hub = &facts.hub_facts;
-        let mesh = self.mesh();
-        let sources = Sources {
-            mesh: mesh.clone(),
+    fn sources(&self, CompiledInputs { content, facts, trust, registrations }: &CompiledInputs) -> Sources {
+        let (hub, authority) = (&facts.hub_facts, self.authority.borrow());
+        Sources {
+            mesh: MeshInfo {
+                mesh_id: self.mesh_id.clone(),
+                cluster: self.cluster.clone(),
+                trust_domain: authority.ca.trust_domain().clone(),
+                roots: authority.roots(),
+                bundle_serial: authority.serial,
+            },
             content: Arc::clone(content),
             registrations: registrations.clone(),
             accepted: trust.without_revoked(&facts.accepted),
@@ -156,26 +158,43 @@ impl Publisher {
             pods: hub.pods.clone(),
             stale: hub.stale.clone(),
             shares: hub.draining.iter().map(|(name, drain)| (name.clone(), drain.share_percent)).collect(),
-        };
+        }
+    }
+
+    /// The sources as they are now. They stay unseen, so that they are compiled next.
+    fn newest_sources(&self, compiling: &CompiledInputs) -> Sources {
+        self.sources(&CompiledInputs {
+            content: Arc::clone(&self.content.borrow()),
+            facts: Arc::clone(&self.facts.borrow()),
+            trust: Arc::clone(&self.trust.borrow()),
+            registrations: compiling.registrations.clone(),
+        })
+    }
+
+    fn compile(&mut self, from: CompiledInputs) {
+        self.authority.mark_unchanged();
+        let (sources, content) = (self.sources(&from), &from.content);
+        let mesh = sources.mesh.clone();
+        let listeners = Arc::clone(&self.listeners);
         let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default().as_secs();
-        let allocate = &mut |wanted: &_| self.listeners.allocate(wanted, now);
-        let (recompiled, compiler) = match self.last.take() {
-            Some((_, mut compiler)) => (compiler.update(sources, allocate), compiler),
-            None => (Recompiled::Everything, Compiler::new(sources, allocate)),
+        let mut allocate = move |wanted: &_| lock(&listeners).allocate(wanted, now);
+        let mut previous = self.last.take().map(|(_, compiler)| compiler);
+        let touched = previous.as_mut().and_then(|compiler| compiler.update_touched(&sources, &mut allocate));
+        let (compiler, was_slow) = match previous {
+            Some(compiler) if touched.is_some() => (compiler, false),
+            Some(previous) => with_interludes(move || Compiler::new(sources, &mut allocate), || {
+                self.send(previous.interim(&self.newest_sources(&from)));
+            }),
+            None => (Compiler::new(sources, &mut allocate), false),
         };
+        let recompiled = touched.unwrap_or(Recompiled::Everything);
         tracing::debug!(?recompiled, "compiled the configuration");
         if recompiled == Recompiled::Everything {
             self.report(compiler.findings().to_vec());
             self.report_lost(&content.inventory.lost);
         }
-        let current = self.snapshots.borrow().clone();
-        let revision = current.as_ref().map_or(0, |current| current.revision);
-        let mut compiled = Snapshot { revision, ..compiler.snapshot().clone() };
-        if current.as_deref() != Some(&compiled) {
-            compiled.revision = self.revisions.allocate();
-            self.metrics.revision(compiled.revision);
-            self.snapshots.send_replace(Some(Arc::new(compiled)));
-        }
+        // What an interim snapshot has revoked must not come back.
+        self.send(if was_slow { compiler.interim(&self.newest_sources(&from)) } else { compiler.snapshot().clone() });
         let revision = self.snapshots.borrow().as_ref().map_or(0, |snapshot| snapshot.revision);
         let (inventory, findings) = (Arc::clone(&content.inventory), Arc::clone(&self.findings.borrow()));
         let (local, imported, mesh) = (Arc::clone(&content.local), compiler.imported(), Some(mesh));
@@ -186,8 +205,42 @@ impl Publisher {
             *current = Arc::new(content.digests.clone());
             changed
         });
-        self.last = Some((from, compiler));
+        (self.last, self.is_interim) = (Some((from, compiler)), was_slow);
     }
+
+    /// Publishes a snapshot under a new revision, unless it equals the current one.
+    fn send(&mut self, snapshot: Snapshot) {
+        let current = self.snapshots.borrow().clone();
+        let mut snapshot = Snapshot { revision: current.as_ref().map_or(0, |current| current.revision), ..snapshot };
+        if current.as_deref() != Some(&snapshot) {
+            snapshot.revision = self.revisions.allocate();
+            self.metrics.revision(snapshot.revision);
+            self.snapshots.send_replace(Some(Arc::new(snapshot)));
+        }
+    }
+}
+
+/// Does `work` on another thread, and calls `interlude` at intervals while it takes longer than [`INTERIM_AFTER`]. Returns
+/// the result, and whether there was an interlude.
+fn with_interludes<T: Send>(work: impl FnOnce() -> T + Send, mut interlude: impl FnMut()) -> (T, bool) {
+    let (running, ended) = mpsc::channel::<()>();
+    std::thread::scope(|scope| {
+        let worker = scope.spawn(move || {
+            let _running = running;
+            work()
+        });
+        let mut was_slow = false;
+        let pause = |was_slow| if was_slow { INTERIM_INTERVAL } else { INTERIM_AFTER };
+        while ended.recv_timeout(pause(was_slow)) == Err(RecvTimeoutError::Timeout) {
+            was_slow = true;
+            interlude();
+        }
+        (worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)), was_slow)
+    })
+}
+
+fn lock(listeners: &Mutex<PortAllocator>) -> MutexGuard<'_, PortAllocator> {
+    listeners.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Publisher {
@@ -240,6 +293,14 @@ pub(crate) fn read_registrations(directory: &Path) -> BTreeMap<String, WorkloadR
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn slow_work_does_not_hold_up_the_interludes() {
+        let (interludes, seen) = mpsc::channel();
+        // The work ends only after two interludes.
+        let work = move || seen.iter().take(2).count();
+        assert_eq!(with_interludes(work, || interludes.send(()).unwrap_or_default()), (2, true));
+    }
 
     #[test]
     fn the_same_is_not_compiled_again() {

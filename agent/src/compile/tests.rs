@@ -1,4 +1,5 @@
 mod incremental;
+mod interim;
 mod revoked;
 
 use std::net::IpAddr;

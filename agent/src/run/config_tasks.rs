@@ -64,9 +64,10 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
         compiled: senders.compiled,
         in_force: senders.in_force,
         revisions: allocators.revisions,
-        listeners: allocators.listeners.shared(wiring.leadership.clone()),
+        listeners: Arc::new(allocators.listeners.shared(wiring.leadership.clone()).into()),
         metrics: wiring.metrics.clone(),
         last: None,
+        is_interim: false,
     };
     // The first snapshot is complete before the first client can connect.
     publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));

@@ -1,0 +1,61 @@
+//! What proxies get while the configuration is being compiled: the previous configuration, with the newest revocations,
+//! roots, gateways and endpoints. None of those may wait for the objects of a namespace.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use config::{LocalCluster, LocalService};
+use discovery::server::Snapshot;
+use mesh::model::{ServiceName, changed_keys, changed_shared_keys};
+
+use super::sources::{Inputs, Sources};
+use super::{Compiler, services, topology, trust};
+use crate::source::Content;
+
+impl Compiler {
+    /// The snapshot with whatever of `newest` needs no compilation of the users' objects, at revision 0.
+    ///
+    /// Services and workloads neither come nor go. A new pod gets its policies, and becomes ready, only afterwards.
+    pub(crate) fn interim(&self, newest: &Sources) -> Snapshot {
+        let mut local = LocalCluster::clone(&self.sources.content.local);
+        let mut changed = take_endpoints(&mut local, &newest.content.local);
+        changed.extend(self.changed_by_facts(newest));
+        changed.retain(|name| local.services.contains_key(name) || self.imported.contains_key(name));
+        let content =
+            Content { local: Arc::new(local), gateways: newest.content.gateways.clone(), ..Content::clone(&self.sources.content) };
+        let sources = &Sources { content: Arc::new(content), ..newest.clone() };
+        let inputs = Inputs { sources, configured: &self.configured, listeners: &self.listeners };
+        let mut snapshot = self.snapshot.clone();
+        topology::put(&mut snapshot, &inputs);
+        trust::put(&mut snapshot, sources);
+        for mut service in services::compile(&inputs, &changed) {
+            trust::drop_revoked_servers(&mut service, sources);
+            services::put(&mut snapshot, &inputs, &service);
+        }
+        snapshot
+    }
+
+    /// The services whose servers were revoked, or whose exports in other clusters changed. It may name more.
+    fn changed_by_facts(&self, newest: &Sources) -> BTreeSet<ServiceName> {
+        let (old, new) = (&self.sources.accepted.members, &newest.accepted.members);
+        if self.sources.revocations != newest.revocations || !old.keys().eq(new.keys()) {
+            return self.sources.content.local.services.keys().chain(self.imported.keys()).cloned().collect();
+        }
+        let members = old.values().zip(new.values()).filter(|(old, new)| !Arc::ptr_eq(old, new));
+        members.flat_map(|(old, new)| changed_keys(&old.exports, &new.exports)).cloned().collect()
+    }
+}
+
+/// Takes the endpoints of each service whose ports are unchanged, and returns the names of those services.
+fn take_endpoints(local: &mut LocalCluster, newest: &LocalCluster) -> BTreeSet<ServiceName> {
+    let before = local.services.clone();
+    let mut taken = BTreeSet::new();
+    for name in changed_shared_keys(&before, &newest.services) {
+        let Some((old, new)) = before.get(name).zip(newest.services.get(name)) else { continue };
+        if old.ports == new.ports {
+            local.services.insert(name.clone(), LocalService { endpoints: new.endpoints.clone(), ..old.clone() });
+            taken.insert(name.clone());
+        }
+    }
+    taken
+}
