@@ -182,9 +182,12 @@ impl Publisher {
         let touched = previous.as_mut().and_then(|compiler| compiler.update_touched(&sources, &mut allocate));
         let (compiler, was_slow) = match previous {
             Some(compiler) if touched.is_some() => (compiler, false),
-            Some(previous) => with_interludes(move || Compiler::new(sources, &mut allocate), || {
-                self.send(previous.interim(&self.newest_sources(&from)));
-            }),
+            Some(previous) => with_interludes(
+                move || Compiler::new(sources, &mut allocate),
+                || {
+                    self.send(previous.interim(&self.newest_sources(&from)));
+                },
+            ),
             None => (Compiler::new(sources, &mut allocate), false),
         };
         let recompiled = touched.unwrap_or(Recompiled::Everything);

@@ -60,7 +60,13 @@ pub(crate) enum ZoneAnswer {
 
 /// Answers from the view, in the client's letter case. `rotation` rotates the addresses, so that clients which use the
 /// first one are balanced.
-pub(crate) fn answer_from_view(view: &View, zones: Zones, query: &Query, without_entries: bool, rotation: usize) -> ZoneAnswer {
+pub(crate) fn answer_from_view(
+    view: &View,
+    zones: Zones,
+    query: &Query,
+    without_entries: bool,
+    rotation: usize,
+) -> ZoneAnswer {
     let (name, record) = (query.name(), query.query_type());
     let text = &lower_case_text(name);
     let decision = mesh::request::resolve(view, zones, &Question { name: text, kind: kind(record), without_entries });

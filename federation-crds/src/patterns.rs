@@ -51,7 +51,8 @@ impl Budget {
     fn virtual_service(&mut self, spec: &VirtualServiceSpec) -> Checked {
         for (rule, route) in spec.http.iter().enumerate() {
             for (index, it) in route.matches.iter().enumerate() {
-                let fields = [("uri", &it.uri), ("scheme", &it.scheme), ("method", &it.method), ("authority", &it.authority)];
+                let fields =
+                    [("uri", &it.uri), ("scheme", &it.scheme), ("method", &it.method), ("authority", &it.authority)];
                 let maps = [&it.headers, &it.without_headers, &it.query_params];
                 self.conditions(&fields, maps, || format!("spec.http[{rule}].match[{index}]"))?;
             }

@@ -170,7 +170,9 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
     let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry.clone(), readiness));
     let admin = app_metrics::serve_on(admin, scraped, &registry, dialer);
-    let admin = serve_pod(&config, probes.serve_on(admin, config.bind, dialer.chosen_by(Chooser::Pod)), dialer, &shutdown).await?;
+    let admin =
+        serve_pod(&config, probes.serve_on(admin, config.bind, dialer.chosen_by(Chooser::Pod)), dialer, &shutdown)
+            .await?;
     let transparent = TransparentProxy::new(outbound.clone(), inbound.clone(), life.clone());
     let datagrams = TransparentUdpProxy::new(outbound.clone(), life.clone(), dialer);
     let explicit = ExplicitProxy::new(outbound, life.clone(), config.bind);

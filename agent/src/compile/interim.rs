@@ -21,8 +21,11 @@ impl Compiler {
         let mut changed = take_endpoints(&mut local, &newest.content.local);
         changed.extend(self.changed_by_facts(newest));
         changed.retain(|name| local.services.contains_key(name) || self.imported.contains_key(name));
-        let content =
-            Content { local: Arc::new(local), gateways: newest.content.gateways.clone(), ..Content::clone(&self.sources.content) };
+        let content = Content {
+            local: Arc::new(local),
+            gateways: newest.content.gateways.clone(),
+            ..Content::clone(&self.sources.content)
+        };
         let sources = &Sources { content: Arc::new(content), ..newest.clone() };
         let inputs = Inputs { sources, configured: &self.configured, listeners: &self.listeners };
         let mut snapshot = self.snapshot.clone();

@@ -106,7 +106,9 @@ mod tests {
             let listener = TcpListener::bind(bind).await.unwrap();
             let (address, dialer) = (listener.local_addr().unwrap(), Dialer::unmarked());
             let own = OwnListener::new(address, Access::Local);
-            for host in ["127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]", "[::ffff:0.0.0.0]"].iter().chain(also) {
+            for host in
+                ["127.0.0.1", "localhost", "0.0.0.0", "[::ffff:127.0.0.1]", "[::ffff:0.0.0.0]"].iter().chain(also)
+            {
                 let error = dialer.connect_to(&format!("{host}:{}", address.port())).await.unwrap_err();
                 // A name has several addresses, and the error is that of the last one.
                 assert!(*host == "localhost" || error.to_string().contains("of the proxy itself"), "{host}: {error}");

@@ -57,17 +57,17 @@ pub use raw_target::{escape_target, restore_target};
 pub use remote_ip::remote_ip;
 pub(crate) use resolve::ip_to_label;
 pub use resolve::{
-    ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind, WITHOUT_ENTRIES_OPTION, Zone, Zones,
-    resolve,
+    ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind,
+    WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve,
 };
 pub use retry::{
     Attempt, FailedAttempt, Failure, RETRY_BODY_MAX, ResponseStatus, RetryDecision, counts_as_attempt, is_unreachable,
     retry,
 };
 pub use route::{
-    Affinity, CallPurpose, OwnCall, route_call, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault, LocalTiers,
-    REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie, Target, Tier,
-    apply_headers, cors, has_address, rewrite, route, route_to,
+    Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
+    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie,
+    Target, Tier, apply_headers, cors, has_address, rewrite, route, route_call, route_to,
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

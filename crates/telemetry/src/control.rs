@@ -88,8 +88,7 @@ impl Control {
         listener.set_nonblocking(true)?;
         let (address, stop) = (listener.local_addr()?, self.ended.child_token());
         let own = OwnListener::new(address, Access::Control);
-        let accepting =
-            accept(TcpListener::from_std(listener)?, own, Arc::clone(&self.handlers), self.ended.clone());
+        let accepting = accept(TcpListener::from_std(listener)?, own, Arc::clone(&self.handlers), self.ended.clone());
         tokio::spawn(stop.clone().run_until_cancelled_owned(accepting));
         *self.listening() = Some(Listening { address, _stop: stop.drop_guard() });
         Ok(())

@@ -117,7 +117,7 @@ impl RawCollectorLog {
             }
         }
         let log_name = self.log_name.filter(|name| !name.is_empty()).unwrap_or_else(|| LOG_NAME.to_owned());
-        let output = LogOutput::Collector { collector, log_name, attributes };
+        let output = LogOutput::Collector { collector: Box::new(collector), log_name, attributes };
         Some(LogProvider { output, format: body.map(LogFormat::Text), omit_empty_values: false })
     }
 }

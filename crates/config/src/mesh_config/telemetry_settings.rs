@@ -80,10 +80,8 @@ impl MeshTelemetry {
     /// The collectors of all providers.
     pub(crate) fn collectors_mut(&mut self) -> impl Iterator<Item = &mut Collector> {
         let of_providers = self.providers.values_mut().filter_map(|provider| match provider {
-            Provider::Tracing(TracingProvider { collector, .. })
-            | Provider::AccessLog(LogProvider { output: LogOutput::Collector { collector, .. }, .. }) => {
-                Some(collector)
-            }
+            Provider::Tracing(TracingProvider { collector, .. }) => Some(collector),
+            Provider::AccessLog(LogProvider { output: LogOutput::Collector { collector, .. }, .. }) => Some(&mut **collector),
             _ => None,
         });
         of_providers.chain(self.default_tracer.as_mut().map(|tracer| &mut tracer.collector))

@@ -4,9 +4,7 @@
 //! reference, the namespace that it names and the root namespace can define its host.
 
 use federation_crds::Kind;
-use mesh::model::{
-    CallTarget, ExternalAuthorizer, Host, JwksSource, Namespace, ObjectRef, ProviderAddress, UrlServer,
-};
+use mesh::model::{CallTarget, ExternalAuthorizer, Host, JwksSource, Namespace, ObjectRef, ProviderAddress, UrlServer};
 
 use super::hosts::{Hosts, alias_target, normal};
 use crate::analyze::codes;
@@ -134,7 +132,8 @@ impl Calls<'_> {
 
 /// Resolves the collectors of MeshConfig. They receive its credentials, so no workload's namespace may define them.
 pub(super) fn resolve_collectors(config: &mut MeshConfig, calls: Calls<'_>, findings: &mut Vec<Finding>) {
-    let origin = ObjectRef { kind: Kind::ConfigMap.to_string(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() };
+    let origin =
+        ObjectRef { kind: Kind::ConfigMap.to_string(), namespace: ROOT_NAMESPACE.into(), name: "istio".into() };
     for collector in config.telemetry.collectors_mut() {
         collector.destination = calls.provider(&collector.destination, None);
         if collector.destination.target == Some(CallTarget::Outside)

@@ -1,5 +1,6 @@
 //! References between namespaces. `isolation` has the properties that hold for any objects.
 
+mod calls;
 mod isolation;
 mod lost;
 mod scoping;
@@ -117,4 +118,48 @@ fn a_rule_gives_a_secret_to_no_sidecar_of_another_namespace() {
     let pods = [pod("istio-system/tool", &["app=a"], true), pod("shop/web", &["app=a"], true)];
     let found = compiled(&inventory(&[secret, rule("shop/db", "app: a", "client")], &pods));
     assert_eq!(found.secrets.keys().count(), 0);
+}
+
+#[test]
+fn costly_patterns_are_rejected_at_admission_and_have_no_effect_if_stored() {
+    let costly = format!("(?i){}", r"[\s\S]{0}".repeat(9));
+    let routes =
+        |rule: &str| format!("spec: {{hosts: [a.example], http: [{{{rule}, route: [{{destination: {{host: a}}}}]}}]}}");
+    let many: Vec<_> = (0..12).map(|number| format!("{{uri: {{regex: '{number}.{{4000}}'}}}}")).collect();
+    let cases = [
+        (
+            "VirtualService",
+            routes("match: [{headers: {a: {regex: 'COSTLY'}}}]"),
+            r#"http[0].match[0].headers["a"].regex"#,
+        ),
+        (
+            "VirtualService",
+            routes("rewrite: {uriRegexRewrite: {match: 'COSTLY', rewrite: a}}"),
+            "uriRegexRewrite.match",
+        ),
+        ("VirtualService", routes("corsPolicy: {allowOrigins: [{regex: 'COSTLY'}]}"), "allowOrigins[0].regex"),
+        ("VirtualService", routes(&format!("match: [{}]", many.join(", "))), "match[11].uri.regex"),
+        (
+            "RateLimitPolicy",
+            "spec: {limits: [{requests: 1, per: 1s, match: [{uri: {regex: 'COSTLY'}}]}]}".into(),
+            "uri.regex",
+        ),
+        (
+            "Telemetry",
+            r#"spec: {accessLogging: [{filter: {expression: 'request.path.matches(r"COSTLY")'}}]}"#.into(),
+            "filter.expression",
+        ),
+    ];
+    for (kind, spec, field) in cases {
+        let text = object(kind, "shop/a", &spec.replace("COSTLY", &costly));
+        let error = parse_manifests(&text, "a.yaml").unwrap_err().to_string();
+        assert!(error.contains(field) && error.contains("too costly to compile") && error.contains("hint:"), "{error}");
+
+        let manifests = federation_crds::read_manifests(&text, "a.yaml", federation_crds::Purpose::Run).manifests;
+        let found = compiled(&Inventory { manifests, ..inventory(&[], &[pod("shop/a", &[], true)]) });
+        let is_reported =
+            |it: &crate::Finding| it.path.ends_with(field) && it.message.contains("too costly to compile");
+        assert!(found.findings.iter().any(is_reported), "{:?}", found.findings);
+        assert!(!format!("{:?}", (found.entries, found.workloads)).contains("(?i)"), "{spec}");
+    }
 }

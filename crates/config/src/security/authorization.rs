@@ -70,7 +70,11 @@ fn deny_all(origin: ObjectRef, dry_run: bool) -> AuthorizationRules {
     AuthorizationRules { origin, action: AuthorizationAction::Deny, rules: vec![rule], dry_run }
 }
 
-fn action(policy: &AuthorizationPolicy, namespace: &str, resolved: &Resolved<'_>) -> Result<AuthorizationAction, InvalidValue> {
+fn action(
+    policy: &AuthorizationPolicy,
+    namespace: &str,
+    resolved: &Resolved<'_>,
+) -> Result<AuthorizationAction, InvalidValue> {
     Ok(match policy.spec.action {
         Action::Allow => AuthorizationAction::Allow,
         Action::Deny => AuthorizationAction::Deny,

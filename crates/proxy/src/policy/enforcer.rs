@@ -28,10 +28,10 @@ use mesh::model::{
 };
 use mesh::request::{AccessDecision, AccessRequest, Claims, ConnectionFacts, HttpRequest};
 
+use crate::calls::CallClient;
 use crate::error::flag;
 use crate::http::body::Body;
 use crate::http::headers;
-use crate::calls::CallClient;
 use crate::records::access::OpenRecord;
 
 use authorizer::{BodyPrefix, HeaderEdit, Verdict};
@@ -285,8 +285,7 @@ impl PolicyEnforcer {
             BodyPrefix::read(body, authorizer.body).await.map_err(RefusalReason::BodyUnavailable)?;
         *request.body_mut() = body;
         let verdict =
-            authorizer::check_request(&self.0.calls, authorizer, downstream, &clone_head(request), &body_prefix)
-                .await;
+            authorizer::check_request(&self.0.calls, authorizer, downstream, &clone_head(request), &body_prefix).await;
         evaluation.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
         match verdict {
             Verdict::Allowed(edits) => {

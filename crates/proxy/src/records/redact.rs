@@ -17,7 +17,7 @@ pub fn without_credentials(view: &View) -> View {
 fn redact(settings: &mut TelemetrySettings) {
     let of_spans = settings.tracing.as_mut().map(|tracing| &mut Arc::make_mut(tracing).provider.collector);
     let of_logs = settings.access_logs.iter_mut().flatten().filter_map(|log| match &mut log.output {
-        LogOutput::Collector { collector, .. } => Some(collector),
+        LogOutput::Collector { collector, .. } => Some(&mut **collector),
         _ => None,
     });
     for value in of_logs.chain(of_spans).flat_map(|collector| collector.headers.values_mut()) {

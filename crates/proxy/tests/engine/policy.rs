@@ -456,7 +456,8 @@ async fn the_proxy_itself_calls_services_and_fetches_documents() {
     let client = Client::start(&world, unmeshed(&[app]));
     let request = Request::get("http://reviews:9080/check").body(body::empty()).unwrap();
     let (calls, timeout) = (client.outbound.own_calls(), Duration::from_secs(5));
-    let response = calls.call(&ProviderAddress::new(destination("reviews").host, PORT), request, timeout).await.unwrap();
+    let response =
+        calls.call(&ProviderAddress::new(destination("reviews").host, PORT), request, timeout).await.unwrap();
     assert_eq!(response.into_body().collect().await.unwrap().to_bytes(), "{}");
     let how = &KeyFetch { owner: "default".into(), target: Some(CallTarget::Outside), timeout };
     assert_eq!(calls.fetch(&format!("http://{app}/keys"), how).await.unwrap(), "{}");

@@ -1,14 +1,18 @@
 //! Properties that hold for any objects: those of the namespace `shop` change nothing about the pods of `bank`.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use federation_crds::Kind;
+use mesh::model::{AuthorizationAction, Service, ServiceName, UrlServer, View, Workload};
+use mesh::request::{CallPurpose, OwnCall, RouteRequest, route_call};
 use proptest::collection::vec;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::{RngSeed, TestRunner};
 
 use super::*;
+use crate::{LocalCluster, LocalService};
 
 const TARGETS: &[&str] = &[
     "selector: {matchLabels: {app: APP}}",
@@ -17,6 +21,7 @@ const TARGETS: &[&str] = &[
     "targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: NAME}]",
 ];
 const HOSTS: &[&str] = &["a.bank.svc.cluster.local", "b.bank.svc.clusterset.local", "a.shop.svc.cluster.local"];
+const CALLED: &[&str] = &["a.bank.svc.cluster.local", "b.bank", "a.example", "a.corp.example"];
 const ADDRESSES: &[&str] = &["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5", "10.0.0.9"];
 
 fn templates() -> Vec<(&'static str, &'static str)> {
@@ -38,12 +43,13 @@ fn objects(namespace: &'static str) -> impl Strategy<Value = Vec<String>> {
         words(ADDRESSES),
         words(&["a", "b"]),
         words(&["STRICT", "DISABLE"]),
+        words(CALLED),
     );
     let one =
         (select(templates()), words(&["a", "b", "istio"]), values).prop_map(move |((kind, rest), name, values)| {
-            let (target, app, host, other, address, named, mode) = values;
+            let (target, app, host, other, address, named, mode, called) = values;
             let pairs = [("TARGET", target), ("APP", app), ("HOST", host), ("NS", other), ("ADDRESS", address)];
-            let pairs = pairs.into_iter().chain([("NAME", named), ("MODE", mode)]);
+            let pairs = pairs.into_iter().chain([("NAME", named), ("MODE", mode), ("CALLED", called)]);
             let rest = pairs.fold(rest.to_owned(), |text, (word, value)| text.replace(word, value));
             let labels = format!("labels: {{kubernetes.io/service-name: {named}}}, name:");
             ((kind, name), object(kind, &format!("{namespace}/{name}"), &rest).replacen("name:", &labels, 1))
@@ -77,6 +83,7 @@ fn of_bank(inventory: &Inventory) -> String {
         text +=
             &format!("{workload:?}\n{:?}\n{:?}\n{:?}\n", config.inbound, config.outbound, found.plain_ports.get(key));
         text += &format!("{:?}\n", config.telemetry);
+        text += &own_calls(&view(&local, &found, Workload { config: config.into(), ..workload.clone() }));
     }
     for (name, service) in local.services.iter().filter(|(name, _)| name.namespace().as_str() == "bank") {
         // These rules decide about mTLS for the clients of all namespaces.
@@ -101,9 +108,66 @@ fn of_bank(inventory: &Inventory) -> String {
     text
 }
 
+/// The view of a proxy that has every service.
+fn view(local: &LocalCluster, found: &Compiled, workload: Workload) -> View {
+    let service = |(name, service): (&ServiceName, &LocalService)| Service {
+        name: name.clone(),
+        global: false,
+        headless: service.headless,
+        clusterset_addresses: Vec::new(),
+        listeners: BTreeMap::new(),
+        cluster_addresses: service.addresses.clone(),
+        ports: service.ports.clone(),
+        endpoints: service.endpoints.clone(),
+        export: None,
+        imports: BTreeMap::new(),
+        config: found.services.get(name).cloned().unwrap_or_default().into(),
+    };
+    let by_name = |service: Service| (service.name.clone(), Arc::new(service));
+    View {
+        services: local.services.iter().map(service).map(by_name).collect(),
+        service_entries: found.entries.values().cloned().map(by_name).collect(),
+        workload: Some(workload.into()),
+        ..View::default()
+    }
+}
+
+/// Where the proxy sends each of its own calls, and with which policy.
+fn own_calls(view: &View) -> String {
+    let workload = view.workload.as_ref().unwrap();
+    let config = &workload.config;
+    // A Service of `bank` that is an alias of one in `shop` has chosen to trust `shop`.
+    let mut own = view.services.values().filter(|service| service.name.namespace().as_str() == "bank");
+    if own.any(|service| service.config.alias.as_ref().is_some_and(|alias| alias.text().contains(".shop."))) {
+        return String::new();
+    }
+    let decide = |name: &str, port, target, purpose| {
+        let call = OwnCall { name, target, purpose };
+        let decision = route_call(view, &call, &RouteRequest::to(&call.host(workload.parse_host(name)), port));
+        format!("{name}: {:?} {:?}\n", decision.outcome, decision.policy)
+    };
+    let mut text = String::new();
+    for (rule, server) in config.inbound.tokens.iter().zip(config.inbound.key_servers.iter()) {
+        let UrlServer { host, port, https } = UrlServer::of(rule.keys.url().unwrap()).unwrap();
+        // Without a target, as for a host that only a discovery document names.
+        for target in [Some(&server.target), None] {
+            text += &decide(&host, port, target, CallPurpose::Keys { owner: "bank", https });
+        }
+    }
+    let authorizers = config.inbound.authorization.iter().filter_map(|policy| match &policy.action {
+        AuthorizationAction::Custom(authorizer) => Some(&authorizer.destination),
+        _ => None,
+    });
+    let tracing = config.telemetry.server.iter().flat_map(|settings| &settings.tracing);
+    for address in authorizers.chain(tracing.map(|tracing| &tracing.provider.collector.destination)) {
+        text += &decide(&address.host.text(), address.port, address.target.as_ref(), CallPurpose::Provider);
+    }
+    text
+}
+
 fn run<S: Strategy>(strategy: S, test: impl Fn(S::Value)) {
     let seed = std::env::var("ISTHMUS_SEED").map_or_else(|_| any_seed(), |seed| seed.parse().unwrap());
-    println!("REPRODUCE WITH: ISTHMUS_SEED={seed} cargo test -p isthmus-config --lib isolation");
+    println!("REPRODUCE WITH: ISTHMUS_SEED={seed} cargo test --workspace --lib isolation");
     let config =
         ProptestConfig { rng_seed: RngSeed::Fixed(seed), failure_persistence: None, ..ProptestConfig::with_cases(128) };
     let outcome = TestRunner::new(config).run(&strategy, |value| {
@@ -125,12 +189,14 @@ fn the_templates_cover_every_kind_that_a_namespace_can_have() {
 
 #[test]
 fn objects_of_one_namespace_never_change_the_policy_identity_or_mtls_of_another() {
-    run((objects("bank"), objects("shop"), any::<bool>()), |(mut bank, shop, on_kubernetes)| {
-        bank.push(object(
-            "ConfigMap",
-            "istio-system/istio",
-            "data: {mesh: '{defaultConfig: {gatewayTopology: {numTrustedProxies: 2}}}'}",
-        ));
+    run((objects("bank"), objects("shop"), any::<bool>(), select(CALLED)), |(mut bank, shop, on_kubernetes, host)| {
+        let mesh = format!(
+            "{{defaultConfig: {{gatewayTopology: {{numTrustedProxies: 2}}}}, defaultProviders: {{tracing: [c]}}, \
+             extensionProviders: [{{name: a, envoyExtAuthzHttp: {{service: {host}, port: 80}}}}, \
+             {{name: b, envoyExtAuthzGrpc: {{service: bank/{host}, port: 80}}}}, \
+             {{name: c, opentelemetry: {{service: {host}, port: 80}}}}]}}"
+        );
+        bank.push(object("ConfigMap", "istio-system/istio", &format!("data: {{mesh: '{mesh}'}}")));
         let pods = pods(on_kubernetes);
         let alone = of_bank(&inventory(&bank, &pods));
         assert_eq!(of_bank(&inventory(&[bank, shop].concat(), &pods)), alone);

@@ -77,7 +77,7 @@ pub enum LogOutput {
     /// An OTLP collector (`envoyOtelAls`). The formatted entry is the body of a log record.
     Collector {
         /// The server that receives the log records.
-        collector: Collector,
+        collector: Box<Collector>,
         /// The resource attribute `log_name`.
         log_name: String,
         /// Attributes of each log record.

@@ -42,7 +42,9 @@ fn everyday_expressions_are_cheap() {
 
 #[test]
 fn the_costliest_permitted_expressions_compile() {
-    for (source, text) in [(r"\pL{65}", "é".repeat(65)), (".{4000}", "x".repeat(4000)), (r"(?i)[\s\S][\S\d]", "ab".into())] {
+    for (source, text) in
+        [(r"\pL{65}", "é".repeat(65)), (".{4000}", "x".repeat(4000)), (r"(?i)[\s\S][\S\d]", "ab".into())]
+    {
         let expression = RegularExpression::new(&format!("^{source}$")).unwrap();
         assert!(expression.cost() > PATTERN_COST_MAX / 3 && expression.is_match(&text), "{source}");
     }
@@ -51,7 +53,9 @@ fn the_costliest_permitted_expressions_compile() {
 #[test]
 fn perl_classes_are_ascii_as_in_re2() {
     let matches = |source: &str, text| RegularExpression::new(&format!("^(?:{source})$")).unwrap().is_match(text);
-    assert!(matches(r"\w\d\s\W\D\S", "a1 é٣\u{a0}") && matches(r"(?x) [\w\s]+ [^\d]", "a b-") && matches(r"a\bé", "aé"));
+    assert!(
+        matches(r"\w\d\s\W\D\S", "a1 é٣\u{a0}") && matches(r"(?x) [\w\s]+ [^\d]", "a b-") && matches(r"a\bé", "aé")
+    );
     assert!(!matches(r"\w", "é") && !matches(r"[\d]", "٣") && !matches(r"\s", "\u{a0}"));
 }
 

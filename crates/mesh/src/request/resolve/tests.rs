@@ -223,7 +223,8 @@ fn cluster_local_answers_as_coredns_does() {
 
 #[test]
 fn srv_of_a_headless_service_names_every_pod() {
-    let query = Question { name: "_http._tcp.hdls1.testns.svc.cluster.local", kind: QuestionKind::Srv, without_entries: false };
+    let query =
+        Question { name: "_http._tcp.hdls1.testns.svc.cluster.local", kind: QuestionKind::Srv, without_entries: false };
     let decision = resolve(&kubernetes(), BOTH, &query);
     let DnsOutcome::Records(records) = &decision.outcome else { panic!("{decision:?}") };
     let targets: Vec<String> = records
@@ -350,7 +351,11 @@ fn clusterset_local_answers_as_the_specification_says() {
 
 #[test]
 fn srv_of_a_headless_import_names_pods_with_their_cluster() {
-    let query = Question { name: "_http._tcp.hdls1.testns.svc.clusterset.local", kind: QuestionKind::Srv, without_entries: false };
+    let query = Question {
+        name: "_http._tcp.hdls1.testns.svc.clusterset.local",
+        kind: QuestionKind::Srv,
+        without_entries: false,
+    };
     let decision = resolve(&clusterset(), CLUSTERSET, &query);
     let DnsOutcome::Records(records) = &decision.outcome else { panic!("{decision:?}") };
     let targets: Vec<String> = records

@@ -96,9 +96,16 @@ fn decide(context: &Context<'_>, scope: CallScope<'_>, decision: &mut RouteDecis
         _ => decision.note_missing_service(context.view, host.service()),
     }
     decision.service = None;
+    // Any namespace can also claim an address as that of its workload.
+    let is_pod_of = |owner| match host {
+        Host::Address(address) => {
+            lookup::meshed_pod(context, *address).is_some_and(|(_, id, _)| id.namespace().as_str() == owner)
+        }
+        _ => false,
+    };
     match scope.owner {
-        Some(_) if scope.https => decision.outcome = RouteOutcome::Passthrough,
-        Some(_) => decision.outcome = scope::passthrough(context, decision),
+        Some(owner) if !scope.https && is_pod_of(owner) => decision.outcome = scope::passthrough(context, decision),
+        Some(_) => decision.outcome = RouteOutcome::Passthrough,
         None => {
             decision.reasons.push(Reason::Note { text: format!("the destination {} is not known", scope.name) });
             decision.refuse(Reason::NoEndpoint);

@@ -1,7 +1,9 @@
 //! The client and its request.
 
 use super::{EntryPoint, RouteRequest};
-use crate::model::{DestinationRules, Labels, Namespace, OutboundPolicy, Service, TopologyLabels, View, Visibility, Workload};
+use crate::model::{
+    DestinationRules, Labels, Namespace, OutboundPolicy, Service, TopologyLabels, View, Visibility, Workload,
+};
 
 /// The arguments of a decision.
 pub(super) struct Context<'a> {

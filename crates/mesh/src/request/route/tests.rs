@@ -2,6 +2,7 @@
 
 mod affinity;
 mod between_clusters;
+mod calls;
 mod captured;
 mod clusters;
 mod destinations;

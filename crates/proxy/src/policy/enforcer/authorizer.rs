@@ -14,9 +14,9 @@ use http::{HeaderMap, HeaderName, Request, Response, StatusCode};
 use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol};
 
 use super::{DownstreamInfo, ResponseHeaders};
+use crate::calls::CallClient;
 use crate::error::UpstreamError;
 use crate::http::body::Body;
-use crate::calls::CallClient;
 
 pub(super) use body_prefix::{BodyPrefix, BodyPrefixError};
 

@@ -56,7 +56,11 @@ pub(super) fn request(
             (path.as_str(), "application/json")
         }
     };
-    let uri = http::Uri::builder().scheme("http").authority(collector.destination.authority()).path_and_query(path).build()?;
+    let uri = http::Uri::builder()
+        .scheme("http")
+        .authority(collector.destination.authority())
+        .path_and_query(path)
+        .build()?;
     let mut request = Request::post(uri);
     for (name, value) in &collector.headers {
         request = request.header(name, value);

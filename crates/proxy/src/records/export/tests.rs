@@ -1,5 +1,5 @@
 use http_body_util::BodyExt;
-use mesh::model::{CollectorProtocol, ProviderAddress, Host};
+use mesh::model::{CollectorProtocol, Host, ProviderAddress};
 use tokio::sync::{mpsc, oneshot};
 
 use super::*;

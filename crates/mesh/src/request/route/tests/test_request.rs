@@ -150,7 +150,7 @@ pub(crate) fn check(view: &View, request: &str) -> String {
     text
 }
 
-fn outcome(decision: &RouteDecision) -> String {
+pub(super) fn outcome(decision: &RouteDecision) -> String {
     let subset = decision.subset.as_ref().map(|subset| format!("/{subset}")).unwrap_or_default();
     let service = decision.service.as_ref().map(|name| format!("{}{subset}:{}", name.name(), decision.port));
     match &decision.outcome {

@@ -15,9 +15,9 @@ use mesh::model::ExternalAuthorizer;
 use prost::Message;
 
 use super::{AppendAction, BodyPrefix, DeniedResponse, HeaderEdit, RequestEdits, Verdict};
+use crate::calls::CallClient;
 use crate::http::body;
 use crate::http::headers;
-use crate::calls::CallClient;
 use crate::policy::enforcer::{DownstreamInfo, ResponseHeaders};
 
 const PATH: &str = "/envoy.service.auth.v3.Authorization/Check";
@@ -63,7 +63,8 @@ fn grpc_request(
     framed.put_u8(0);
     framed.put_u32(u32::try_from(message.len()).unwrap_or(u32::MAX));
     framed.extend_from_slice(&message);
-    let uri = Uri::builder().scheme("http").authority(authorizer.destination.authority()).path_and_query(PATH).build()?;
+    let uri =
+        Uri::builder().scheme("http").authority(authorizer.destination.authority()).path_and_query(PATH).build()?;
     Request::builder()
         .method(Method::POST)
         .version(http::Version::HTTP_2)

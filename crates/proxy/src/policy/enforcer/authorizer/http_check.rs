@@ -6,9 +6,9 @@ use http::{HeaderMap, HeaderName, HeaderValue, Request, StatusCode, Uri};
 use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol, StringMatch};
 
 use super::{AppendAction, BodyPrefix, DeniedResponse, HeaderEdit, RequestEdits, Verdict};
+use crate::calls::CallClient;
 use crate::http::body::{self, Body};
 use crate::http::headers;
-use crate::calls::CallClient;
 use crate::policy::enforcer::{DownstreamInfo, ResponseHeaders};
 
 pub(super) async fn check(
