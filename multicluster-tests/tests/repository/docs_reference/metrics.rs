@@ -62,7 +62,11 @@ const SECTIONS: [Section; 9] = [
     },
     Section {
         title: "East-west gateways",
-        introduction: "Flows between clusters, and the [paths](../concepts/tunnels.md) that they take.",
+        introduction: "Flows between clusters, and the [paths](../concepts/tunnels.md) that they take.\n\n\
+                       Path metrics describe the connections that this gateway opened. Lost packets and the \
+                       congestion window\ntherefore refer to the direction of requests; packets lost in the \
+                       direction of responses are not counted.\nThe series of a path are removed when its remote \
+                       gateway leaves the mesh.",
         files: &["gateway/src/metrics.rs", "gateway/src/clusters.rs"],
     },
     Section { title: "Ingress and egress gateways", introduction: "", files: &["gateway/src/edge.rs"] },
