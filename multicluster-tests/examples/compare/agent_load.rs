@@ -52,7 +52,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     let server = ApiServer::start(scenario).await;
     populate(&server);
     let (agent, arrivals) = (restart_agent(scenario, &server).await, scenario.test_file("arrivals"));
-    let mut all = Measurement { server, agent, arrivals, changes: 0, table: Table::new("the agent") };
+    let mut all = Measurement { server, agent, arrivals, changes: 0, table: Table::new("load on the agent") };
     all.rounds(&ALONE, arguments).await;
     step("1,000 sidecars subscribe");
     // In memory: real sidecars do not share one disk.
@@ -97,13 +97,13 @@ impl Measurement<'_> {
         }
         let used = usage::cpu_seconds_of_all_threads(agent) - before;
         self.table.add(name, "CPU, % of a core", used * 100.0 / began.elapsed().as_secs_f64());
-        self.table.add(name, "resident MiB", usage::of(agent).resident_mib);
+        self.table.add(name, "resident memory, MiB", usage::of(agent).resident_mib);
         if !sent.is_empty() {
             let took = delays(&std::fs::read_to_string(&self.arrivals).expect("the arrivals"), &sent);
             assert!(!took.is_empty(), "no change arrived: {}", self.agent.log());
-            self.table.add(name, "arrives p50 ms", took[took.len() / 2]);
-            self.table.add(name, "p99 ms", took[took.len() * 99 / 100]);
-            self.table.add(name, "missed", (sent.len() * SIDECARS - took.len()) as f64);
+            self.table.add(name, "change arrives, p50 ms", took[took.len() / 2]);
+            self.table.add(name, "change arrives, p99 ms", took[took.len() * 99 / 100]);
+            self.table.add(name, "missed updates", (sent.len() * SIDECARS - took.len()) as f64);
         }
     }
 }

@@ -40,7 +40,7 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
     }
     let (queries, seconds) =
         (scenario.write_test_file("queries", &format!("{NAME} A\n")), arguments.seconds.to_string());
-    let mut table = Table::new("64 queries in flight");
+    let mut table = Table::new("server, with 64 queries in flight");
     for round in 1..=arguments.rounds {
         step(&format!("dns, round {round} of {}", arguments.rounds));
         for (name, address, pid) in servers.iter().filter(|(name, ..)| arguments.wants(name)) {
@@ -51,8 +51,8 @@ pub(crate) async fn measure(scenario: &Scenario, arguments: &Arguments) -> Repor
             let (output, used) = usage::during(&server, exec(scenario, ENVOY_CLIENT, &command)).await;
             let first = |text| numbers(&output, text).first().copied().unwrap_or_else(|| panic!("dnsperf: {output}"));
             table.add(name, "queries/s", first("Queries per second:"));
-            table.add(name, "CPU µs a query", used[0].cpu_seconds * 1e6 / first("NOERROR"));
-            table.add(name, "failed", first("Queries sent:") - first("NOERROR"));
+            table.add(name, "CPU per query, µs", used[0].cpu_seconds * 1e6 / first("NOERROR"));
+            table.add(name, "failed queries", first("Queries sent:") - first("NOERROR"));
         }
     }
     Report { tables: vec![table], svg: None }

@@ -14,7 +14,7 @@ use super::requests::{Case, Requests};
 use super::setup::{ENVOY_CLIENT, EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT, OUR_WAN_PATH, example, in_pod};
 use super::usage::{self, Profile, Proxy, Usage};
 
-const CPU_OF_BULK: &str = "CPU s a GB";
+const CPU_OF_BULK: &str = "proxy CPU, s/GB";
 
 /// A kind of traffic: its name, its client, the server's port, and Envoy's ways to carry it.
 type Traffic = (&'static str, Client, u16, &'static [Hop]);
@@ -74,7 +74,7 @@ fn add(table: &mut Table, case: &str, run: &load::Bulk, proxies: &[Proxy], used:
     };
     table.add(case, GBIT, run.mbit / 1e3);
     table.add(case, CPU_OF_BULK, cpu(""));
-    table.add(case, "of that in gateways", cpu("gateway"));
+    table.add(case, "gateway CPU only, s/GB", cpu("gateway"));
 }
 
 async fn raw_quinn(setup: &EnvoySetup<'_>, seconds: u64, table: &mut Table) {

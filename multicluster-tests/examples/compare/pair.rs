@@ -11,7 +11,7 @@ use super::requests::{Case, Requests, cpu_seconds};
 use super::setup::{ENVOY_CLIENT, EnvoySetup, OUR_CLIENT};
 use super::usage::{self, Profile, Proxy};
 
-const CPU_OF_BULK: &str = "CPU s a GB";
+const CPU_OF_BULK: &str = "proxy CPU, s/GB";
 
 /// A kind of traffic: its name, its client, the workload and port that serve it, and Envoy's ways to carry it.
 type Traffic = (&'static str, Client, &'static str, &'static [Hop]);
@@ -60,7 +60,7 @@ fn cases(setup: &EnvoySetup<'_>, (name, client, authority, hops): Traffic) -> Ve
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let (mut requests, mut bulk) = (Requests::new(), Table::detail("one download"));
     let all = |traffic: &[Traffic]| traffic.iter().flat_map(|traffic| cases(setup, *traffic)).collect::<Vec<_>>();
-    let mut memory = Table::new("resident MiB");
+    let mut memory = Table::new("resident memory, MiB");
     let ends: Vec<Proxy> = cases(setup, TCP).into_iter().flat_map(|case| case.proxies).collect();
     let mut note_memory = |when: &str| {
         for (name, used) in ends.iter().map(|proxy| (&proxy.0, usage::of(proxy))) {
@@ -68,14 +68,14 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
             memory.add(name, &format!("{when}, not shared"), used.anonymous_mib);
         }
     };
-    note_memory("before");
+    note_memory("before load");
     for round in 1..=arguments.rounds {
         step(&format!("pair, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
         requests.saturate(setup, &all(&TRAFFIC), arguments, profile).await;
         requests.pace(setup, &all(&[HTTP1, TCP]), arguments).await;
         download(setup, arguments, profile, &mut bulk).await;
-        note_memory("after a round");
+        note_memory("after load");
     }
     let names = TRAFFIC.map(|(name, ..)| name);
     let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "both proxies"));

@@ -127,8 +127,8 @@ impl Requests {
                 |name: &&str| [of(Some(format!("{name}: Isthmus"))), of(best_envoy(&self.saturated, name, column))];
             traffic.iter().map(both).collect()
         };
-        let cpu = format!("µs of CPU a request, {proxies}");
-        plot::bars(traffic, &[("requests a second", bars(REQUESTS)), (&cpu, bars(CPU))])
+        let cpu = format!("µs of CPU per request, {proxies}");
+        plot::bars(traffic, &[("requests per second", bars(REQUESTS)), (&cpu, bars(CPU))])
     }
 
     pub(crate) fn tables(self) -> [Table; 3] {

@@ -13,8 +13,8 @@ use super::report::{Report, Spread, Table};
 use super::setup::{ENVOY_CLIENT, EnvoySetup, FAR, KilledOnDrop, OUR_CLIENT, OUR_WAN_PATH, in_pod};
 use super::usage::{self, Profile, Proxy};
 
-const BULK: &str = "bulk Mbit/s";
-const BESIDE_P99: &str = "beside bulk p99 ms";
+const BULK: &str = "download, Mbit/s";
+const BESIDE_P99: &str = "request p99 during download, ms";
 
 /// One way from a client to the server of the other cluster.
 struct Case {
@@ -25,7 +25,7 @@ struct Case {
 }
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
-    let mut tables = [Table::new("80 ms"), Table::detail("bulk alone, each proxy")];
+    let mut tables = [Table::new("link with an 80 ms round trip"), Table::detail("bulk alone, each proxy")];
     let mut more = Table::detail("Isthmus");
     let links = arguments.rate.iter().flat_map(|rate| arguments.loss.iter().map(move |loss| (rate, loss)));
     let links: Vec<_> = links.map(|(rate, loss)| (format!("{rate}, loss {loss}"), rate, loss)).collect();
@@ -77,7 +77,7 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
         links.iter().map(|(link, ..)| pair(link)).collect()
     };
     let names: Vec<&str> = links.iter().map(|(link, ..)| link.as_str()).collect();
-    let svg = plot::bars(&names, &[(BULK, bars(BULK)), ("small requests beside bulk, p99 ms", bars(BESIDE_P99))]);
+    let svg = plot::bars(&names, &[(BULK, bars(BULK)), ("request p99 during download, ms", bars(BESIDE_P99))]);
     Report { tables: tables.into_iter().chain([more]).collect(), svg: Some(svg) }
 }
 
@@ -128,25 +128,25 @@ async fn run(scenario: &Scenario, case: &Case, (arguments, round): (&Arguments, 
     drop(profile);
     assert!(alone.bytes > 0.0, "{name}: nothing was downloaded");
     table.add(name, BULK, alone.mbit);
-    table.add(name, "CPU s a GB", used.iter().map(|used| used.cpu_seconds).sum::<f64>() * 1e9 / alone.bytes);
-    table.add(name, "of the emulator", of_emulator[0].cpu_seconds * 1e9 / alone.bytes);
-    table.add(name, "queue dropped %", link.queue_dropped(scenario));
+    table.add(name, "proxy CPU, s/GB", used.iter().map(|used| used.cpu_seconds).sum::<f64>() * 1e9 / alone.bytes);
+    table.add(name, "WAN emulator CPU, s/GB", of_emulator[0].cpu_seconds * 1e9 / alone.bytes);
+    table.add(name, "packets dropped by the queue, %", link.queue_dropped(scenario));
     for ((proxy, _), used) in case.proxies.iter().zip(used) {
         let name = format!("{name}: {proxy}");
-        each.add(&name, "CPU s a GB", used.cpu_seconds * 1e9 / alone.bytes);
-        each.add(&name, "switches a MB", used.switches * 1e6 / alone.bytes);
+        each.add(&name, "proxy CPU, s/GB", used.cpu_seconds * 1e9 / alone.bytes);
+        each.add(&name, "context switches per MB", used.switches * 1e6 / alone.bytes);
         each.add(&name, "resident MiB", used.resident_mib);
     }
     if arguments.bulk_only {
         return;
     }
     let quiet = small().await;
-    table.add(name, "small alone p99 ms", quiet.percentile(99));
+    table.add(name, "request p99 without download, ms", quiet.percentile(99));
     // The download begins first: the small requests block this task.
     let (_, busy) = tokio::join!(biased; load::bulk(scenario, case.from, &big, seconds + 1), small());
-    table.add(name, "beside bulk p50 ms", busy.percentile(50));
+    table.add(name, "request p50 during download, ms", busy.percentile(50));
     table.add(name, BESIDE_P99, busy.percentile(99));
-    table.add(name, "failed", quiet.failed + busy.failed);
+    table.add(name, "failed requests", quiet.failed + busy.failed);
 }
 
 /// The kernel works on a packet in the process that hands it over, so most of what TCP costs is counted here.
