@@ -185,7 +185,7 @@ struct AdmittedPort {
     /// The number by which the peer requested it: its own, or that of a service port.
     requested: u16,
     app: AppTarget,
-    /// The same for records.
+    /// The application's address as text, formatted once for the `upstream` field of each request's record.
     upstream: Arc<str>,
     protocol: Protocol,
 }

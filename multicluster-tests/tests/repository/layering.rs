@@ -1,4 +1,4 @@
-//! The workspace's dependencies point down only, and each heavy one stays where the design puts it.
+//! The workspace's dependencies point down only, and each heavy one stays where ARCHITECTURE.md puts it.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,4 +1,4 @@
-//! Which service a host name refers to (design: "Names and addresses").
+//! Which service a host name refers to. See docs/concepts/services.md#clusterset-names.
 
 use std::borrow::Cow;
 use std::net::IpAddr;

@@ -272,7 +272,8 @@ pub struct ImportPod {
     pub group: GroupKey,
 }
 
-/// The key of a group of endpoints (design: service account, export labels, locality).
+/// What the endpoints of a group have in common. An export lists groups instead of pods, so clusters need no routes to
+/// each other's pods. See docs/concepts/services.md#endpoint-groups.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 pub struct GroupKey {
     /// The service account of the servers' identity.

@@ -9,7 +9,7 @@ use crate::model::{Balancer, RetryCondition, RetryPolicy};
 mod count;
 pub use count::{FailedAttempt, counts_as_attempt, is_unreachable};
 
-/// Bodies up to this many bytes are kept for a retry (design: "Remote balancing", point 6).
+/// The largest request body, in bytes, that is kept for a retry. The limit bounds the memory that one request holds.
 pub const RETRY_BODY_MAX: usize = 64 * 1024;
 
 impl RetryCondition {

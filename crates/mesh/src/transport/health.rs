@@ -1,4 +1,7 @@
-//! `PathHealth`: whether the path between two gateways can take new streams (design: "Health is data-plane truth").
+//! `PathHealth`: whether the path between two gateways can take new streams.
+//!
+//! Each gateway judges this from the packets that it receives, because a cluster's lease at the hub does not show
+//! whether this gateway can reach that cluster. See docs/concepts/tunnels.md#failure-handling.
 //!
 //! A path is probed (every 5 s idle, every 500 ms in use, every 2 s when it is busy) and ejected after max(1 s, 4 × smoothed
 //! RTT) in which something was sent and nothing was received. It returns when packets arrive again, with a slow start. The

@@ -14,7 +14,8 @@ use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::delegate::delegate_async_write;
 use crate::io::stream::{AbortableStream, BoxedStream};
 
-/// How long an undeclared port waits for its client before it connects to the application (design: point 4).
+/// How long a proxy waits for the client's first byte on a port without a declared protocol. The proxy then connects to
+/// the application, because the client of a server-first protocol sends nothing until the server has spoken.
 pub const PROTOCOL_DETECTION_TIMEOUT: Duration = Duration::from_millis(100);
 const METHODS: [&[u8]; 9] =
     [b"GET ", b"HEAD ", b"POST ", b"PUT ", b"DELETE ", b"OPTIONS ", b"PATCH ", b"CONNECT ", b"TRACE "];

@@ -118,16 +118,17 @@ pub struct ServerTls {
     /// A client certificate must have one of these names; empty = any.
     #[serde(default)]
     pub subject_alt_names: Vec<String>,
-    /// SHA-256 of allowed client certificates (hex, lower case) or of their SPKI (base64); empty = any.
+    /// SHA-256 of allowed client certificates (hex, lower case). If this list and `spki_hashes` are both empty, any
+    /// hash is allowed.
     #[serde(default)]
     pub certificate_hashes: Vec<String>,
-    /// As above, of the public key.
+    /// SHA-256 of the public keys (SPKI) of allowed client certificates, in base64.
     #[serde(default)]
     pub spki_hashes: Vec<String>,
-    /// 12 or 13.
+    /// The oldest TLS version that the server accepts; `None` means TLS 1.2.
     #[serde(default)]
     pub min_version: Option<TlsVersion>,
-    /// 12 or 13.
+    /// The newest TLS version that the server accepts; `None` means TLS 1.3.
     #[serde(default)]
     pub max_version: Option<TlsVersion>,
     /// TLS 1.2 suites by OpenSSL or IANA name, as written; empty = all that are safe.

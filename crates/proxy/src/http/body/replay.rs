@@ -14,7 +14,8 @@ use tokio_util::sync::CancellationToken;
 
 use super::{Body, BodyError};
 
-/// The most bytes of a request that are kept for another attempt (design: remote balancing).
+/// The most bytes of a request body that are kept for another attempt. The limit bounds the memory that one request
+/// holds: a longer body is forwarded, but cannot be sent again.
 pub const REPLAY_MAX: usize = 64 * 1024;
 
 /// What keeping a part costs at least, in bytes.

@@ -6,7 +6,8 @@ use identity::{Credentials, PeerIdentity};
 
 use crate::transport::hbone::HboneConnection;
 
-/// How long a connection may continue after its peer's identity expired: the design allows 5 s, the rest is for closing.
+/// How long a connection may continue after its peer's identity expired. This leaves time to close the connection
+/// within the 5 s that docs/concepts/open-connections.md#certificate-expiry-and-renewal promises.
 pub const END_GRACE: Duration = Duration::from_secs(3);
 
 /// Retires a connection before its peer's identity expires, and ends it when that has expired or is no longer trusted.

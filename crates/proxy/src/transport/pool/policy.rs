@@ -56,8 +56,9 @@ impl Policy {
         preconnect: None,
     };
     /// To another cluster: a connection serves one request at a time, so that each has its own QUIC stream, and is
-    /// short-lived, so that load follows endpoints (design: remote balancing). A new one costs two round trips, so an unused
-    /// one is kept ready, and short requests share one rather than wait for another.
+    /// short-lived, because the remote gateway picks a pod only once per connection and load must follow the endpoints
+    /// (docs/concepts/connections.md#balancing-across-clusters). A new connection costs two round trips, so an unused
+    /// connection is kept ready, and short requests share a connection rather than wait for another.
     pub const REMOTE: Self = Self {
         per_worker: false,
         max_connections: 64,
