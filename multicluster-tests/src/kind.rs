@@ -96,6 +96,22 @@ impl KindScenario {
         eventually(&format!("`{script}` prints {expected:?}"), TIMEOUT, probe).await
     }
 
+    /// Asserts that a script fails with output that contains one of `expected`.
+    ///
+    /// A success fails the test at once. After any other error the script runs again until the timeout, because DNS caches
+    /// and kube-proxy follow a change with a delay. The script must therefore be safe to repeat.
+    pub async fn assert_fails(&self, script: &str, expected: &[&str]) {
+        let probe = async || {
+            let error = self.try_sh(script).await.expect_err(&format!("`{script}` must fail with one of {expected:?}"));
+            if expected.iter().any(|text| error.contains(text)) {
+                return Ok(());
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+            Err(error)
+        };
+        eventually(&format!("`{script}` fails with one of {expected:?}"), TIMEOUT, probe).await;
+    }
+
     /// Applies manifests with `kubectl`.
     pub async fn kubectl_apply(&self, cluster: &str, manifests: &str) {
         run(self.cluster(cluster).kubectl().args(["apply", "-f", "-"]), manifests).await.expect("they are applied");

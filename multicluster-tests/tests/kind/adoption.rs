@@ -4,7 +4,7 @@ use fleet::kind::KindOptions;
 use fleet::load::LoadProcess;
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{RATE, assert_none_failed, assert_nothing_is_left, shell_blocks, until_rolled_out};
+use crate::support::{RATE, RESET, assert_none_failed, assert_nothing_is_left, shell_blocks, until_rolled_out};
 
 const PAGE: &str = include_str!("../../../docs/migrate/namespaces.md");
 /// Holds a shell command that installs Istio in sidecar mode. The command can use `$context` and `$cluster`.
@@ -73,8 +73,8 @@ async fn namespaces_move_from_istio_and_back_without_a_failed_request() {
     scenario.kubectl_apply("east", STRICT).await;
     scenario.sh("east -n back wait --for=condition=Programmed peerauthentication/all --timeout=60s").await;
     assert!(scenario.sh(&call("front")).await.contains("spiffe://east.mesh/ns/front"));
-    let plain = format!("east -n isthmus-system exec gateway-0 -- curl -sS --fail -m 10 {URL} 2>&1 || true");
-    scenario.until(&plain, "curl: (5").await;
+    let plain = format!("east -n isthmus-system exec gateway-0 -- curl -sSv --fail -m 10 {URL} 2>&1 || true");
+    scenario.until(&plain, RESET).await;
 
     step("leave again");
     scenario.sh("east -n back delete peerauthentication/all").await;

@@ -4,7 +4,7 @@ use fleet::load::summarize;
 use multicluster_tests::{KindScenario, REVIEWS, every_ground, step};
 
 use crate::observability;
-use crate::support::{FROM_WEST, RATE, curl, export, exported_service, manual, two_clusters};
+use crate::support::{FROM_WEST, RATE, REFUSED, RESET, curl, export, exported_service, manual, two_clusters};
 
 #[tokio::test]
 async fn quick_a_fleet_file_becomes_a_mesh_on_kubernetes() {
@@ -26,8 +26,7 @@ async fn nodes_are_isolated_and_linked_by_the_emulator(scenario: &KindScenario) 
     let (west, _) = scenario.cluster("west").node_address_and_pid().expect("it runs");
     let api_server = format!("curl -sSk --connect-timeout 3 https://{west}:6443/livez");
     assert_eq!(scenario.sh(&format!("west exec deploy/legacy -- {api_server}")).await, "ok");
-    let from_east = scenario.try_sh(&format!("east exec deploy/unmeshed -- {api_server}")).await;
-    assert!(from_east.as_ref().is_err_and(|error| error.contains("(28)")), "no timeout: {from_east:?}");
+    scenario.assert_fails(&format!("east exec deploy/unmeshed -- {api_server}"), &["curl: (28)"]).await;
 
     scenario.ok(&["fleet", "wan", "set", "east", "west", "delay=40ms", "loss=1%"]).await;
     let load = every_ground::load(scenario, REVIEWS, RATE).await;
@@ -56,12 +55,16 @@ async fn unmeshed_pods_take_part_once_the_mesh_allows_it(scenario: &KindScenario
     step("unmeshed pods");
     scenario.kubectl_apply("west", &export("legacy")).await;
     scenario.until("east get serviceimport legacy", "legacy").await;
-    let calls = [curl("unmeshed", "reviews"), curl("web", "legacy"), curl("unmeshed", "legacy")];
-    for call in &calls {
-        scenario.try_sh(call).await.expect_err("it is off by default");
+    let calls = [
+        (curl("unmeshed", "reviews"), REFUSED),
+        (curl("web", "legacy"), "its export does not allow gateways to serve them"),
+        (curl("unmeshed", "legacy"), REFUSED),
+    ];
+    for (call, by_default) in &calls {
+        scenario.assert_fails(call, &[by_default]).await;
     }
     scenario.sh(manual("Pods without a sidecar")[0]).await;
-    for call in &calls {
+    for (call, _) in &calls {
         scenario.until(call, FROM_WEST).await;
     }
 }
@@ -73,8 +76,9 @@ async fn probes_pass_strict_mtls_and_jobs_end(scenario: &KindScenario) {
     scenario.sh("east -n strict rollout status deployment/probed --timeout=180s").await;
     scenario.sh("east -n strict wait --for=condition=Complete job/once --timeout=180s").await;
     let address = scenario.sh("east -n strict get pods -l app=probed -o 'jsonpath={..status.podIP}'").await;
-    let plain_text = format!("east exec deploy/unmeshed -- curl -sS --fail -m 10 http://{address}:9080/");
-    scenario.try_sh(&plain_text).await.expect_err("what the kubelet would send is refused");
+    let plain_text = format!("east exec deploy/unmeshed -- curl -sSv --fail -m 10 http://{address}:9080/");
+    // The probes passed although the sidecar rejects what the kubelet would send.
+    scenario.assert_fails(&plain_text, &[RESET]).await;
 }
 
 async fn only_labelled_namespaces_need_the_webhook(scenario: &KindScenario) {

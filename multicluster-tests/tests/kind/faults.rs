@@ -59,7 +59,9 @@ async fn an_api_server_that_is_away_for_minutes_fails_no_request() {
     let stop = "mv /etc/kubernetes/manifests/kube-apiserver.yaml /root/; pkill -KILL -x kube-apiserver";
     west.on_node(stop).await.expect("it is stopped");
     tokio::time::sleep(API_SERVER_OUTAGE).await;
-    scenario.try_sh("west get nodes --request-timeout=5s").await.expect_err("it is away");
+    // The node refuses the connection. Docker's proxy for the published port, if there is one, accepts and then closes it.
+    let unreachable = ["was refused", "connection refused", "connection reset by peer", "EOF"];
+    scenario.assert_fails("west get nodes --request-timeout=5s", &unreachable).await;
     for address in addresses.split(' ') {
         let curl = "crictl exec $(crictl ps -q --name isthmus-dns | head -1) curl -sS --fail";
         west.on_node(&format!("{curl} http://{address}:15020/readyz")).await.expect("the agent stays ready");

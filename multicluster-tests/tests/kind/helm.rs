@@ -29,7 +29,7 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let upgrade = "helm --kube-context kind-west upgrade isthmus $charts/isthmus -n isthmus-system --wait";
     scenario.sh(&typed(&format!("{upgrade} --set cluster=west -f - <<END\n{values}END"))).await;
     scenario.sh("west get deployment/istio-ingressgateway; west -n isthmus-system get deployment/agent-canary").await;
-    scenario.try_sh("west -n isthmus-system get secret join").await.expect_err("the token is gone");
+    scenario.assert_fails("west -n isthmus-system get secret join", &[r#"secrets "join" not found"#]).await;
     let renamed = scenario.try_sh(&typed(&format!("{upgrade} --set cluster=north"))).await.expect_err("another name");
     assert!(renamed.contains("a member under another name"), "{renamed}");
 

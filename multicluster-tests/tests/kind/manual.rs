@@ -26,15 +26,17 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     assert!(report.contains("reviews") && !report.contains("PRIVATE KEY") && !report.contains(&key));
 
     step("who may read keys");
-    for (account, namespace, may) in [
-        ("agent", "isthmus-system", true),
-        ("gateway", "isthmus-system", false),
-        ("agent", "isthmus-hub", false),
-        ("agent", "default", false),
+    for (account, namespace, expected) in [
+        ("agent", "isthmus-system", "yes"),
+        ("gateway", "isthmus-system", "no"),
+        ("agent", "isthmus-hub", "no"),
+        ("agent", "default", "no"),
     ] {
         let ask =
             format!("east auth can-i get secrets -n {namespace} --as system:serviceaccount:isthmus-system:{account}");
-        assert_eq!(scenario.try_sh(&ask).await.is_ok(), may, "{ask}");
+        // kubectl exits with 1 both for "no" and for an error, but prints no answer after an error.
+        let answer = scenario.sh(&format!("{ask} || true")).await;
+        assert_eq!(answer.split_whitespace().next(), Some(expected), "{ask}");
     }
 
     step("remove it");

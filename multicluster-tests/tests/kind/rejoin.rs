@@ -3,7 +3,7 @@
 use fleet::kind::{create_cluster, deploy, isolate};
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{FROM_WEST, curl, manual, two_clusters};
+use crate::support::{FROM_WEST, NO_DESTINATION, UNRESOLVED, curl, manual, two_clusters};
 
 #[tokio::test]
 async fn a_lost_cluster_returns_with_its_ca_or_with_one_that_the_others_accept() {
@@ -16,7 +16,8 @@ async fn a_lost_cluster_returns_with_its_ca_or_with_one_that_the_others_accept()
 
     step("with its CA");
     replace_west(&scenario).await;
-    scenario.try_sh(&call).await.expect_err("west is empty");
+    // East keeps the import. Its sidecar waits for a path to the empty west as long as curl waits for a response.
+    scenario.assert_fails(&call, &["returned error: 503", "curl: (28) Operation timed out"]).await;
     scenario.sh(&format!("cd $XDG_CONFIG_HOME\n{restore}")).await;
     deploy(&scenario.fleet, west).await.expect("the workloads start");
     scenario.until(&call, FROM_WEST).await;
@@ -26,7 +27,8 @@ async fn a_lost_cluster_returns_with_its_ca_or_with_one_that_the_others_accept()
     scenario.sh(join_anew).await;
     deploy(&scenario.fleet, west).await.expect("the workloads start");
     scenario.until("hubctl check 2>&1 || true", "trust accept").await;
-    scenario.try_sh(&call).await.expect_err("east has not accepted the new CA");
+    // East imports nothing from west until it accepts the new CA.
+    scenario.assert_fails(&call, &[UNRESOLVED, NO_DESTINATION]).await;
     scenario.sh(accept).await;
     scenario.until(&call, FROM_WEST).await;
     scenario.until("hubctl check", "ok").await;

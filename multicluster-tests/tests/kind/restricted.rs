@@ -2,7 +2,7 @@
 
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{FROM_WEST, SMALL, curl, exported_service, shell_blocks, until_rolled_out};
+use crate::support::{FROM_WEST, REFUSED, SMALL, curl, exported_service, shell_blocks, until_rolled_out};
 
 const PAGE: &str = include_str!("../../../docs/install/restricted-clusters.md");
 const CNI_LOG: &str = "east -n isthmus-cni logs daemonset/cni";
@@ -64,7 +64,8 @@ async fn pods_are_captured_by_their_node(scenario: &KindScenario) {
 
     step("annotations");
     scenario.sh("east wait --for=condition=Ready pod/excluded --timeout=120s").await;
-    scenario.try_sh(&call_from("excluded")).await.expect_err("without the sidecar it reaches no other cluster");
+    // The excluded port bypasses the sidecar, and unmeshed clients reach no other cluster.
+    scenario.assert_fails(&call_from("excluded"), &[REFUSED]).await;
     let rejected = scenario.try_sh(&pod("mistaken", "http")).await.expect_err("its annotation is invalid");
     assert!(rejected.contains("is not a valid port"), "{rejected}");
     scenario.sh("east delete pod excluded").await;
@@ -101,7 +102,9 @@ async fn the_mesh_works_where_all_else_is_denied(scenario: &KindScenario) {
         }
     }
     scenario.kubectl_apply("east", &DENY_ALL.replace("NAMESPACE", "isthmus-hub")).await;
-    scenario.until(&format!("{} 2>&1 || true", call_from("first")), "curl: (").await;
+    // Depending on which connections are still open, the name does not resolve, curl times out, or the sidecar gives up.
+    let blocked = r"grep -E 'curl: \((6|28)\)|returned error: 503'";
+    scenario.until(&format!("{{ {} 2>&1 || true; }} | {blocked}", call_from("first")), "curl: (").await;
 
     step("the policies of the page");
     scenario.sh("hubctl sample network-policy-hub | east apply -f -").await;

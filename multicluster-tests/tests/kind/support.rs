@@ -9,6 +9,16 @@ pub(crate) const RATE: u32 = 25;
 /// A part of every answer from west.
 pub(crate) const FROM_WEST: &str = r#""cluster":"west""#;
 
+/// What `curl --verbose` prints when a STRICT sidecar resets a plain-text connection. The exit code is 7, 55 or 56,
+/// depending on when the reset arrives, and with 7 only the verbose output tells a reset from a closed port.
+pub(crate) const RESET: &str = "Connection reset by peer";
+/// What curl prints when kube-proxy rejects a connection to a Service without endpoints.
+pub(crate) const REFUSED: &str = "curl: (7)";
+/// What curl prints for a name that does not resolve.
+pub(crate) const UNRESOLVED: &str = "curl: (6)";
+/// The start of the 503 response of a sidecar that knows no target for a request.
+pub(crate) const NO_DESTINATION: &str = "no destination is available";
+
 /// The fleet of `fleet.yaml`.
 pub(crate) async fn two_clusters() -> KindScenario {
     KindScenario::up(include_str!("fleet.yaml"), KindOptions::default()).await

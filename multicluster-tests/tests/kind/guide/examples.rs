@@ -3,6 +3,7 @@
 use multicluster_tests::{KindScenario, assert_share};
 
 use super::{apply, apply_example};
+use crate::support::RESET;
 
 const RATINGS_SUBSETS: &str = "
 apiVersion: networking.istio.io/v1
@@ -90,9 +91,9 @@ pub(super) async fn authorization(scenario: &KindScenario) {
 }
 
 pub(super) async fn strict_mtls(scenario: &KindScenario) {
-    let call = |from: &str| format!("east exec deploy/{from} -- curl -sS --fail -m 10 http://reviews:9080/");
+    let call = |from: &str| format!("east exec deploy/{from} -- curl -sSv --fail -m 10 http://reviews:9080/");
     scenario.sh(&call("outside")).await;
     apply_example(scenario, "mtls-strict.yaml").await;
-    scenario.try_sh(&call("outside")).await.expect_err("plain text is not answered");
+    scenario.assert_fails(&call("outside"), &[RESET]).await;
     assert!(scenario.sh(&call("web")).await.contains("spiffe://east.mesh/ns/default/sa/web"));
 }

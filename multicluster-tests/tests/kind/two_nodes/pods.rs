@@ -3,7 +3,7 @@
 use multicluster_tests::{KindScenario, step};
 
 use super::DOMAIN;
-use crate::support::FROM_WEST;
+use crate::support::{FROM_WEST, RESET};
 
 const AS_WEB: &str = "spiffe://east.demo/ns/default/sa/web";
 
@@ -59,6 +59,6 @@ pub(super) async fn are_captured_without_nftables(scenario: &KindScenario) {
     let address = scenario.sh("east get pod legacy -o 'jsonpath={.status.podIP}'").await;
     let inbound = format!("curl -sSf -m 10 http://{address}:9080/");
     scenario.until(&from_web(&inbound), AS_WEB).await;
-    let plain_text = scenario.try_sh(&format!("east exec deploy/unmeshed -- {inbound}")).await;
-    plain_text.expect_err("the connection is captured, and the policy is STRICT");
+    // The connection is captured, and the policy is STRICT.
+    scenario.assert_fails(&format!("east exec deploy/unmeshed -- {inbound} -v"), &[RESET]).await;
 }
