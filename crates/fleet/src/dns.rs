@@ -1,23 +1,14 @@
-//! Queries a DNS shim: enough of RFC 1035 for addresses, so that probes need no resolver of the host.
+//! Queries a DNS shim for addresses, so that probes need no resolver of the host.
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use hickory_proto::op::{Message, MessageType, OpCode, Query};
+use hickory_proto::rr::Name;
+pub use hickory_proto::rr::RecordType;
 use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWrite, AsyncWriteExt as _};
 use tokio::net::UdpSocket;
-
-/// Response code "no such name".
-pub const NXDOMAIN: u8 = 3;
-
-/// What is asked for.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum RecordType {
-    /// IPv4 addresses.
-    A = 1,
-    /// IPv6 addresses.
-    Aaaa = 28,
-}
 
 /// The answer of a server.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -96,52 +87,17 @@ pub async fn query_over(
 
 /// A query with this id for the records of `name`; `None` if it is not a valid domain name.
 pub fn question(id: u16, name: &str, kind: RecordType) -> Option<Vec<u8>> {
-    let mut message = id.to_be_bytes().to_vec();
-    // Recursion desired, one question.
-    message.extend([0x01, 0x00, 0, 1, 0, 0, 0, 0, 0, 0]);
-    for label in name.trim_end_matches('.').split('.') {
-        let length = u8::try_from(label.len()).ok().filter(|length| (1..=63).contains(length))?;
-        message.push(length);
-        message.extend(label.as_bytes());
-    }
-    // Root label, type, class IN.
-    message.extend([0, 0, kind as u8, 0, 1]);
-    Some(message)
+    let mut message = Message::new(id, MessageType::Query, OpCode::Query);
+    message.metadata.recursion_desired = true;
+    message.add_query(Query::query(Name::from_ascii(name).ok()?, kind));
+    message.to_vec().ok()
 }
 
 /// Parses the answer to the query with this id.
 pub fn parse(id: u16, message: &[u8]) -> Option<DnsAnswer> {
-    let short = |at: usize| Some(u16::from_be_bytes([*message.get(at)?, *message.get(at + 1)?]));
-    if short(0)? != id {
-        return None;
-    }
-    let mut at = 12;
-    for _ in 0..short(4)? {
-        at = skip_name(message, at)? + 4;
-    }
-    let mut addresses = Vec::new();
-    for _ in 0..short(6)? {
-        at = skip_name(message, at)?;
-        let (kind, length) = (short(at)?, usize::from(short(at + 8)?));
-        let data = message.get(at + 10..at + 10 + length)?;
-        if [RecordType::A as u16, RecordType::Aaaa as u16].contains(&kind) {
-            let four = <[u8; 4]>::try_from(data).map(IpAddr::from);
-            addresses.extend(four.or_else(|_| <[u8; 16]>::try_from(data).map(IpAddr::from)));
-        }
-        at += 10 + length;
-    }
-    Some(DnsAnswer { code: message[3] & 0x0f, addresses })
-}
-
-/// The position behind a name: labels, or a pointer that ends it.
-fn skip_name(message: &[u8], mut at: usize) -> Option<usize> {
-    loop {
-        match *message.get(at)? {
-            0 => return Some(at + 1),
-            length if length & 0xc0 == 0xc0 => return Some(at + 2),
-            length => at += 1 + usize::from(length),
-        }
-    }
+    let message = Message::from_vec(message).ok().filter(|message| message.metadata.id == id)?;
+    let addresses = message.answers.iter().filter_map(|record| record.data.ip_addr()).collect();
+    Some(DnsAnswer { code: message.metadata.response_code.low(), addresses })
 }
 
 #[cfg(test)]

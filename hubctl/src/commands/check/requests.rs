@@ -62,7 +62,7 @@ fn dns_check(host: &str, to: &Cluster, probe: Option<Probe>) -> Check {
     let (shim, name) = (to.resolver.clone(), host.to_owned());
     Check::judged(format!("{}: dns {host}", to.name), async move {
         let mut code = String::new();
-        for kind in [RecordType::A, RecordType::Aaaa] {
+        for kind in [RecordType::A, RecordType::AAAA] {
             match shim.resolve(&name, kind, PROBE_TIMEOUT).await {
                 Ok(answer) if answer.addresses.is_empty() => code = answer.code.to_string(),
                 Ok(answer) => return (Verdict::Ok, answer.addresses[0].to_string()),
