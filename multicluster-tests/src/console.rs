@@ -6,7 +6,6 @@ use std::time::Duration;
 use http::{Request, Response};
 use http_body_util::{BodyExt as _, Empty};
 use hyper::body::{Bytes, Incoming};
-use hyper_util::rt::TokioIo;
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt as _, BufReader, Lines};
 use tokio::net::TcpStream;
@@ -59,10 +58,8 @@ impl Console {
         for (name, value) in headers.iter().copied().chain(host) {
             request = request.header(name, value);
         }
-        let stream = TokioIo::new(TcpStream::connect(&self.address).await.expect("the console listens"));
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await.expect("HTTP");
-        tokio::spawn(connection);
-        sender.send_request(request.body(Empty::<Bytes>::new()).expect("a request")).await.expect("a response")
+        let stream = TcpStream::connect(&self.address).await.expect("the console listens");
+        http1_client::send(stream, request.body(Empty::<Bytes>::new()).expect("a request")).await.expect("a response")
     }
 
     /// A request with the token.

@@ -3,12 +3,15 @@
 //! Kubernetes starts the containers of a pod in order, and the next one when the `postStart` hook of the one before has
 //! ended. Where there are no native sidecars, this command as a hook lets the application start after its sidecar.
 
-use std::io;
+use std::error::Error;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::time::Duration;
 
+use bytes::Bytes;
 use dial::Dialer;
-use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+use http::header::{CONNECTION, HOST};
+use http::{Request, StatusCode};
+use http_body_util::Empty;
 
 /// Pause between two questions.
 const PAUSE: Duration = Duration::from_millis(250);
@@ -28,12 +31,11 @@ fn loopback_of(admin: SocketAddr) -> SocketAddr {
     SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), admin.port())
 }
 
-async fn is_ready(address: SocketAddr) -> io::Result<bool> {
-    let mut stream = Dialer::unmarked().connect(address).await?;
-    stream.write_all(b"GET /readyz HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n").await?;
-    let mut status = [0; 12];
-    stream.read_exact(&mut status).await?;
-    Ok(status == *b"HTTP/1.1 200")
+async fn is_ready(address: SocketAddr) -> Result<bool, Box<dyn Error + Send + Sync>> {
+    let stream = Dialer::unmarked().connect(address).await?;
+    let request = Request::get("/readyz").header(HOST, "localhost").header(CONNECTION, "close");
+    let request = request.body(Empty::<Bytes>::new())?;
+    Ok(http1_client::send(stream, request).await?.status() == StatusCode::OK)
 }
 
 #[cfg(test)]

@@ -1,4 +1,4 @@
-//! A minimal HTTP/1.1 client for admin listeners: one request, one connection, one deadline.
+//! Requests to admin listeners, each with its own connection and deadline.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -7,7 +7,6 @@ use admin_api::{Raw, Route};
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
 use http_body_util::{BodyExt, Empty, Limited};
-use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
 use crate::call::Stream;
@@ -110,19 +109,15 @@ async fn exchange(address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes)
 /// The same over a connection that exists, such as a forwarded port, and without a deadline.
 pub async fn get_over(stream: impl Stream, address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes), GetError> {
     let broken = |why: String| GetError::Broken { address, why };
-    let handshake = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await;
-    let (mut sender, connection) = handshake.map_err(|error| broken(error.to_string()))?;
-    let driver = tokio::spawn(connection);
     let request = Request::builder()
         .method(Method::GET)
         .uri(path)
         .header(http::header::HOST, address.to_string())
         .body(Empty::<Bytes>::new())
         .map_err(|error| broken(error.to_string()))?;
-    let response = sender.send_request(request).await.map_err(|error| broken(error.to_string()))?;
+    let response = http1_client::send(stream, request).await.map_err(|error| broken(error.to_string()))?;
     let status = response.status();
     let body = Limited::new(response.into_body(), BODY_MAX).collect().await;
-    driver.abort();
     let body = body.map_err(|error| broken(error.to_string()))?;
     Ok((status, body.to_bytes()))
 }

@@ -11,7 +11,6 @@ use fleet::Fleet;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, Full, Limited};
 use hyper::body::{Bytes, Incoming};
-use hyper_util::rt::TokioIo;
 use mesh::model::SYSTEM_NAMESPACE;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -104,12 +103,7 @@ impl Controlled {
             .header("host", address.to_string())
             .header(INSTANCE_HEADER, instance)
             .body(Full::<Bytes>::from(serde_json::to_vec(request)?))?;
-        let exchange = Box::pin(async {
-            let stream = TokioIo::new(self.connect(address).await?);
-            let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await?;
-            tokio::spawn(connection);
-            anyhow::Ok(sender.send_request(request).await?)
-        });
+        let exchange = Box::pin(async { anyhow::Ok(http1_client::send(self.connect(address).await?, request).await?) });
         let response =
             tokio::time::timeout(TIMEOUT, exchange).await.context("its control listener did not respond")??;
         match response.status() {

@@ -120,7 +120,7 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 21] = [
+    let below: [(&str, &[&str]); 22] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh"]),
@@ -132,6 +132,7 @@ fn libraries_point_down_only() {
         ("isthmus-apiserver", &[]),
         ("isthmus-backoff", &[]),
         ("isthmus-hint", &[]),
+        ("isthmus-http1-client", &[]),
         ("isthmus-capture-options", &[]),
         ("isthmus-injection", &["isthmus-capture-options"]),
         ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),

@@ -6,10 +6,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 use bytes::Bytes;
 use dial::Dialer;
 use http::header::{ACCEPT, ACCEPT_ENCODING, AUTHORIZATION, CONNECTION, CONTENT_TYPE, HOST, LOCATION, USER_AGENT};
-use http::{HeaderMap, Request, Response, StatusCode};
+use http::{HeaderMap, Request, StatusCode};
 use http_body_util::Empty;
 use hyper::body::Incoming;
-use hyper_util::rt::TokioIo;
+use hyper::client::conn::http1::Builder;
 use telemetry::Format;
 use tokio::net::TcpStream;
 use url::{Position, Url};
@@ -36,7 +36,8 @@ impl Endpoint {
         for _ in 0..=MAX_REDIRECTS {
             let request = request(&url, scraper, preferred).map_err(|error| error.to_string())?;
             let stream = self.connect().await.map_err(|error| format!("cannot connect: {error}"))?;
-            let (head, body) = exchange(stream, request).await.map_err(|error| error.to_string())?.into_parts();
+            let response = http1_client::send_with(Builder::new().max_buf_size(READ_BUFFER), stream, request).await;
+            let (head, body) = response.map_err(|error| error.to_string())?.into_parts();
             let header = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
             if head.status == StatusCode::OK {
                 let is_open = header(CONTENT_TYPE).is_some_and(|it| it.to_ascii_lowercase().starts_with(OPEN_METRICS));
@@ -77,12 +78,4 @@ fn request(url: &Url, scraper: &HeaderMap, preferred: Format) -> http::Result<Re
         }
     }
     request.body(Empty::new())
-}
-
-async fn exchange(stream: TcpStream, request: Request<Empty<Bytes>>) -> hyper::Result<Response<Incoming>> {
-    let mut builder = hyper::client::conn::http1::Builder::new();
-    let (mut sender, connection) = builder.max_buf_size(READ_BUFFER).handshake(TokioIo::new(stream)).await?;
-    // It ends when the response or its body is dropped; its errors show there.
-    tokio::spawn(connection);
-    sender.send_request(request).await
 }

@@ -2,7 +2,6 @@
 
 use http::Request;
 use http_body_util::Empty;
-use hyper_util::rt::TokioIo;
 use serde_json::json;
 use telemetry::{Readiness, Shutdown};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -36,11 +35,9 @@ impl Pod {
     /// Returns the content type and the text.
     async fn scrape(&self, path: &str, headers: &[(&str, &str)]) -> (String, String) {
         let stream = Dialer::unmarked().connect(self.admin).await.unwrap();
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.unwrap();
-        tokio::spawn(connection);
         let request = headers.iter().fold(Request::get(path), |request, (name, value)| request.header(*name, *value));
         let (head, body) =
-            sender.send_request(request.body(Empty::<Bytes>::new()).unwrap()).await.unwrap().into_parts();
+            http1_client::send(stream, request.body(Empty::<Bytes>::new()).unwrap()).await.unwrap().into_parts();
         assert_eq!(head.status, 200);
         let text = String::from_utf8(body.collect().await.unwrap().to_bytes().into()).unwrap();
         (head.headers["content-type"].to_str().unwrap().to_owned(), text)

@@ -127,10 +127,7 @@ async fn exchange(
     io: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     request: Request<Empty<Bytes>>,
 ) -> Result<response::Parts, Box<dyn Error + Send + Sync>> {
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(io)).await?;
-    // It ends with `sender`; what breaks it shows in the response.
-    tokio::spawn(connection);
-    let (head, body) = sender.send_request(request).await?.into_parts();
+    let (head, body) = http1_client::send(io, request).await?.into_parts();
     match Limited::new(body, MAX_BODY).collect().await {
         Err(error) if !error.is::<LengthLimitError>() => Err(error),
         _ => Ok(head),

@@ -3,7 +3,6 @@ mod validation;
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use http_body_util::{BodyExt as _, Full};
-use hyper_util::rt::TokioIo;
 use serde_json::{Value, json};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
@@ -60,11 +59,9 @@ impl World {
         let stream = TcpStream::connect(self.address).await.expect("a connection");
         let host = WEBHOOK_HOST.try_into().expect("a name");
         let stream = TlsConnector::from(Arc::new(config)).connect(host, stream).await.expect("a trusted certificate");
-        let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.expect("HTTP");
-        tokio::spawn(connection);
         let request = http::Request::post(path).header("host", WEBHOOK_HOST);
         let request = request.body(Full::new(bytes::Bytes::from(body.into()))).expect("a request");
-        let (head, body) = sender.send_request(request).await.expect("a response").into_parts();
+        let (head, body) = http1_client::send(stream, request).await.expect("a response").into_parts();
         let body = body.collect().await.expect("a body").to_bytes();
         (head.status.as_u16(), String::from_utf8_lossy(&body).into_owned())
     }

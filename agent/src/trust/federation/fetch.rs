@@ -9,14 +9,12 @@ use config::mesh_config::{BundleEndpoint, EndpointProfile};
 use http::header::{CONNECTION, HOST, LOCATION};
 use http::{Request, Response, StatusCode, Uri};
 use http_body_util::{BodyExt as _, Empty, Limited};
-use hyper_util::rt::TokioIo;
 use identity::spiffe_bundle::MAX_BYTES;
 use identity::{TrustBundle, bundle_endpoint, files};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsConnector;
 use tokio_rustls::rustls::ClientConfig;
 use tokio_rustls::rustls::pki_types::ServerName;
-use tokio_util::task::AbortOnDropHandle;
 
 /// Timeout for a complete fetch.
 const TIMEOUT: Duration = Duration::from_secs(10);
@@ -73,11 +71,9 @@ async fn get(url: &Uri, tls: Arc<ClientConfig>) -> Result<Response<Bytes>> {
     let host = authority.host().trim_matches(['[', ']']);
     let stream = TcpStream::connect((host, authority.port_u16().unwrap_or(443))).await?;
     let stream = TlsConnector::from(tls).connect(ServerName::try_from(host.to_owned())?, stream).await?;
-    let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await?;
-    let _connection = AbortOnDropHandle::new(tokio::spawn(connection));
     let request = Request::get(url.path_and_query().map_or("/", |target| target.as_str()));
     let request = request.header(HOST, authority.as_str()).header(CONNECTION, "close").body(Empty::<Bytes>::new())?;
-    let (head, body) = sender.send_request(request).await?.into_parts();
+    let (head, body) = http1_client::send(stream, request).await?.into_parts();
     let body = Limited::new(body, MAX_BYTES).collect().await;
     let body = body.map_err(|error| anyhow!("cannot read the response (limit {MAX_BYTES} bytes): {error}"))?;
     Ok(Response::from_parts(head, body.to_bytes()))

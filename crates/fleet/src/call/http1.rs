@@ -4,23 +4,17 @@ use anyhow::{Context, Result};
 use http::{HeaderMap, HeaderValue, Request, Response, header};
 use http_body_util::{BodyExt, Full};
 use hyper::body::Incoming;
-use hyper_util::rt::TokioIo;
 
 use super::request::{Call, Reply, Stream};
 
 pub(super) async fn send(call: &Call, stream: impl Stream) -> Result<Reply> {
-    let handshake = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await;
-    let (mut sender, connection) = handshake.context("the sidecar does not support HTTP")?;
-    let driver = tokio::spawn(connection);
     let mut request = request(call)?;
     if !request.headers().contains_key(header::HOST) {
         let authority = call.url.authority().context("the URL has no host")?;
         request.headers_mut().insert(header::HOST, HeaderValue::from_str(authority.as_str())?);
     }
-    let response = sender.send_request(request).await.with_context(|| format!("{} did not respond", call.url))?;
-    let reply = collect(response).await;
-    driver.abort();
-    reply
+    let response = http1_client::send(stream, request).await;
+    collect(response.with_context(|| format!("{} did not respond", call.url))?).await
 }
 
 pub(super) fn request(call: &Call) -> Result<Request<Full<bytes::Bytes>>> {
