@@ -33,6 +33,7 @@ mod security;
 pub mod support;
 mod telemetry;
 mod traffic;
+pub mod typed_field;
 
 pub use compile::compile;
 pub use compiled::{Compiled, SharedSecret};

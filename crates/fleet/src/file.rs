@@ -13,8 +13,8 @@ mod wans;
 use std::path::Path;
 
 pub use edge::{EDGES_MAX, EdgePort, EdgeRole, EdgeSpec};
-pub use read::Problem;
 pub use spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};
+pub use wan::Problem;
 pub(crate) use wans::HUB;
 
 /// Why a fleet file is rejected: all its errors, not only the first one.

@@ -7,7 +7,7 @@ use super::context::{Context, SelectedGateway};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::inventory::PROXY_CONFIG_ANNOTATION;
-use crate::object;
+use crate::{object, typed_field};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -43,6 +43,6 @@ fn is_enabled_by(annotation: &str) -> Result<bool, String> {
     let value: Option<Value> =
         serde_saphyr::from_str(annotation).map_err(|error| error.without_snippet().to_string())?;
     let config: Option<ProxyConfig> =
-        serde_path_to_error::deserialize(value.unwrap_or_default()).map_err(|error| error.to_string())?;
+        typed_field::deserialize("", &value.unwrap_or_default()).map_err(|error| error.to_string())?;
     Ok(config.and_then(|config| config.gateway_topology?.proxy_protocol).is_some())
 }

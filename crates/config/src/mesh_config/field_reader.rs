@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 
 use crate::analyze::codes;
 use crate::finding::Finding;
-use crate::object;
+use crate::{object, typed_field};
 
 /// Field, what is wrong with it, and what to write instead.
 pub(super) type InvalidField = (&'static str, String, &'static str);
@@ -60,16 +60,8 @@ impl FieldReader<'_> {
 
     /// Deserializes a value.
     pub(super) fn typed<T: serde::de::DeserializeOwned>(&mut self, path: &str, value: &Value) -> Option<T> {
-        match serde_path_to_error::deserialize(value.clone()) {
-            Ok(value) => Some(value),
-            Err(error) => {
-                let inner = error.path().to_string();
-                // The message names an unknown field.
-                let path = if inner == "." { path.to_owned() } else { format!("{path}.{inner}") };
-                self.invalid(&path, &error.into_inner().to_string(), "see Istio's MeshConfig reference");
-                None
-            }
-        }
+        let typed = typed_field::deserialize(path, value);
+        typed.map_err(|error| self.invalid(&error.path, &error.message, "see Istio's MeshConfig reference")).ok()
     }
 }
 

@@ -4,9 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use wan::Problem;
 
 use super::labels::{check_labels, label};
-use super::read::{Problem, Reader, report};
+use super::read::{Reader, report};
 
 /// The most ingress and egress gateways per cluster: `.10` to `.19` of the cluster's addresses.
 pub const EDGES_MAX: usize = 10;

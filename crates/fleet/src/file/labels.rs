@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use mesh::model::Namespace;
+use wan::Problem;
 
-use super::read::{Problem, Reader, name, report};
+use super::read::{Reader, name, report};
 
 pub(super) fn check_labels(reader: &Reader<'_>, labels: &BTreeMap<String, String>, problems: &mut Vec<Problem>) {
     let plain = |text: &str| text.bytes().all(|b| b.is_ascii_alphanumeric() || b"-_./".contains(&b));

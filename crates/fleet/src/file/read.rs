@@ -1,28 +1,11 @@
 //! Reads an untyped value and collects its validation errors.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
 use federation_crds::nearest;
 use mesh::model::NameError;
 use serde_json::{Map, Value};
-
-/// One validation error in a fleet file.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Problem {
-    /// Path of the field, such as `clusters[0].workloads[1].replicas`.
-    pub field: String,
-    /// What is wrong with it.
-    pub message: String,
-    /// How to fix it.
-    pub hint: String,
-}
-
-impl fmt::Display for Problem {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}\n    hint: {}", self.field, self.message, self.hint)
-    }
-}
+use wan::Problem;
 
 /// One mapping of the file, with its path.
 pub(super) struct Reader<'a> {
@@ -152,7 +135,7 @@ pub(super) fn name<T>(path: &str, parsed: Result<T, NameError>, problems: &mut V
 
 /// Records one problem.
 pub(super) fn report(problems: &mut Vec<Problem>, field: &str, message: String, hint: String) {
-    problems.push(Problem { field: field.to_owned(), message, hint });
+    problems.push(Problem::new(field, message, hint));
 }
 
 fn kind(value: &Value) -> &'static str {

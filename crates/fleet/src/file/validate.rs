@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{ClusterName, MeshId, Namespace};
 use serde_json::Value;
+use wan::Problem;
 
 use super::edge::edges;
 use super::labels::{check_labels, label};
-use super::read::{Problem, Reader, name, report, text};
+use super::read::{Reader, name, report, text};
 use crate::network_mode::NetworkMode;
 
 use super::spec::{ClusterSpec, Export, FleetFile, GATEWAYS_MAX, PODS_MAX, PortProtocol, PortSpec, WorkloadSpec};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use wan::{Side, WanSpec};
+use wan::{Problem, Side, WanSpec};
 
-use super::read::{Problem, Reader, report};
+use super::read::{Reader, report};
 use super::spec::ClusterSpec;
 
 /// The name of the hub's network at the end of a link.
@@ -29,13 +29,7 @@ pub(super) fn read(reader: &Reader<'_>, clusters: &[ClusterSpec], problems: &mut
                 check(&path, &link, clusters, &mut pairs, problems);
                 links.push(link);
             }
-            Err(found) => {
-                problems.extend(found.0.into_iter().map(|one| one.within(&path)).map(|one| Problem {
-                    field: one.field,
-                    message: one.message,
-                    hint: one.hint,
-                }));
-            }
+            Err(found) => problems.extend(found.0.into_iter().map(|problem| problem.within(&path))),
         }
     }
     links

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context as _, Result};
+use config::typed_field;
 use hint::Hint;
 use k8s_openapi::api::core::v1::ResourceRequirements;
 use serde::Serialize;
@@ -38,7 +39,8 @@ impl Fields {
     }
 
     fn parse_with_hint<T: DeserializeOwned + Serialize>(&self, hint: &str) -> Result<Option<T>> {
-        let typed: Option<T> = serde_json::from_value(self.value.clone()).map_err(|error| self.refuse(error, hint))?;
+        let typed: Option<T> =
+            typed_field::deserialize(&self.path, &self.value).map_err(|error| Hint::error(error.to_string(), hint))?;
         let read = BTreeSet::from_iter(Self { path: self.path.clone(), value: serde_json::to_value(&typed)? }.leaves());
         match self.leaves().into_iter().find(|leaf| !read.contains(leaf)) {
             Some(leaf) => Err(Hint::error(format!("{leaf}: unknown field"), hint)),

@@ -119,6 +119,7 @@ fn mistakes_are_refused_with_their_field_and_a_hint() {
         ("{}", format!("{gateway}.k8s.service.typ=NodePort"), "[0].k8s.service.typ: unknown field"),
         ("{}", format!("{gateway}.k8s.service.ports[0].port=15020"), "ports[0]: the gateway itself listens on 15020"),
         ("{}", format!("{gateway}.k8s.replicaCount=many"), "[0].k8s.replicaCount: invalid type"),
+        ("{components: {pilot: {k8s: {tolerations: [{key: 1}]}}}}", String::new(), "tolerations[0].key: invalid type"),
     ] {
         let error = request(spec, &settings).unwrap_err();
         assert!(error.contains(expected) && error.contains("\nhint: "), "{spec} {settings}: {error}");
