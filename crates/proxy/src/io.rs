@@ -7,7 +7,6 @@ pub(crate) mod delegate;
 pub mod detect;
 pub mod listen;
 pub mod proxy_protocol;
-pub mod sni;
 pub mod stream;
 pub mod when_woken;
 pub mod workers;

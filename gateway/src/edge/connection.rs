@@ -92,8 +92,13 @@ impl Edge {
             let protocol = listener.servers.first().map_or(ServerProtocol::Tcp, |server| server.protocol);
             return self.serve_protocol(io, protocol, connection, life).await;
         }
-        let hello = match tokio::time::timeout(self.limits.handshake_timeout, read_client_hello(&mut io)).await {
-            Ok(Ok(hello)) => hello,
+        let timeout = self.limits.handshake_timeout;
+        let (hello, first) = match tokio::time::timeout(timeout, read_client_hello(&mut io, timeout)).await {
+            Ok(Ok((Some(hello), first))) => (hello, first),
+            Ok(Ok((None, _))) => {
+                tracing::debug!(port = connection.port, client = %connection.source, "no ClientHello");
+                return self.refuse_tls(connection.port, "not_tls");
+            }
             Ok(Err(error)) => {
                 tracing::debug!(port = connection.port, client = %connection.source, %error, "no ClientHello");
                 return self.refuse_tls(connection.port, "not_tls");
@@ -112,7 +117,7 @@ impl Edge {
         };
         let connection = ConnectionInfo { sni: hello.sni.as_deref().map(Arc::from), ..connection };
         let Some(tls) = &server.tls else { return };
-        let io = Rewind::new(hello.first.clone(), io);
+        let io = Rewind::new(first, io);
         match tls.mode {
             ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => {
                 self.forward_tcp(Box::new(io), connection).await

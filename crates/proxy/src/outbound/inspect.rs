@@ -16,9 +16,9 @@ use super::context::{IngressKind, OriginalDestination};
 use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
-use crate::io::sni::{self, SniResult};
 use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
 use crate::policy::open_flow::never_denied;
+use crate::tls::read_client_hello;
 
 /// How a stream is proxied.
 enum Handling {
@@ -136,11 +136,11 @@ impl Engine {
     ) -> io::Result<Handling> {
         let mut ingress = IngressKind::Captured(original_dst.clone());
         let (hello, first) = match needs_sni(&view, &decision, &original_dst.host) {
-            true => sni::read(io, PROTOCOL_DETECTION_TIMEOUT).await.map(|(hello, first)| (Some(hello), first))?,
+            true => read_client_hello(io, PROTOCOL_DETECTION_TIMEOUT).await?,
             false => (None, Bytes::new()),
         };
         io.unread(first);
-        if let Some(SniResult::ServerName(name)) = hello {
+        if let Some(name) = hello.and_then(|hello| hello.sni) {
             // For an unknown address the SNI names the server.
             let host = if decision.reasons.contains(&Reason::NotInMesh) { &name } else { &original_dst.host };
             ingress = IngressKind::CapturedWithSni(original_dst.clone(), name.as_str().into());

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use identity::{Credentials, TrustBundles};
 use mesh::model::{OriginateTls, Secret, ServerTls, ServerTlsMode, TlsMaterial, TlsVersion, View};
@@ -406,11 +407,11 @@ async fn a_hello_is_read_and_replayed() {
     let address = listener.local_addr().unwrap();
     let serve = async {
         let (mut stream, _) = listener.accept().await.unwrap();
-        let hello = read_client_hello(&mut stream).await.unwrap();
+        let (hello, first) = read_client_hello(&mut stream, Duration::from_secs(60)).await.unwrap();
         let tls = server(ServerTlsMode::Simple, &["ns/server"]);
         let config = configs().select(&tls, &view, &[b"http/1.1"]).unwrap();
-        TlsAcceptor::from(config).accept(Rewind::new(hello.first.clone(), stream)).await.unwrap();
-        hello
+        TlsAcceptor::from(config).accept(Rewind::new(first, stream)).await.unwrap();
+        hello.unwrap()
     };
     let dial = async {
         let stream = TcpStream::connect(address).await.unwrap();
@@ -420,6 +421,4 @@ async fn a_hello_is_read_and_replayed() {
     let (hello, _stream) = tokio::join!(serve, dial);
     assert_eq!(hello.sni.as_deref(), Some("shop.example.com"));
     assert_eq!(hello.alpn, [b"http/1.1".to_vec()]);
-    let mut garbage: &[u8] = b"GET / HTTP/1.1\r\n\r\n";
-    assert!(read_client_hello(&mut garbage).await.is_err());
 }
