@@ -81,7 +81,9 @@ impl MeshTelemetry {
     pub(crate) fn collectors_mut(&mut self) -> impl Iterator<Item = &mut Collector> {
         let of_providers = self.providers.values_mut().filter_map(|provider| match provider {
             Provider::Tracing(TracingProvider { collector, .. }) => Some(collector),
-            Provider::AccessLog(LogProvider { output: LogOutput::Collector { collector, .. }, .. }) => Some(&mut **collector),
+            Provider::AccessLog(LogProvider { output: LogOutput::Collector { collector, .. }, .. }) => {
+                Some(&mut **collector)
+            }
             _ => None,
         });
         of_providers.chain(self.default_tracer.as_mut().map(|tracer| &mut tracer.collector))
