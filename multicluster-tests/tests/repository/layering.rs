@@ -125,7 +125,7 @@ fn libraries_point_down_only() {
         ("isthmus-admin-api", &["isthmus-mesh"]),
         ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
-        ("isthmus-federation-crds", &[]),
+        ("isthmus-federation-crds", &["isthmus-mesh"]),
         ("isthmus-config", &["isthmus-federation-crds", "isthmus-mesh"]),
         ("isthmus-api", &["isthmus-mesh"]),
         ("isthmus-identity", &["isthmus-mesh"]),

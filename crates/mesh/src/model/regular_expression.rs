@@ -11,6 +11,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use regex::{Regex, RegexBuilder};
 
 pub use cost::PATTERN_COST_MAX;
+pub(crate) use cost::RegexError;
 
 /// A valid expression within the limit.
 #[derive(Debug)]
@@ -19,15 +20,6 @@ pub(crate) struct RegularExpression {
     text: String,
     cost: u64,
     compiled: OnceLock<Option<Regex>>,
-}
-
-/// Why a text cannot be used as a regular expression.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum RegexError {
-    #[error("{0}")]
-    Syntax(String),
-    #[error("it is too costly to compile")]
-    TooCostly,
 }
 
 /// The expressions that are in use, by their source, and the size at which those that are not are removed.

@@ -6,8 +6,6 @@
 use regex_syntax::ast::{self, Ast, ClassSet, ClassSetItem, Span};
 use regex_syntax::hir::{self, HirKind};
 
-use super::RegexError;
-
 /// The highest cost of one regular expression.
 pub const PATTERN_COST_MAX: u64 = 50_000;
 
@@ -17,6 +15,15 @@ const ALL_CHARACTERS: u64 = 0x11_0000;
 const FOLDED_PER_STATE: u64 = 100;
 /// The states for the UTF-8 encodings of a range that goes beyond ASCII.
 const WIDE_RANGE: u64 = 10;
+
+/// Why a text cannot be used as a regular expression.
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum RegexError {
+    #[error("{0}")]
+    Syntax(String),
+    #[error("it is too costly to compile")]
+    TooCostly,
+}
 
 /// An expression that is valid and within the limit.
 pub(super) struct Analysis {

@@ -80,7 +80,7 @@ fn a_client_does_not_choose_its_authorizer_with_the_host_header() {
 
 #[test]
 fn the_rules_of_a_workloads_namespace_apply_only_to_its_own_references() {
-    let config = "client shop\nservice login v1\ndr login in=shop tls=disable";
+    let config = "client shop\nservice login v1\ndr login in=shop private tls=disable";
     let login = |owner| call(config, "http://login.default/", service("login"), owner);
     assert_eq!(
         [Some("shop"), Some("istio-system"), None].map(login),

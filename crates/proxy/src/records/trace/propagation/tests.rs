@@ -14,7 +14,7 @@ const IDS: [(&str, &str); 5] = [
 
 fn tracing(context: &str, percent: u32, flag: &str) -> Tracing {
     let host = mesh::model::Host::External("collector.example".into());
-    let collector = json!({"destination": {"host": host}, "protocol": "otlp-grpc", "timeout": 1000});
+    let collector = json!({"destination": {"host": host, "port": 4317}, "protocol": "otlp-grpc", "timeout": 1000});
     let mut provider = json!({"name": "test", "collector": collector, "context": context, "max_tag_length": 256});
     provider["short_trace_ids"] = (flag == "short_trace_ids").into();
     let mut tracing = json!({"provider": provider, "sampled_per_million": percent * 10_000});
