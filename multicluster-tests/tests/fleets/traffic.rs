@@ -1,11 +1,14 @@
 //! Traffic from `east/web` to the service that only `west` exports: every protocol, with the caller's authenticated
 //! identity.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use fleet::call::{Call, CallProtocol, connect};
 use multicluster_tests::{REVIEWS, SMALL, Scenario, every_ground, require_tool};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt};
+use tokio::sync::{Barrier, Semaphore};
 use tokio::task::JoinSet;
 
 const WEB: &str = "spiffe://east.demo/ns/default/sa/web";
@@ -75,11 +78,19 @@ async fn tcp_crosses_clusters_whichever_side_sends_first_and_half_closes() {
     half.read_to_end(&mut echoed).await.unwrap();
     assert_eq!(echoed, b"ping");
 
-    // 200 flows at once, each with bytes of its own.
+    // 200 flows at once, each with bytes of its own. They open a few at a time: on a busy machine, 200 simultaneous
+    // handshakes take longer than the time limit of one.
+    let (opening, all_open) = (Arc::new(Semaphore::new(20)), Arc::new(Barrier::new(200)));
     let mut flows = JoinSet::new();
     for flow in 0..200_u32 {
+        let (opening, all_open) = (opening.clone(), all_open.clone());
         flows.spawn(async move {
+            let permit = opening.acquire().await.unwrap();
             let mut tunnel = connect(proxy, REVIEWS, 9000).await.unwrap_or_else(|error| panic!("flow {flow}: {error}"));
+            tunnel.write_u32(flow).await.unwrap();
+            assert_eq!(tunnel.read_u32().await.unwrap(), flow);
+            drop(permit);
+            all_open.wait().await;
             let sent: Vec<u8> = flow.to_be_bytes().repeat(4096);
             let mut received = vec![0; sent.len()];
             tunnel.write_all(&sent).await.unwrap();
