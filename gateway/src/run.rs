@@ -16,6 +16,7 @@ use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
 use proxy::records::access::Recorder;
 use proxy::records::live::Live;
+use proxy::records::redact::without_credentials;
 use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
 use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
@@ -238,7 +239,7 @@ impl RunningGateway {
             .document(move |GetClusters| {
                 ready(clusters::rows(&context.current_view(), &context.paths.rows(), clusters::now_ms()))
             })
-            .document(move |GetView| ready(view.current_view().as_ref().into()))
+            .document(move |GetView| ready((&without_credentials(&view.current_view())).into()))
     }
 }
 

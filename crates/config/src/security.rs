@@ -2,6 +2,7 @@
 
 mod authorization;
 mod conditions;
+mod inline_keys;
 mod peer_authentication;
 mod rate_limits;
 mod scope;

@@ -6,6 +6,7 @@
 mod address_family;
 mod authorize;
 mod balance;
+mod check_format;
 mod facts;
 mod format;
 mod hash;
@@ -25,17 +26,20 @@ mod retry;
 mod route;
 mod source_connection_cap;
 mod spillover;
+mod strftime;
 mod telemetry;
+mod token_keys;
 mod upstream_wait;
 
 pub use address_family::{in_other_family, order_addresses};
 pub use authorize::{
     AccessDecision, AccessRequest, InboundDecision, InboundPeer, PortScope, authorize, authorize_inbound,
-    authorize_inbound_udp, policy_for_peer, reauthorize_inbound,
+    authorize_inbound_udp, authorize_locally, policy_for_peer, reauthorize_inbound, select_authorizers,
 };
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
-pub use facts::{Claims, ConnectionFacts, HttpRequest};
-pub use format::{FormatFacts, render_format, rfc3339, rfc3339_ascii, unsupported_operators};
+pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};
+pub use facts::{Claims, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
+pub use format::{FormatFacts, render_format, unsupported_operators};
 pub use hash::{HashMember, HashRing};
 pub use head::{
     AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEAD_MAX, MESH_HEADERS_MAX, RequestHead,
@@ -71,5 +75,7 @@ pub use route::{
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
+pub use strftime::{rfc3339, rfc3339_ascii};
 pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};
+pub use token_keys::{KeyType, without_secret_keys};
 pub use upstream_wait::{NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};

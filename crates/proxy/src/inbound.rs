@@ -144,6 +144,8 @@ type PortDecision = (Arc<InboundDecision>, Result<Arc<AdmittedPort>, Denial>);
 struct Ends {
     source: Party,
     destination: Party,
+    /// The workload's identity, if the peer connected with mTLS.
+    local_identity: Option<SpiffeId>,
     /// The peer in `x-forwarded-client-cert`.
     xfcc: Option<HeaderValue>,
     /// A remote cluster's CA vouches for its own workloads only, not for clients that they assert.
@@ -166,9 +168,11 @@ impl Caller {
         }
     }
 
-    fn downstream_info(&self, port: u16) -> DownstreamInfo {
+    fn downstream_info(&self, ends: &Ends, port: u16) -> DownstreamInfo {
         DownstreamInfo {
             peer: self.peer.authenticated().cloned(),
+            certificate: None,
+            local_identity: ends.local_identity.clone(),
             port,
             source: Some(self.source),
             remote_ip: None,
@@ -326,7 +330,7 @@ impl Engine {
         admitted: &AdmittedPort,
         content: FlowContent,
     ) -> UntilDenied {
-        let downstream = caller.downstream_info(admitted.port.number);
+        let downstream = caller.downstream_info(&self.ends(view, caller), admitted.port.number);
         self.reauthorizer.until_denied(view, admitted.open_flow(downstream, content))
     }
 
@@ -365,6 +369,7 @@ impl Engine {
                     .map(|peer| WorkloadMetadata::of_introduced_peer(view, &peer.id, claimed).into())
                     .unwrap_or_default(),
                 destination: WorkloadMetadata::local(view.workload.as_deref(), view.cluster(), own).into(),
+                local_identity: peer.and(own).cloned(),
                 xfcc: peer.and_then(|peer| headers::xfcc_element(own, peer)),
                 is_same_trust_domain: own
                     .zip(peer)

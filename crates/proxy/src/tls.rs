@@ -18,7 +18,7 @@ pub use close::TlsClose;
 pub use material::MaterialError;
 pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
-pub use subject_alt_names::client_cert_header;
+pub use subject_alt_names::{client_cert_header, client_certificate};
 
 use crate::io::copy::ChunkStream;
 use crate::io::stream::AbortableStream;

@@ -100,7 +100,7 @@ fn key_set(text: &str) -> ValidationResult {
     match keys.iter().position(|key| !key.get("kty").is_some_and(Value::is_string)) {
         Some(index) => Err(ValidationError::new(
             format!("keys[{index}] has no `kty`"),
-            "copy the key exactly as the issuer serves it, with \"kty\": \"RSA\", \"EC\" or \"OKP\"",
+            "copy the key exactly as the issuer serves it, with \"kty\": \"RSA\", \"EC\", \"OKP\" or \"oct\"",
         )),
         None => Ok(()),
     }

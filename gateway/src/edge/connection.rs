@@ -12,7 +12,7 @@ use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
 use proxy::io::stream::BoxedStream;
 use proxy::outbound::PolicyVerdict;
 use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
-use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, read_client_hello};
+use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, client_certificate, read_client_hello};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
@@ -40,6 +40,8 @@ impl Edge {
             scheme: "http",
             peer: None,
             certificate: None,
+            certificate_parts: None,
+            local_identity: None,
             server: None,
         };
         let mut io: BoxedStream = Box::new(stream);
@@ -181,8 +183,10 @@ impl Edge {
                 return None;
             }
             connection.peer = Some(Arc::new(peer));
+            connection.local_identity = self.credentials.svid().map(|svid| svid.id().clone());
         } else if let Some(leaf) = chain.first() {
             connection.certificate = client_cert_header(leaf);
+            connection.certificate_parts = client_certificate(leaf).map(Arc::new);
         }
         connection.scheme = "https";
         connection.server = Some(server.clone());

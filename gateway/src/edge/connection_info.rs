@@ -5,7 +5,8 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use identity::PeerIdentity;
-use mesh::model::Server;
+use mesh::model::{Server, SpiffeId};
+use mesh::request::ClientCertificate;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
 
@@ -25,6 +26,10 @@ pub(super) struct ConnectionInfo {
     pub(super) peer: Option<Arc<PeerIdentity>>,
     /// The header value for a client certificate from outside the mesh.
     pub(super) certificate: Option<HeaderValue>,
+    /// The same certificate, for external authorizers.
+    pub(super) certificate_parts: Option<Arc<ClientCertificate>>,
+    /// The gateway's identity, on a connection with mesh mTLS.
+    pub(super) local_identity: Option<SpiffeId>,
     /// The server that terminated TLS, as configured then.
     pub(super) server: Option<Arc<Server>>,
 }
@@ -53,6 +58,8 @@ impl ConnectionInfo {
     pub(super) fn facts(&self, remote_ip: Option<IpAddr>) -> DownstreamInfo {
         DownstreamInfo {
             peer: self.peer.clone(),
+            certificate: self.certificate_parts.clone(),
+            local_identity: self.local_identity.clone(),
             port: self.port,
             // As in Istio, `ipBlocks` match the peer and `remoteIpBlocks` the client that it reports.
             source: Some(self.load_balancer.unwrap_or(self.source)),

@@ -263,6 +263,8 @@ impl MeshConnection {
             scheme: "http",
             peer: Some(peer),
             certificate: None,
+            certificate_parts: None,
+            local_identity: self.edge.credentials.svid().map(|svid| svid.id().clone()),
             server: None,
         }
     }

@@ -29,8 +29,11 @@ struct RawAuthorizer {
     status_on_error: Option<String>,
     include_request_body_in_check: Option<RawBody>,
     path_prefix: Option<String>,
-    #[serde(default, alias = "includeHeadersInCheck")]
+    #[serde(default)]
     include_request_headers_in_check: Vec<String>,
+    /// Deprecated. As in Istio, it applies only without `includeRequestHeadersInCheck`.
+    #[serde(default)]
+    include_headers_in_check: Vec<String>,
     #[serde(default)]
     include_additional_headers_in_check: BTreeMap<String, String>,
     #[serde(default)]
@@ -53,11 +56,25 @@ struct RawBody {
 
 impl RawAuthorizer {
     /// Reports fields without effect.
-    fn note(&self, path: &str, reader: &mut FieldReader<'_>) {
+    fn note(&self, grpc: bool, path: &str, reader: &mut FieldReader<'_>) {
         let packed = self.include_request_body_in_check.as_ref().and_then(|body| body.pack_as_bytes);
-        if packed == Some(true) {
+        if packed == Some(true) && !grpc {
             let path = format!("{path}.includeRequestBodyInCheck.packAsBytes");
-            reader.without_effect(&path, "the request body is sent in the `body` field, with invalid UTF-8 replaced");
+            reader.without_effect(&path, "remove the field; HTTP authorizers always get the bytes of the body");
+        }
+        if !self.include_request_headers_in_check.is_empty() && !self.include_headers_in_check.is_empty() {
+            let hint = "move its headers to includeRequestHeadersInCheck, which replaces it";
+            reader.without_effect(&format!("{path}.includeHeadersInCheck"), hint);
+        }
+        for (name, value) in &self.include_additional_headers_in_check {
+            let unknown = mesh::request::unsupported_check_operators(value);
+            if !unknown.is_empty() {
+                reader.ineffective(
+                    &format!("{path}.includeAdditionalHeadersInCheck[{name:?}]"),
+                    &format!("{} is sent literally", unknown.join(", ")),
+                    "see docs/config/external-authorizers.md for the supported operators, or use a literal value",
+                );
+            }
         }
         if self.clear_route_cache == Some(false) {
             let hint = "gateways always choose the route after the authorizer responds, as if the value were true";
@@ -86,7 +103,7 @@ pub(super) fn read(config: &mut MeshConfig, value: &Value, path: &str, reader: &
             let path = format!("{path}.{kind}");
             if matches!(kind.as_str(), "envoyExtAuthzHttp" | "envoyExtAuthzGrpc") {
                 let Some(raw) = reader.typed::<RawAuthorizer>(&path, value) else { continue };
-                raw.note(&path, reader);
+                raw.note(kind == "envoyExtAuthzGrpc", &path, reader);
                 let found = reader.checked(&path, authorizer(name, raw, kind == "envoyExtAuthzGrpc"));
                 config.authorizers.extend(found.map(|authorizer| (name.to_owned(), Arc::new(authorizer))));
             } else if config.telemetry.providers.contains_key(name) {
@@ -120,14 +137,8 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
     let body = raw.include_request_body_in_check.as_ref().map(|body| ExternalAuthorizerBody {
         max_bytes: body.max_request_bytes.0,
         allow_partial: body.allow_partial_message,
+        as_bytes: grpc && body.pack_as_bytes == Some(true),
     });
-    if raw.include_request_body_in_check.as_ref().is_some_and(|body| body.pack_as_bytes == Some(true)) && !grpc {
-        return Err((
-            "includeRequestBodyInCheck.packAsBytes",
-            "is supported only for envoyExtAuthzGrpc".to_owned(),
-            "remove the field",
-        ));
-    }
     Ok(ExternalAuthorizer {
         name: name.to_owned(),
         destination,
@@ -143,6 +154,7 @@ fn grpc_protocol(raw: &RawAuthorizer) -> Result<ExternalAuthorizerProtocol, Inva
     let http_only = [
         ("pathPrefix", raw.path_prefix.is_some()),
         ("includeRequestHeadersInCheck", !raw.include_request_headers_in_check.is_empty()),
+        ("includeHeadersInCheck", !raw.include_headers_in_check.is_empty()),
         ("includeAdditionalHeadersInCheck", !raw.include_additional_headers_in_check.is_empty()),
         ("headersToUpstreamOnAllow", !raw.headers_to_upstream_on_allow.is_empty()),
         ("headersToDownstreamOnDeny", !raw.headers_to_downstream_on_deny.is_empty()),
@@ -159,10 +171,19 @@ fn http_protocol(raw: RawAuthorizer) -> Result<ExternalAuthorizerProtocol, Inval
     if !path_prefix.is_empty() && !path_prefix.starts_with('/') {
         return Err(("pathPrefix", format!("invalid path {path_prefix:?}"), "start the path with /"));
     }
+    let is_name = |name: &str| {
+        !name.is_empty() && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"!#$%&'*+-.^_`|~".contains(&byte))
+    };
+    if let Some(name) = raw.include_additional_headers_in_check.keys().find(|name| !is_name(name)) {
+        let hint = "use a name such as x-original-url";
+        return Err(("includeAdditionalHeadersInCheck", format!("invalid header name {name:?}"), hint));
+    }
+    let is_replaced = !raw.include_request_headers_in_check.is_empty();
+    let included = if is_replaced { raw.include_request_headers_in_check } else { raw.include_headers_in_check };
     let headers = raw.include_additional_headers_in_check.into_iter();
     Ok(ExternalAuthorizerProtocol::Http {
         path_prefix,
-        include_request_headers: header_names(&raw.include_request_headers_in_check),
+        include_request_headers: header_names(&included),
         add_request_headers: headers.map(|(name, value)| (name.to_ascii_lowercase(), value)).collect(),
         upstream_headers: header_names(&raw.headers_to_upstream_on_allow),
         downstream_headers_on_deny: header_names(&raw.headers_to_downstream_on_deny),

@@ -166,10 +166,22 @@ fn every_other_field_is_found() {
             "ISM0001",
         ),
         (
-            "extensionProviders: [{name: a, envoyExtAuthzGrpc: {service: a.b, port: 1, includeRequestBodyInCheck: \
+            "extensionProviders: [{name: a, envoyExtAuthzHttp: {service: a.b, port: 1, includeRequestBodyInCheck: \
              {maxRequestBytes: 1, packAsBytes: true}}}]",
-            "data.mesh.extensionProviders[0].envoyExtAuthzGrpc.includeRequestBodyInCheck.packAsBytes",
+            "data.mesh.extensionProviders[0].envoyExtAuthzHttp.includeRequestBodyInCheck.packAsBytes",
             "ISM0001",
+        ),
+        (
+            "extensionProviders: [{name: a, envoyExtAuthzHttp: {service: a.b, port: 1, \
+             includeAdditionalHeadersInCheck: {a: '%REQ(:path)%', b: '%MOON%'}}}]",
+            "data.mesh.extensionProviders[0].envoyExtAuthzHttp.includeAdditionalHeadersInCheck[\"b\"]",
+            "ISM0001",
+        ),
+        (
+            "extensionProviders: [{name: a, envoyExtAuthzHttp: {service: a.b, port: 1, \
+             includeAdditionalHeadersInCheck: {':path': a}}}]",
+            "data.mesh.extensionProviders[0].envoyExtAuthzHttp.includeAdditionalHeadersInCheck",
+            "ISM0007",
         ),
     ];
     for (text, path, code) in cases {

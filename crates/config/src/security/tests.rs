@@ -372,6 +372,25 @@ fn tokens_have_istios_defaults() {
 }
 
 #[test]
+fn inline_keys_that_verify_no_token_are_reported() {
+    let (secret, encryption) = (r#"{"kty": "oct", "k": "YQ"}"#, r#"{"kty": "RSA", "use": "enc"}"#);
+    for (keys, is_reported) in [
+        (vec![secret, encryption], false),
+        (vec![encryption], true),
+        (vec![secret, r#"{"kty": "OKP", "crv": "Ed448", "x": "YQ"}"#], true),
+        (vec![r#"{"kty": "oct", "k": "open sesame!"}"#], true),
+    ] {
+        let compiled = compile(&format!(
+            "---\napiVersion: security.istio.io/v1\nkind: RequestAuthentication\nmetadata: {{name: jwt}}\n\
+             spec: {{jwtRules: [{{issuer: a, jwks: '{{\"keys\": [{}]}}'}}]}}\n",
+            keys.join(",")
+        ));
+        assert_eq!(codes(&compiled), Vec::from_iter(is_reported.then_some(("ISM0001", "spec.jwtRules[0].jwks"))));
+        assert!(!format!("{:?}", compiled.findings).contains("sesame"));
+    }
+}
+
+#[test]
 fn rate_limits_are_of_the_selected_workloads() {
     use mesh::model::Descriptor;
     let text = "---\napiVersion: isthmus.dev/v1alpha1\nkind: RateLimitPolicy\nmetadata: {name: limits}\nspec:\n  \

@@ -1,4 +1,4 @@
-//! Istio's warnings about valid AuthorizationPolicies that are probably unintended.
+//! Warnings about valid AuthorizationPolicies and RequestAuthentications that are probably unintended.
 
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, Operation, PolicyRule, Source};
@@ -13,8 +13,10 @@ use crate::resolve::Resolved;
 /// Checks all policies.
 pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) {
     for manifest in &resolved.manifests {
-        if let Manifest::AuthorizationPolicy(policy) = manifest {
-            of_policy(policy, findings);
+        match manifest {
+            Manifest::AuthorizationPolicy(policy) => of_policy(policy, findings),
+            Manifest::RequestAuthentication(policy) => super::inline_keys::report_unusable(policy, findings),
+            _ => {}
         }
     }
 }

@@ -61,15 +61,35 @@ pub struct AccessDecision {
 /// Maximum of policies without a matching rule that the reasons name.
 const NAMED_MAX: usize = 8;
 
-/// Decides on authorization alone.
+/// Decides on authorization alone, for a request that neither authorizers nor token rules change.
 pub fn authorize(policy: &InboundPolicy, request: &AccessRequest<'_>) -> AccessDecision {
+    let (external_authorizers, mut reasons) = select_authorizers(policy, request);
+    let local = authorize_locally(policy, request);
+    reasons.extend(local.reasons);
+    AccessDecision { external_authorizers, reasons, ..local }
+}
+
+/// The first step of [`authorize`]: the authorizers to query, and the CUSTOM rules that matched.
+pub fn select_authorizers(
+    policy: &InboundPolicy,
+    request: &AccessRequest<'_>,
+) -> (Vec<Arc<ExternalAuthorizer>>, Vec<Reason>) {
+    let mut reasons = Vec::new();
+    if !policy.authorization.iter().any(|rules| matches!(rules.action, AuthorizationAction::Custom(_))) {
+        return (Vec::new(), reasons);
+    }
+    (custom(policy, &RequestAttributes::of(request), &mut reasons), reasons)
+}
+
+/// The last step of [`authorize`]: the AUDIT, DENY and ALLOW policies. The authorizers must have allowed the request.
+pub fn authorize_locally(policy: &InboundPolicy, request: &AccessRequest<'_>) -> AccessDecision {
+    let external_authorizers = Vec::new();
     if policy.authorization.is_empty() {
         let reasons = vec![Reason::AllowedByDefault];
-        return AccessDecision { outcome: Ok(()), external_authorizers: Vec::new(), audit: false, reasons };
+        return AccessDecision { outcome: Ok(()), external_authorizers, audit: false, reasons };
     }
     let attributes = RequestAttributes::of(request);
     let mut reasons = Vec::new();
-    let external_authorizers = custom(policy, &attributes, &mut reasons);
     let audit = audit(policy, &attributes, &mut reasons);
     let mut outcome = deny(policy, &attributes, &mut reasons);
     if outcome.is_ok() {

@@ -97,6 +97,31 @@ impl Claims {
     }
 }
 
+/// The first value of a parameter in a query. Names and values are percent-decoded, and `+` is not a space, as in Envoy.
+pub fn query_parameter(query: &str, name: &str) -> Option<String> {
+    let pair = query.split('&').find(|pair| query_parameter_name(pair) == name)?;
+    Some(percent_decoded(pair.split_once('=').map_or("", |(_, value)| value)))
+}
+
+/// The decoded name of `name=value`.
+pub fn query_parameter_name(pair: &str) -> String {
+    percent_decoded(pair.split_once('=').map_or(pair, |(name, _)| name))
+}
+
+fn percent_decoded(text: &str) -> String {
+    let digit = |byte: &u8| char::from(*byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
+    let (mut decoded, mut rest) = (Vec::with_capacity(text.len()), text.as_bytes());
+    while let [first, after @ ..] = rest {
+        let escaped = match after {
+            [high, low, ..] if *first == b'%' => digit(high).zip(digit(low)).map(|(high, low)| high * 16 + low),
+            _ => None,
+        };
+        decoded.push(escaped.unwrap_or(*first));
+        rest = if escaped.is_some() { &after[2..] } else { after };
+    }
+    String::from_utf8_lossy(&decoded).into_owned()
+}
+
 fn text(value: &Value) -> Option<String> {
     match value {
         Value::String(text) => Some(text.clone()),

@@ -12,6 +12,8 @@ use http::HeaderMap;
 
 use crate::model::{FormatSegment, HeaderEdits, Operator, format_segments};
 use crate::request::HttpRequest;
+use crate::request::facts::query_parameter;
+use crate::request::strftime::format_time;
 
 /// The values of operators.
 #[derive(Debug, Clone, Copy)]
@@ -40,11 +42,32 @@ pub struct FormatFacts<'a> {
 
 /// The operators of a value that are not supported here.
 pub fn unsupported_operators(text: &str) -> Vec<String> {
+    with_blank_facts(|facts| operators_without_value(text, |operator| operator.value(facts)))
+}
+
+pub(super) fn operators_without_value(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> Vec<String> {
     let operators = format_segments(text).into_iter().filter_map(|part| match part {
-        FormatSegment::Operator(operator) if !operator.is_supported() => Some(operator.raw.to_owned()),
+        FormatSegment::Operator(operator) if value(&operator).is_none() => Some(operator.raw.to_owned()),
         _ => None,
     });
     operators.collect()
+}
+
+/// With these facts, the value of every supported operator is present, though mostly empty.
+pub(super) fn with_blank_facts<T>(read: impl FnOnce(&FormatFacts<'_>) -> T) -> T {
+    let nothing = HeaderMap::new();
+    read(&FormatFacts {
+        request: &HttpRequest { method: "", scheme: "", authority: "", path_and_query: "", headers: &nothing },
+        protocol: "",
+        response: None,
+        started: Duration::ZERO,
+        source: None,
+        remote_ip: None,
+        destination_ip: None,
+        sni: None,
+        peer: None,
+        route: "",
+    })
 }
 
 impl HeaderEdits {
@@ -77,11 +100,16 @@ impl HeaderEdits {
 
 /// The text with operators replaced by values; a missing value is empty.
 pub fn render_format(text: &str, facts: &FormatFacts<'_>) -> String {
+    render_with(text, |operator| operator.value(facts))
+}
+
+/// Values are inserted as they are: an operator within a value, which a client may have written, stays text.
+pub(super) fn render_with(text: &str, value: impl Fn(&Operator<'_>) -> Option<String>) -> String {
     let mut rendered = String::with_capacity(text.len());
     for part in format_segments(text) {
         match part {
             FormatSegment::Text(text) => rendered.push_str(text),
-            FormatSegment::Operator(operator) => match operator.value(facts) {
+            FormatSegment::Operator(operator) => match value(&operator) {
                 Some(value) => rendered.extend(value.chars().take(operator.max_length.unwrap_or(usize::MAX))),
                 None => rendered.push_str(operator.raw),
             },
@@ -91,39 +119,28 @@ pub fn render_format(text: &str, facts: &FormatFacts<'_>) -> String {
 }
 
 impl Operator<'_> {
-    fn is_supported(&self) -> bool {
-        let nothing = HeaderMap::new();
-        let request = HttpRequest { method: "", scheme: "", authority: "", path_and_query: "", headers: &nothing };
-        let facts = FormatFacts {
-            request: &request,
-            protocol: "",
-            response: None,
-            started: Duration::ZERO,
-            source: None,
-            remote_ip: None,
-            destination_ip: None,
-            sni: None,
-            peer: None,
-            route: "",
-        };
-        self.value(&facts).is_some()
-    }
-
     /// `None`: it is not supported.
-    fn value(&self, facts: &FormatFacts<'_>) -> Option<String> {
+    pub(super) fn value(&self, facts: &FormatFacts<'_>) -> Option<String> {
         let text = |value: Option<String>| Some(value.unwrap_or_default());
         let source_ip = facts.source.map(|source| source.ip().to_canonical());
         let client = facts.remote_ip.or(source_ip);
         match (self.name, self.argument) {
-            ("REQ", Some(names)) => text(header(names, |name| of_request(facts.request, name))),
-            ("RESP", Some(names)) => {
+            ("REQ" | "REQUEST_HEADER", Some(names)) => text(header(names, |name| of_request(facts.request, name))),
+            ("REQ_WITHOUT_QUERY", Some(names)) => {
+                text(header(names, |name| of_request(facts.request, name)).map(without_query))
+            }
+            ("PATH", options) => path(facts.request, options.unwrap_or_default()),
+            ("QUERY_PARAM", Some(name)) => {
+                text(facts.request.path_and_query.split_once('?').and_then(|(_, query)| query_parameter(query, name)))
+            }
+            ("STREAM_ID", None) => text(field(facts.request.headers, "x-request-id")),
+            ("RESP" | "RESPONSE_HEADER", Some(names)) => {
                 let of_response = |name: &str| facts.response.and_then(|(_, headers)| field(headers, name));
                 text(header(names, of_response))
             }
             ("PROTOCOL", None) => text(Some(facts.protocol.to_owned())),
             ("RESPONSE_CODE", None) => text(Some(facts.response.map_or(0, |(status, _)| status).to_string())),
-            ("START_TIME", None) => text(Some(rfc3339(facts.started))),
-            ("START_TIME", Some("%s")) => text(Some(facts.started.as_secs().to_string())),
+            ("START_TIME", format) => Some(format_time(format.unwrap_or_default(), facts.started)),
             // A client address that trusted hops report has no port.
             ("DOWNSTREAM_REMOTE_ADDRESS", None) => text(match (client, facts.source) {
                 (Some(client), Some(source)) if source_ip == Some(client) => {
@@ -136,6 +153,10 @@ impl Operator<'_> {
                 text(facts.source.map(|source| SocketAddr::new(source.ip().to_canonical(), source.port()).to_string()))
             }
             ("DOWNSTREAM_DIRECT_REMOTE_ADDRESS_WITHOUT_PORT", None) => text(source_ip.map(|ip| ip.to_string())),
+            ("DOWNSTREAM_REMOTE_PORT", None) => {
+                text(facts.source.map(|source| if source_ip == client { source.port() } else { 0 }.to_string()))
+            }
+            ("DOWNSTREAM_DIRECT_REMOTE_PORT", None) => text(facts.source.map(|source| source.port().to_string())),
             ("DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT", None) => {
                 text(facts.destination_ip.map(|ip| ip.to_canonical().to_string()))
             }
@@ -145,6 +166,28 @@ impl Operator<'_> {
             _ => None,
         }
     }
+}
+
+/// `%PATH(query:source)%`; `None` for an unknown option.
+fn path(request: &HttpRequest<'_>, options: &str) -> Option<String> {
+    let (query, source) = options.split_once(':').unwrap_or((options, ""));
+    let (original, current) = (field(request.headers, "x-envoy-original-path"), request.path_and_query.to_owned());
+    let target = match source {
+        "ORIG" => original.unwrap_or_default(),
+        "PATH" => current,
+        "" | "ORIG_OR_PATH" => original.unwrap_or(current),
+        _ => return None,
+    };
+    match query {
+        "" | "WQ" => Some(target),
+        "NQ" => Some(without_query(target)),
+        _ => None,
+    }
+}
+
+fn without_query(mut target: String) -> String {
+    target.truncate(target.find('?').unwrap_or(target.len()));
+    target
 }
 
 /// `first?second`: the second is used when the first is missing.
@@ -167,35 +210,6 @@ fn field(headers: &HeaderMap, name: &str) -> Option<String> {
     Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()).into_owned())
 }
 
-/// `2026-11-23T00:51:05.123Z`, of a time since the Unix epoch; proleptic Gregorian (Howard Hinnant, "chrono-compatible
-/// low-level date algorithms").
-pub fn rfc3339(since: Duration) -> String {
-    rfc3339_ascii(since).into_iter().map(char::from).collect()
-}
-
-/// Formats an RFC 3339 timestamp without allocating. Only the last four digits of the year are kept.
-pub fn rfc3339_ascii(since: Duration) -> [u8; 24] {
-    let (days, seconds) = (since.as_secs() / 86_400, since.as_secs() % 86_400);
-    let shifted = days + 719_468;
-    let (era, day_of_era) = (shifted / 146_097, shifted % 146_097);
-    let year_of_era = (day_of_era - day_of_era / 1_460 + day_of_era / 36_524 - day_of_era / 146_096) / 365;
-    let day_of_year = day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-    let shifted_month = (5 * day_of_year + 2) / 153;
-    let day = day_of_year - (153 * shifted_month + 2) / 5 + 1;
-    let month = if shifted_month < 10 { shifted_month + 3 } else { shifted_month - 9 };
-    let year = year_of_era + era * 400 + u64::from(month <= 2);
-    let (hour, minute, second) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
-    let mut text = *b"0000-00-00T00:00:00.000Z";
-    let millis = u64::from(since.subsec_millis());
-    let fields = [(0..4, year), (5..7, month), (8..10, day), (11..13, hour), (14..16, minute), (17..19, second)];
-    for (place, mut number) in fields.into_iter().chain([(20..23, millis)]) {
-        for digit in text[place].iter_mut().rev() {
-            (*digit, number) = (b'0' + (number % 10) as u8, number / 10);
-        }
-    }
-    text
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -210,7 +224,7 @@ mod tests {
             method: "GET",
             scheme: "https",
             authority: "a.example:80",
-            path_and_query: "/p?q",
+            path_and_query: "/p?q=%2Fa+%z",
             headers: &headers,
         };
         let facts = FormatFacts {
@@ -236,7 +250,7 @@ mod tests {
         check("<%REQ(x-user):3%>", "<jas>");
         check("%REQ(x-none)%", "");
         check("%REQ(x-none?x-user)%", "jason");
-        check("%REQ(:PATH)% %REQ(:method)% %REQ(:authority)% %REQ(:scheme)%", "/p?q GET a.example:80 https");
+        check("%REQ(:PATH)% %REQ(:method)% %REQ(:authority)% %REQ(:scheme)%", "/p?q=%2Fa+%z GET a.example:80 https");
         check("%RESP(x-served)%/%RESP(x-none)%", "v1/");
         check("%PROTOCOL% %RESPONSE_CODE%", "HTTP/2 418");
         check("%START_TIME% %START_TIME(%s)%", "2026-11-23T00:51:05.123Z 1795395065");
@@ -247,6 +261,10 @@ mod tests {
         check("%DOWNSTREAM_LOCAL_ADDRESS_WITHOUT_PORT%", "10.0.0.1");
         check("%REQUESTED_SERVER_NAME% %DOWNSTREAM_PEER_URI_SAN%", "a.example spiffe://east.demo/ns/default/sa/web");
         check("%ROUTE_NAME%", "first");
+        check("%REQUEST_HEADER(x-user)% %RESPONSE_HEADER(x-served)% %START_TIME(%F)%", "jason v1 2026-11-23");
+        check("%PATH% %PATH(NQ)% <%PATH(WQ:ORIG)%> %REQ_WITHOUT_QUERY(:PATH)%", "/p?q=%2Fa+%z /p <> /p");
+        check("%QUERY_PARAM(q)%<%QUERY_PARAM(none)%>", "/a+%z<>");
+        check("%DOWNSTREAM_REMOTE_PORT% %DOWNSTREAM_DIRECT_REMOTE_PORT%", "0 4711");
     }
 
     #[test]
@@ -262,19 +280,7 @@ mod tests {
 
     #[test]
     fn operators_that_are_not_known_are_named_and_stay() {
-        let text = "a %DYNAMIC_METADATA(x:y)% %REQ(a)% %START_TIME(%Y)% %UPSTREAM_HOST%";
-        assert_eq!(unsupported_operators(text), ["%DYNAMIC_METADATA(x:y)%", "%START_TIME(%Y)%", "%UPSTREAM_HOST%"]);
-    }
-
-    #[test]
-    fn times_are_rfc_3339() {
-        let cases = [
-            (0, "1970-01-01T00:00:00.000Z"),
-            (951_782_400, "2000-02-29T00:00:00.000Z"),
-            (1_795_395_065, "2026-11-23T00:51:05.000Z"),
-        ];
-        for (seconds, expected) in cases {
-            assert_eq!(rfc3339(Duration::from_secs(seconds)), expected);
-        }
+        let text = "a %DYNAMIC_METADATA(x:y)% %REQ(a)% %PATH(X)% %UPSTREAM_HOST%";
+        assert_eq!(unsupported_operators(text), ["%DYNAMIC_METADATA(x:y)%", "%PATH(X)%", "%UPSTREAM_HOST%"]);
     }
 }

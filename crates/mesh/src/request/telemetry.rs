@@ -2,7 +2,6 @@
 
 mod evaluate;
 mod render;
-mod strftime;
 mod value;
 
 pub use render::{write_json_entry, write_text_entry};

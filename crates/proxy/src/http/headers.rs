@@ -29,8 +29,10 @@ const PROXY_CONNECTION: HeaderName = HeaderName::from_static("proxy-connection")
 const HTTP2_SETTINGS: HeaderName = HeaderName::from_static("http2-settings");
 
 /// Whether a request may be forwarded (`mesh::request::admit_request`), and its authority. From here on its `host`, if it has
-/// one, equals the authority of its target, its path is normalised, and the headers named by `connection` are gone.
+/// one, equals the authority of its target, its path is normalised, the headers named by `connection` are gone, and its
+/// cookies are in one header, so that routes, policies and authorizers read all of them.
 pub fn admit<B>(request: &mut Request<B>, rules: HeadRules) -> Result<Authority, HeadRefusal> {
+    join_cookies(request.headers_mut());
     let (method, target, headers) = (request.method(), request.uri(), request.headers());
     let head = RequestHead { method, target, version: request.version(), headers, rules };
     let AdmittedRequest { authority, path, hop_by_hop_headers: nominated } = mesh::request::admit_request(&head)?;
@@ -236,13 +238,14 @@ pub fn absolute_uri(authority: &Authority, uri: &Uri) -> Uri {
     Uri::from_parts(parts).unwrap_or_default()
 }
 
-/// HTTP/2 may split cookies over several headers; HTTP/1.1 needs one (RFC 9113 §8.2.3).
+/// HTTP/2 may split cookies over several headers; HTTP/1.1 and everything that reads them needs one (RFC 9113 §8.2.3).
 fn join_cookies(headers: &mut HeaderMap) {
     if headers.get_all(http::header::COOKIE).iter().count() < 2 {
         return;
     }
     let parts: Vec<&[u8]> = headers.get_all(http::header::COOKIE).iter().map(HeaderValue::as_bytes).collect();
-    if let Ok(joined) = HeaderValue::from_bytes(&parts.join(&b"; "[..])) {
+    if let Ok(mut joined) = HeaderValue::from_bytes(&parts.join(&b"; "[..])) {
+        joined.set_sensitive(headers.get_all(http::header::COOKIE).iter().any(HeaderValue::is_sensitive));
         headers.insert(http::header::COOKIE, joined);
     }
 }
@@ -318,6 +321,15 @@ mod tests {
         assert_eq!(admit(&mut request, rules).unwrap(), "b");
         assert_eq!(request.headers()["host"], "b");
         assert!(!request.headers().contains_key("x-hop"));
+    }
+
+    #[test]
+    fn cookies_are_joined_before_anything_reads_or_counts_them() {
+        let crumbs = vec!["a=1"; mesh::request::HEADERS_MAX + 1];
+        let request = crumbs.iter().fold(Request::get("http://b/"), |request, crumb| request.header(COOKIE, *crumb));
+        let mut request = request.body(()).unwrap();
+        admit(&mut request, HeadRules::for_clients(mesh::model::PathNormalization::Base)).unwrap();
+        assert_eq!(request.headers()[COOKIE], crumbs.join("; "));
     }
 
     #[test]

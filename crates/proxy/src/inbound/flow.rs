@@ -283,7 +283,8 @@ impl Engine {
         connection: &mut InboundConnection,
     ) -> Result<Option<Permit>, (Denial, &'static str)> {
         let Some(workload) = &connection.view.workload else { return Err((Denial::Draining, flag::NONE)) };
-        let downstream = connection.caller.downstream_info(connection.admitted.port.number);
+        let ends = self.ends(&connection.view, &connection.caller);
+        let downstream = connection.caller.downstream_info(&ends, connection.admitted.port.number);
         let peer = downstream.peer.as_ref().map(|peer| &peer.id);
         let policy = &*mesh::request::policy_for_peer(&connection.view, &workload.config.inbound, peer);
         let record = &mut connection.record;

@@ -94,7 +94,7 @@ impl Engine {
             request = request.map(|body| record.count_request_messages(TrackedBody::wrap(body, count)));
             record.count_received(move || received.load(Ordering::Relaxed));
         }
-        let downstream = caller.downstream_info(admitted.port.number);
+        let downstream = caller.downstream_info(&ends, admitted.port.number);
         let context = RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record };
         Box::pin(Arc::clone(self).forward_request(request, context))
     }
@@ -128,7 +128,9 @@ impl Engine {
         };
         if let Some(switch) = switch {
             let upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(permit) };
-            return Box::pin(self.upgrade(admitted, upgrade, grpc)).await;
+            let mut response = Box::pin(self.upgrade(admitted, upgrade, grpc)).await;
+            response_headers.apply(response.headers_mut());
+            return response;
         }
         let answered = tokio::select! {
             biased;
@@ -136,7 +138,11 @@ impl Engine {
             answered = self.plain.send(request, admitted.app, authority, protocol) => answered,
         };
         match answered {
-            Err(error) => upstream_error_response(&error, record, grpc),
+            Err(error) => {
+                let mut response = upstream_error_response(&error, record, grpc);
+                response_headers.apply(response.headers_mut());
+                response
+            }
             Ok((response, lease)) => {
                 let (mut head, body) = response.into_parts();
                 headers::strip_hop_by_hop(&mut head.headers);
@@ -189,7 +195,10 @@ impl Engine {
         {
             Ok(permit) => Ok((admission, Some(permit))),
             Err(_) => {
-                Err(Box::new(overflow_refusal(admission.reasons, admission.audit, reply::is_grpc(request.headers()))))
+                let mut refusal =
+                    overflow_refusal(admission.reasons, admission.audit, reply::is_grpc(request.headers()));
+                admission.response_headers.apply(refusal.response.headers_mut());
+                Err(Box::new(refusal))
             }
         }
     }

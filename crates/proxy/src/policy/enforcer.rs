@@ -1,4 +1,4 @@
-//! Policies in front of a workload or a gateway's routes: verifies tokens, applies policies, counts rate limits.
+//! Policies in front of a workload or a gateway's routes: authorizers, tokens, policies and rate limits.
 //!
 //! [`PolicyEnforcer::admit`] decides on one HTTP request, [`PolicyEnforcer::admit_connection`] on a connection whose
 //! bytes are opaque. Pure decisions are in `mesh` (`authorize`, `limits`); here are the keys of token issuers, the
@@ -6,6 +6,8 @@
 //! configurations that use them.
 
 mod authorizer;
+mod downstream;
+mod edits;
 mod rate_limit;
 mod reauthorize;
 mod refusal_reason;
@@ -15,13 +17,11 @@ mod tokens;
 
 use std::borrow::Cow;
 use std::future::Future;
-use std::net::{IpAddr, SocketAddr};
 use std::pin::Pin;
 use std::sync::Arc;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use http::{HeaderMap, Request, Response};
-use identity::PeerIdentity;
+use http::{Request, Response};
 use mesh::model::{
     AuthorizationAction, AuthorizationRules, Denial, ExternalAuthorizer, ExternalAuthorizerProtocol, InboundPolicy,
     Reason,
@@ -34,9 +34,11 @@ use crate::http::body::Body;
 use crate::http::headers;
 use crate::records::access::OpenRecord;
 
-use authorizer::{BodyPrefix, HeaderEdit, Verdict};
+use authorizer::{BodyPrefix, Verdict};
 use refusal_reason::RefusalReason;
 
+pub use downstream::DownstreamInfo;
+pub use edits::ResponseHeaders;
 pub use reauthorize::{FlowContent, OpenFlow, Reauthorizer};
 pub use tokens::is_valid_token;
 
@@ -48,25 +50,6 @@ struct Engine {
     calls: CallClient,
     keys: tokens::KeyStore,
     limiter: rate_limit::RateLimiter,
-}
-
-/// What is known about the downstream connection of a request or flow.
-#[derive(Debug, Clone)]
-pub struct DownstreamInfo {
-    /// The client's identity by mTLS; for callers of other clusters the inner, end-to-end identity.
-    pub peer: Option<Arc<PeerIdentity>>,
-    /// The port of the workload, or of the gateway's listener, as configuration names it.
-    pub port: u16,
-    /// The peer's address.
-    pub source: Option<SocketAddr>,
-    /// The client's address behind trusted hops (`mesh::request::remote_ip`); `None`: it is the peer's.
-    pub remote_ip: Option<IpAddr>,
-    /// The original destination.
-    pub destination_ip: Option<IpAddr>,
-    /// The server name in the ClientHello.
-    pub sni: Option<Arc<str>>,
-    /// `http` or `https`, as the client used.
-    pub scheme: &'static str,
 }
 
 /// A request that is allowed.
@@ -135,27 +118,6 @@ pub struct ConnectionRefusal {
     pub audit: bool,
 }
 
-/// Changes of a response's headers.
-#[derive(Debug, Default)]
-pub struct ResponseHeaders(Vec<HeaderEdit>);
-
-impl ResponseHeaders {
-    /// Makes the changes.
-    pub fn apply(&self, headers: &mut HeaderMap) {
-        self.0.iter().for_each(|edit| edit.apply(headers));
-    }
-
-    fn edit(&mut self, edit: HeaderEdit) {
-        self.0.push(edit);
-    }
-
-    fn set_all(&mut self, headers: HeaderMap) {
-        let action = authorizer::AppendAction::Overwrite;
-        let named = headers.into_iter().filter_map(|(name, value)| Some((name?, value)));
-        self.0.extend(named.map(|(name, value)| HeaderEdit { name, value, action }));
-    }
-}
-
 /// The decision on a request so far.
 #[derive(Default)]
 struct PolicyEvaluation {
@@ -177,8 +139,9 @@ impl PolicyEnforcer {
         Self(Arc::new(Engine { calls, keys, limiter }))
     }
 
-    /// Decides on a request before any of it is forwarded: tokens, then policies, then limits. The request has been
-    /// admitted ([`headers::admit`]): policies match the path that is forwarded. They may remove or add headers.
+    /// Decides on a request before any of it is forwarded: authorizers, tokens, policies, then limits, as in Istio.
+    /// The request has been admitted ([`headers::admit`]): policies match the path that is forwarded. Each step sees the
+    /// headers that the steps before it added or removed.
     pub async fn admit(
         &self,
         policy: &InboundPolicy,
@@ -212,11 +175,14 @@ impl PolicyEnforcer {
         evaluation: &mut PolicyEvaluation,
     ) -> Result<(), RefusalReason> {
         let downstream = &downstream.with_remote_ip(policy, request.headers());
+        // Authorizers must not mistake a client's header for a verified claim.
+        tokens::remove_claim_headers(&policy.tokens, request.headers_mut());
+        self.ask_authorizers(policy, downstream, request, evaluation).await?;
         evaluation.claims = self.authenticate(policy, request, evaluation).await?.map(Arc::new);
         let claims = evaluation.claims.clone();
         let claims = claims.as_deref();
         if !policy.authorization.is_empty() {
-            self.authorize(policy, downstream, request, claims, evaluation).await?;
+            evaluation.authorize(policy, downstream, request, claims)?;
         }
         size_limits::limit_body(policy, request, evaluation)?;
         let applied = with_access_request(downstream, Some(&*request), claims, |access| {
@@ -249,28 +215,22 @@ impl PolicyEnforcer {
         Ok(Some(accepted.claims))
     }
 
-    /// Authorizers first: the other policies match the request as authorizers changed it, as in Istio.
-    async fn authorize(
+    /// Queries the authorizers of the CUSTOM policies that match. These policies cannot refer to claims.
+    async fn ask_authorizers(
         &self,
         policy: &InboundPolicy,
         downstream: &DownstreamInfo,
         request: &mut Request<Body>,
-        claims: Option<&Claims>,
         evaluation: &mut PolicyEvaluation,
     ) -> Result<(), RefusalReason> {
-        let decide = |request: &Request<Body>| -> AccessDecision {
-            with_access_request(downstream, Some(request), claims, |access| mesh::request::authorize(policy, access))
-        };
-        let mut decision = decide(request);
-        if !decision.external_authorizers.is_empty() {
-            for authorizer in std::mem::take(&mut decision.external_authorizers) {
-                self.ask_authorizer(&authorizer, downstream, request, evaluation).await?;
-            }
-            decision = decide(request);
+        let (authorizers, reasons) = with_access_request(downstream, Some(&*request), None, |access| {
+            mesh::request::select_authorizers(policy, access)
+        });
+        evaluation.reasons.extend(reasons);
+        for authorizer in authorizers {
+            self.ask_authorizer(&authorizer, downstream, request, evaluation).await?;
         }
-        evaluation.reasons.extend(decision.reasons);
-        evaluation.audit = decision.audit;
-        decision.outcome.map_err(RefusalReason::Policy)
+        Ok(())
     }
 
     async fn ask_authorizer(
@@ -289,13 +249,18 @@ impl PolicyEnforcer {
         evaluation.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
         match verdict {
             Verdict::Allowed(edits) => {
-                edits.apply(request);
-                evaluation.response.0.extend(edits.response.0);
+                edits.apply(request).map_err(|why| {
+                    evaluation.reasons.push(Reason::Note { text: why.to_owned() });
+                    RefusalReason::AuthorizerFailed(authorizer.status_on_error)
+                })?;
+                evaluation.response.extend(edits.response);
                 Ok(())
             }
             Verdict::Denied(written) => Err(RefusalReason::DeniedByAuthorizer(written)),
             Verdict::Failed(_) if authorizer.fail_open => Ok(()),
-            Verdict::Failed(_) => Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error)),
+            Verdict::Failed(_) | Verdict::Invalid(_) => {
+                Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error))
+            }
         }
     }
 
@@ -315,7 +280,7 @@ impl PolicyEnforcer {
             reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
             let passes = match verdict {
                 Verdict::Allowed(_) => true,
-                Verdict::Denied(_) => false,
+                Verdict::Denied(_) | Verdict::Invalid(_) => false,
                 Verdict::Failed(_) => authorizer.fail_open,
             };
             if !passes {
@@ -330,21 +295,25 @@ impl PolicyEnforcer {
 }
 
 impl PolicyEvaluation {
+    /// Applies the AUDIT, DENY and ALLOW policies.
+    fn authorize(
+        &mut self,
+        policy: &InboundPolicy,
+        downstream: &DownstreamInfo,
+        request: &Request<Body>,
+        claims: Option<&Claims>,
+    ) -> Result<(), RefusalReason> {
+        let decision = with_access_request(downstream, Some(request), claims, |access| {
+            mesh::request::authorize_locally(policy, access)
+        });
+        self.reasons.extend(decision.reasons);
+        self.audit = decision.audit;
+        decision.outcome.map_err(RefusalReason::Policy)
+    }
+
     fn admit(self) -> Admission {
         let Self { claims, reasons, audit, response } = self;
         Admission { response_headers: response, claims, reasons, audit }
-    }
-}
-
-impl DownstreamInfo {
-    /// The same with the client's address, if trusted hops report it and it is not known yet.
-    fn with_remote_ip(&self, policy: &InboundPolicy, headers: &HeaderMap) -> Self {
-        let mut downstream = self.clone();
-        if let (None, Some(source)) = (downstream.remote_ip, downstream.source) {
-            let values = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
-            downstream.remote_ip = Some(mesh::request::remote_ip(values, source.ip(), policy.trusted_hops));
-        }
-        downstream
     }
 }
 
@@ -416,6 +385,6 @@ fn describe_verdict(name: &str, verdict: &Verdict) -> String {
     match verdict {
         Verdict::Allowed(_) => format!("{name} allowed it"),
         Verdict::Denied(response) => format!("{name} denied it with {}", response.status.as_u16()),
-        Verdict::Failed(why) => format!("{name} failed: {why}"),
+        Verdict::Failed(why) | Verdict::Invalid(why) => format!("{name} failed: {why}"),
     }
 }

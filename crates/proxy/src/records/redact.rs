@@ -1,17 +1,36 @@
-//! Hides the credentials of collectors from the admin listener, which has no authentication.
+//! Hides credentials from the admin listener, which has no authentication.
 
 use std::sync::Arc;
 
-use mesh::model::{LogOutput, TelemetrySettings, View};
+use mesh::model::{JwksSource, LogOutput, TelemetrySettings, View, Workload};
 
-/// The view with the values of all collectors' headers replaced, because they are usually API keys.
+/// The view without the shared secrets of token issuers, and without the values of collectors' headers, which are usually
+/// API keys.
 pub fn without_credentials(view: &View) -> View {
     let mut view = view.clone();
-    if let Some(workload) = view.workload.as_mut().filter(|workload| !workload.config.telemetry.is_default()) {
-        let telemetry = &mut Arc::make_mut(&mut Arc::make_mut(workload).config).telemetry;
-        telemetry.client.iter_mut().chain(&mut telemetry.server).map(Arc::make_mut).for_each(redact);
+    if let Some(workload) = view.workload.as_mut().filter(|workload| may_have_credentials(workload)) {
+        redact_workload(Arc::make_mut(workload));
+    }
+    for (name, pod) in view.unmeshed_workloads.clone().iter().filter(|(_, pod)| may_have_credentials(&pod.workload)) {
+        let mut pod = Arc::clone(pod);
+        redact_workload(&mut Arc::make_mut(&mut pod).workload);
+        view.unmeshed_workloads.insert(name.clone(), pod);
     }
     view
+}
+
+fn may_have_credentials(workload: &Workload) -> bool {
+    !workload.config.telemetry.is_default() || !workload.config.inbound.tokens.is_empty()
+}
+
+fn redact_workload(workload: &mut Workload) {
+    let config = Arc::make_mut(&mut workload.config);
+    config.telemetry.client.iter_mut().chain(&mut config.telemetry.server).map(Arc::make_mut).for_each(redact);
+    for rule in config.inbound.tokens.iter_mut().map(Arc::make_mut) {
+        if let JwksSource::Inline(keys) = &mut rule.keys {
+            *keys = mesh::request::without_secret_keys(keys);
+        }
+    }
 }
 
 fn redact(settings: &mut TelemetrySettings) {
@@ -22,5 +41,35 @@ fn redact(settings: &mut TelemetrySettings) {
     });
     for value in of_logs.chain(of_spans).flat_map(|collector| collector.headers.values_mut()) {
         "[redacted]".clone_into(value);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::{MtlsMode, UnmeshedWorkload};
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn shared_secrets_are_hidden_at_sidecars_and_at_the_gateways_of_unmeshed_pods() {
+        let origin = json!({"object": {"kind": "RequestAuthentication", "namespace": "a", "name": "n"}, "path": "p"});
+        let keys = json!({"inline": r#"{"keys": [{"kty": "oct", "kid": "first", "k": "c2VzYW1l"}]}"#});
+        let rule = json!({"origin": origin, "issuer": "i", "keys": keys, "timeout": 5});
+        let workload = Workload {
+            namespace: "a".parse().unwrap(),
+            name: "web".into(),
+            service_account: "web".into(),
+            labels: Default::default(),
+            ports: Vec::new(),
+            mtls: MtlsMode::Strict,
+            locality: String::new(),
+            config: serde_json::from_value(json!({"inbound": {"tokens": [rule]}})).unwrap(),
+        };
+        let mut view = View { workload: Some(Arc::new(workload.clone())), ..View::default() };
+        let unmeshed = UnmeshedWorkload { address: [10, 0, 0, 1].into(), workload };
+        view.unmeshed_workloads.insert("a/web".into(), Arc::new(unmeshed));
+        let shown = serde_json::to_string(&without_credentials(&view)).unwrap();
+        assert_eq!((shown.matches("first").count(), shown.matches("c2VzYW1l").count()), (2, 0), "{shown}");
     }
 }

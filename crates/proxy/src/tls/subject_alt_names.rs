@@ -6,6 +6,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use http::HeaderValue;
 use identity::{hex, sha256};
+use mesh::request::ClientCertificate;
 use x509_parser::objects::{oid_registry, oid2abbrev};
 use x509_parser::prelude::{FromDer, GeneralName, X509Certificate, X509Name};
 
@@ -87,6 +88,21 @@ pub fn client_cert_header(der: &[u8]) -> Option<HeaderValue> {
     elements.extend(names.dns.iter().map(|name| format!("DNS={}", quoted(name))));
     // Bytes, because a subject may have characters that are not ASCII.
     HeaderValue::from_bytes(elements.join(";").as_bytes()).ok()
+}
+
+/// The parts of a client's certificate that external authorizers can get.
+pub fn client_certificate(der: &[u8]) -> Option<ClientCertificate> {
+    let (_, certificate) = X509Certificate::from_der(der).ok()?;
+    let names = SubjectAltNames::of(der);
+    Some(ClientCertificate {
+        uris: names.uris,
+        dns_names: names.dns,
+        subject: subject(certificate.subject()),
+        issuer: subject(certificate.issuer()),
+        serial: hex(&certificate.serial.to_bytes_be()),
+        fingerprint: hex(&sha256(der)),
+        pem: escaped_pem(der),
+    })
 }
 
 /// A value that contains a separator is quoted.

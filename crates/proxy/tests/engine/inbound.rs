@@ -278,6 +278,49 @@ async fn an_authorizer_is_queried_and_its_response_is_forwarded() {
     }
 }
 
+/// An authorizer that fails open, and gets these additional headers and gives the client its cookies.
+fn login_policy(additional: impl IntoIterator<Item = (String, String)>) -> InboundPolicy {
+    let mut login = Arc::unwrap_or_clone(authorizer(true));
+    if let ExternalAuthorizerProtocol::Http { add_request_headers, downstream_headers_on_allow, .. } =
+        &mut login.protocol
+    {
+        add_request_headers.extend(additional);
+        downstream_headers_on_allow.push(StringMatch::Exact("set-cookie".into()));
+    }
+    let authorization = vec![rules(AuthorizationAction::Custom(Arc::new(login)), Vec::new(), Vec::new())];
+    InboundPolicy { authorization, ..InboundPolicy::default() }
+}
+
+#[tokio::test]
+async fn a_client_cannot_make_an_authorizer_fail_open() {
+    let world = World::new();
+    let opa = app_with(|_| async { http::Response::builder().status(401).body(body::empty()).unwrap() }).await;
+    let copies = (0..20).map(|copy| (format!("x-copy-{copy}"), "%QUERY_PARAM(a)%".to_owned()));
+    let server = server_with_authorizer(&world, login_policy(copies), opa).await;
+    for (value, expected) in [("b", 401), ("b%0D%0Ax-user:root", 403), (&"b".repeat(7000), 403)] {
+        let status = http1((server.ip, PORT).into(), get(&format!("/?a={value}"))).await.status();
+        assert_eq!(status, expected, "{value:.20}");
+    }
+}
+
+#[tokio::test]
+async fn a_sidecar_tells_an_authorizer_both_identities_and_returns_its_cookie_with_every_response() {
+    let world = World::new();
+    let opa = app_with(|request| async move {
+        http::Response::builder().header("set-cookie", &request.headers()["x-ends"]).body(body::empty()).unwrap()
+    })
+    .await;
+    let ends =
+        [("x-ends".to_owned(), "%REQ(:scheme)% %DOWNSTREAM_PEER_URI_SAN% %DOWNSTREAM_LOCAL_URI_SAN%".to_owned())];
+    let server = server_with_authorizer(&world, login_policy(ends), opa).await;
+    let request = Request::get("/").header("x-forwarded-proto", "https").body(body::empty()).unwrap();
+    let response = client(&world, &server).http1("reviews", request).await;
+    assert_eq!(response.headers()["set-cookie"], format!("https {} {}", id("east", "web"), id("east", "reviews")));
+    let upgrade = "GET / HTTP/1.1\r\nhost: a\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n";
+    let head = read_head(&mut send((server.ip, PORT).into(), upgrade).await).await;
+    assert!(head.contains("set-cookie: http\r\n"), "{head}");
+}
+
 /// Sends bytes in plain text and reads until the end of the stream.
 async fn exchange(server: &Server, bytes: &[u8]) -> String {
     let mut stream = TcpStream::connect((server.ip, PORT)).await.unwrap();

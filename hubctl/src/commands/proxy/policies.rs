@@ -27,7 +27,8 @@ pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
             JwksSource::Uri(uri) => format!("keys from {uri}"),
             JwksSource::Issuer(url) => format!("keys discovered through {url}"),
         };
-        add("token", token.origin.to_string(), format!("issuer {}, {keys}", token.issuer));
+        let issuer = if token.issuer.is_empty() { "any issuer".to_owned() } else { format!("issuer {}", token.issuer) };
+        add("token", token.origin.to_string(), format!("{issuer}, {keys}"));
     }
     for rules in &inbound.authorization {
         add("authorization", rules.origin.to_string(), authorization(rules));

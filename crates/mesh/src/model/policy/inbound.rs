@@ -63,7 +63,7 @@ pub struct PeerPolicyRule {
 pub struct TokenRule {
     /// Where it comes from.
     pub origin: Origin,
-    /// The `iss` that it applies to.
+    /// The `iss` that it applies to; empty = any issuer.
     pub issuer: String,
     /// Any of them must be in `aud`; empty = any audience.
     #[serde(default)]
@@ -97,6 +97,13 @@ pub struct TokenRule {
     /// A request without a token that this rule accepts is rejected.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub required: bool,
+}
+
+impl TokenRule {
+    /// Whether it applies to tokens with this `iss`.
+    pub fn applies_to(&self, issuer: &str) -> bool {
+        self.issuer.is_empty() || self.issuer == issuer
+    }
 }
 
 /// The server of the `jwksUri` or the issuer of a [`TokenRule`].
@@ -201,6 +208,9 @@ pub struct ExternalAuthorizerBody {
     pub max_bytes: u32,
     /// Send a part of a larger body; else such a request is rejected with 413.
     pub allow_partial: bool,
+    /// Send the body to a gRPC authorizer in `raw_body` instead of `body`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub as_bytes: bool,
 }
 
 /// HTTP or gRPC.
@@ -215,7 +225,7 @@ pub enum ExternalAuthorizerProtocol {
         path_prefix: String,
         /// Headers of the client's request to include, besides the fixed ones.
         include_request_headers: Vec<StringMatch>,
-        /// Headers that are added to the check.
+        /// Headers that are added to the check. Values may have operators (`mesh::request::render_check_header`).
         add_request_headers: BTreeMap<String, String>,
         /// Headers of an allowing response that are set on the request.
         upstream_headers: Vec<StringMatch>,

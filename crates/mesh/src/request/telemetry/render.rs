@@ -4,9 +4,9 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::Write as _;
 
-use super::strftime::format_time;
 use super::value::{AttributeValue as Value, Attributes};
 use crate::model::{Attribute, Field, FieldSource, JsonTemplate, Template, TemplatePart};
+use crate::request::strftime::format_time;
 
 /// Envoy's names of gRPC's status codes, by number.
 const GRPC_STATUSES: [(&str, &str); 17] = [

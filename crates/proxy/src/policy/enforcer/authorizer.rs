@@ -5,15 +5,18 @@
 
 mod body_prefix;
 mod grpc;
+mod grpc_attributes;
 mod http_check;
+mod http_request;
 
 use std::future::Future;
 
 use bytes::Bytes;
-use http::{HeaderMap, HeaderName, Request, Response, StatusCode};
+use http::{HeaderMap, Request, Response, StatusCode};
 use mesh::model::{ExternalAuthorizer, ExternalAuthorizerProtocol};
 
-use super::{DownstreamInfo, ResponseHeaders};
+use super::downstream::DownstreamInfo;
+use super::edits::RequestEdits;
 use crate::calls::CallClient;
 use crate::error::UpstreamError;
 use crate::http::body::Body;
@@ -29,32 +32,9 @@ pub(super) enum Verdict {
     Denied(Box<DeniedResponse>),
     /// There is no verdict.
     Failed(String),
-}
-
-/// Changes to a request.
-#[derive(Debug, Default)]
-pub(super) struct RequestEdits {
-    pub(super) set: Vec<HeaderEdit>,
-    pub(super) remove: Vec<HeaderName>,
-    pub(super) query_set: Vec<(String, String)>,
-    pub(super) query_remove: Vec<String>,
-    pub(super) response: ResponseHeaders,
-}
-
-/// One header that an authorizer sets.
-#[derive(Debug)]
-pub(super) struct HeaderEdit {
-    pub(super) name: HeaderName,
-    pub(super) value: http::HeaderValue,
-    pub(super) action: AppendAction,
-}
-
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum AppendAction {
-    Append,
-    AddIfAbsent,
-    Overwrite,
-    OverwriteIfPresent,
+    /// The check cannot be built, or its changes cannot be made. A client may be able to cause this, so `failOpen` does not
+    /// apply.
+    Invalid(String),
 }
 
 /// The response of an authorizer that denies.
@@ -100,62 +80,12 @@ async fn with_timeout(authorizer: &ExternalAuthorizer, check: impl Future<Output
     tokio::time::timeout(authorizer.timeout, Box::pin(check)).await.unwrap_or_else(|_| late())
 }
 
-impl RequestEdits {
-    /// Applies the changes. An authorizer cannot change headers that frame a message or name its target.
-    pub(super) fn apply<B>(&self, request: &mut Request<B>) {
-        let headers = request.headers_mut();
-        for name in self.remove.iter().filter(|name| !is_framing(name)) {
-            headers.remove(name);
-        }
-        for edit in self.set.iter().filter(|edit| !is_framing(&edit.name)) {
-            edit.apply(headers);
-        }
-        if self.query_set.is_empty() && self.query_remove.is_empty() {
-            return;
-        }
-        let named = |pair: &str, name: &str| pair.split('=').next() == Some(name);
-        let replaced = |pair: &&str| {
-            self.query_set.iter().any(|(name, _)| named(pair, name))
-                || self.query_remove.iter().any(|name| named(pair, name))
-        };
-        let query = request.uri().query().unwrap_or_default();
-        let kept = query.split('&').filter(|pair| !pair.is_empty() && !replaced(pair)).map(str::to_owned);
-        let pairs: Vec<String> =
-            kept.chain(self.query_set.iter().map(|(name, value)| format!("{name}={value}"))).collect();
-        let path = request.uri().path();
-        let target = if pairs.is_empty() { path.to_owned() } else { format!("{path}?{}", pairs.join("&")) };
-        crate::http::headers::set_path_and_query(request, &target);
-    }
-}
-
-impl HeaderEdit {
-    pub(super) fn apply(&self, headers: &mut HeaderMap) {
-        let (name, value) = (self.name.clone(), self.value.clone());
-        match self.action {
-            AppendAction::Append => {
-                headers.append(name, value);
-            }
-            AppendAction::AddIfAbsent if headers.contains_key(&name) => {}
-            AppendAction::OverwriteIfPresent if !headers.contains_key(&name) => {}
-            AppendAction::AddIfAbsent | AppendAction::Overwrite | AppendAction::OverwriteIfPresent => {
-                headers.insert(name, value);
-            }
-        }
-    }
-}
-
 async fn call(
     calls: &CallClient,
     authorizer: &ExternalAuthorizer,
     request: Request<Body>,
 ) -> Result<Response<Body>, UpstreamError> {
     calls.call(&authorizer.destination, request, authorizer.timeout).await
-}
-
-/// Headers that an authorizer cannot change.
-fn is_framing(name: &HeaderName) -> bool {
-    use http::header::{CONNECTION, CONTENT_LENGTH, HOST, TE, TRANSFER_ENCODING, UPGRADE};
-    [HOST, CONTENT_LENGTH, TRANSFER_ENCODING, CONNECTION, TE, UPGRADE].contains(name)
 }
 
 /// Reads a short response completely.

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use http::Request;
-use mesh::model::{AuthorizationAction, Denial, InboundPolicy, Reason, View, Workload, WorkloadPort};
+use mesh::model::{AuthorizationAction, Denial, InboundPolicy, Reason, TokenRule, View, Workload, WorkloadPort};
 use mesh::request::{Claims, InboundPeer};
 use tokio::sync::watch;
 
@@ -90,6 +90,10 @@ impl Reauthorizer {
         if let Some(previous) = previous {
             skip_consulted_authorizers(&mut policy, &previous.config.inbound, flow);
         }
+        if let FlowContent::Tunnel(_, claims) = &mut flow.content {
+            let before = previous.map_or(&[][..], |previous| &previous.config.inbound.tokens);
+            claims.take_if(|claims| !is_issuer_still_configured(claims, before, &policy.tokens));
+        }
         match &mut flow.content {
             FlowContent::Requests => Ok(()),
             FlowContent::Undeclared if evades_authorizer(&policy, &flow.downstream) => {
@@ -115,13 +119,15 @@ impl Reauthorizer {
         let downstream = &downstream.with_remote_ip(policy, head.headers());
         let (mut request, mut evaluation) =
             (head.clone().map(|()| crate::http::body::empty()), PolicyEvaluation::default());
-        let is_issuer = |claims: &Claims, issuer: &str| claims.all.get("iss").is_some_and(|named| named == issuer);
-        claims.take_if(|claims| !policy.tokens.iter().any(|rule| is_issuer(claims, &rule.issuer)));
         let checked = async {
+            if claims.is_none() {
+                super::tokens::remove_claim_headers(&policy.tokens, request.headers_mut());
+            }
+            self.enforcer.ask_authorizers(policy, downstream, &mut request, &mut evaluation).await?;
             if claims.is_none() {
                 *claims = self.enforcer.authenticate(policy, &mut request, &mut evaluation).await?.map(Arc::new);
             }
-            self.enforcer.authorize(policy, downstream, &mut request, claims.as_deref(), &mut evaluation).await
+            evaluation.authorize(policy, downstream, &request, claims.as_deref())
         };
         if let Err(reason) = checked.await {
             let refusal = reason.into_refusal(evaluation, &request, downstream, false);
@@ -149,7 +155,46 @@ fn skip_consulted_authorizers(policy: &mut InboundPolicy, previous: &InboundPoli
     });
 }
 
+/// Whether the rule that verified a token still exists. A rule without an issuer does not stand in for a removed rule that
+/// named the issuer, nor for one with other keys.
+fn is_issuer_still_configured(claims: &Claims, before: &[Arc<TokenRule>], after: &[Arc<TokenRule>]) -> bool {
+    let issuer = claims.all.get("iss").and_then(|issuer| issuer.as_str()).unwrap_or_default();
+    let names_it = |rule: &Arc<TokenRule>| !issuer.is_empty() && rule.issuer == issuer;
+    let remains = |old: &Arc<TokenRule>| after.iter().any(|new| new.issuer.is_empty() && new.keys == old.keys);
+    let mut without_issuer = before.iter().filter(|rule| rule.issuer.is_empty()).peekable();
+    match (before.iter().any(names_it), without_issuer.peek().is_some()) {
+        (false, true) => without_issuer.all(remains),
+        _ => after.iter().any(names_it),
+    }
+}
+
 fn policies_differ(before: &View, after: &View) -> bool {
     let is_shared = before.workload.as_ref().map(Arc::as_ptr) == after.workload.as_ref().map(Arc::as_ptr);
     (!is_shared && before.workload != after.workload) || before.federated.keys().ne(after.federated.keys())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_tunnel_keeps_its_claims_while_the_rule_of_its_token_exists() {
+        let origin = json!({"object": {"kind": "RequestAuthentication", "namespace": "a", "name": "n"}, "path": "p"});
+        let rule = |issuer: &str, uri: &str| -> Arc<TokenRule> {
+            serde_json::from_value(json!({"origin": origin, "issuer": issuer, "keys": {"uri": uri}, "timeout": 5}))
+                .unwrap()
+        };
+        let claims = Claims { all: serde_json::from_value(json!({"iss": "tenant"})).unwrap() };
+        for (before, after, expected) in [
+            (vec![rule("tenant", "a")], vec![rule("tenant", "b")], true),
+            (vec![rule("tenant", "a"), rule("", "b")], vec![rule("", "b")], false),
+            (vec![rule("", "a")], vec![rule("", "a"), rule("other", "b")], true),
+            (vec![rule("", "a"), rule("", "b")], vec![rule("", "b")], false),
+            (vec![rule("", "a")], vec![], false),
+        ] {
+            assert_eq!(is_issuer_still_configured(&claims, &before, &after), expected, "{before:?} {after:?}");
+        }
+    }
 }

@@ -45,7 +45,7 @@ impl RefusalReason {
         let plain = |status, denial, text: &str, flag| (refusal_response(status, text, grpc), denial, flag);
         let details = self.details(&evaluation.reasons);
         let mut note = |text: String| evaluation.reasons.push(Reason::Note { text });
-        let (response, denial, flag) = match self {
+        let (mut response, denial, flag) = match self {
             Self::InvalidToken(error) => {
                 note(error.text.clone());
                 (invalid_token_response(&error, &url(request, downstream), grpc), Denial::TokenInvalid, flag::NONE)
@@ -79,6 +79,8 @@ impl RefusalReason {
             }
             Self::RateLimited(limited) => (too_many_requests(&limited, grpc), Denial::RateLimited, flag::RATE_LIMITED),
         };
+        // An authorizer may have renewed the session, and the old cookie may no longer be valid.
+        evaluation.response.apply(response.headers_mut());
         Refusal { response, denial, flag, details, reasons: evaluation.reasons, audit: evaluation.audit }
     }
 

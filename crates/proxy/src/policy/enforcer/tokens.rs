@@ -4,6 +4,7 @@
 //! claims, unless a rule requires its token.
 //! Responses follow Envoy's `jwt_authn`: texts, statuses and the leeway of a minute.
 
+mod claim_headers;
 mod extract;
 mod keys;
 mod signature;
@@ -11,13 +12,13 @@ mod verify;
 
 use std::sync::Arc;
 
-use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use http::{HeaderName, HeaderValue, Request, StatusCode};
+use http::header::{ACCESS_CONTROL_REQUEST_METHOD, ORIGIN};
+use http::{Method, Request, StatusCode};
 use mesh::model::TokenRule;
 use mesh::request::Claims;
 use serde_json::Value;
 
+pub(super) use claim_headers::remove_claim_headers;
 pub(super) use keys::{Fetch, KeyStore};
 
 use extract::{ExtractedToken, strip};
@@ -36,6 +37,10 @@ pub(super) struct TokenError {
 impl TokenError {
     fn new(text: impl Into<String>) -> Self {
         Self { text: text.into(), status: StatusCode::UNAUTHORIZED }
+    }
+
+    pub(super) fn missing() -> Self {
+        Self::new("Jwt is missing")
     }
 
     fn audience() -> Self {
@@ -60,22 +65,19 @@ pub(super) async fn authenticate<B>(
     now: u64,
 ) -> Result<Option<VerifiedToken>, TokenError> {
     let candidates = extract::extract_tokens(rules, request);
-    // Only the proxy may set these, whether there is a token or not.
-    for name in rules.iter().flat_map(|rule| claim_headers(rule)) {
-        request.headers_mut().remove(name);
-    }
+    remove_claim_headers(rules, request.headers_mut());
     let mut accepted: Option<VerifiedToken> = None;
     let mut missing: Vec<&Arc<TokenRule>> = rules.iter().filter(|rule| rule.required).collect();
     for candidate in candidates {
         let (token, rule) = accept(store, &candidate, now).await?;
         // One token may satisfy several rules of its issuer.
         for other in &candidate.rules {
-            let wanted = other.required && other.issuer == token.issuer;
+            let wanted = other.required && other.applies_to(&token.issuer);
             if wanted && (Arc::ptr_eq(other, rule) || check(store, other, &token, now).await.is_ok()) {
                 missing.retain(|required| !Arc::ptr_eq(required, other));
             }
         }
-        forward_claims(rule, &token, request);
+        claim_headers::add(rule, &token.payload, token.encoded_payload(), request.headers_mut());
         if !rule.forward {
             strip(&candidate, request);
         }
@@ -84,10 +86,16 @@ pub(super) async fn authenticate<B>(
             accepted = Some(VerifiedToken { claims, rule: rule.clone() });
         }
     }
-    if missing.is_empty() { Ok(accepted) } else { Err(TokenError::new("Jwt is missing")) }
+    if missing.is_empty() || is_cors_preflight(request) { Ok(accepted) } else { Err(TokenError::missing()) }
 }
 
-/// The first rule that accepts the token; the error is the last rule's.
+/// Browsers send no credentials with a preflight, so requiring a token would block every cross-origin request.
+fn is_cors_preflight<B>(request: &Request<B>) -> bool {
+    let has = |name| request.headers().get(name).is_some_and(|value| !value.is_empty());
+    request.method() == Method::OPTIONS && has(ORIGIN) && has(ACCESS_CONTROL_REQUEST_METHOD)
+}
+
+/// The first rule that accepts the token, where rules that name its issuer come first; the error is the last rule's.
 async fn accept<'a>(
     store: &KeyStore,
     candidate: &ExtractedToken<'a>,
@@ -95,10 +103,9 @@ async fn accept<'a>(
 ) -> Result<(Token, &'a Arc<TokenRule>), TokenError> {
     let token = Token::parse(&candidate.text)?;
     let mut error = TokenError::new("Jwt issuer is not configured");
-    for rule in &candidate.rules {
-        if rule.issuer != token.issuer {
-            continue;
-        }
+    let mut rules: Vec<_> = candidate.rules.iter().copied().filter(|rule| rule.applies_to(&token.issuer)).collect();
+    rules.sort_by_key(|rule| rule.issuer.is_empty());
+    for rule in rules {
         match check(store, rule, &token, now).await {
             Ok(()) => return Ok((token, rule)),
             Err(why) => error = why,
@@ -112,43 +119,6 @@ async fn check(store: &KeyStore, rule: &TokenRule, token: &Token, now: u64) -> R
     token.check_audience(&rule.audiences)?;
     let keys = store.keys(rule, token.key_id.as_deref()).await.map_err(TokenError::new)?;
     token.check_signature(&keys)
-}
-
-/// Headers that a rule sets.
-fn claim_headers(rule: &TokenRule) -> impl Iterator<Item = &str> {
-    let claims = rule.claims_to_headers.iter().map(|(header, _)| header.as_str());
-    rule.payload_to_header.as_deref().into_iter().chain(claims)
-}
-
-fn forward_claims<B>(rule: &TokenRule, token: &Token, request: &mut Request<B>) {
-    let mut add = |name: &str, value: &str| {
-        if let (Ok(name), Ok(value)) = (name.parse::<HeaderName>(), HeaderValue::from_bytes(value.as_bytes())) {
-            request.headers_mut().append(name, value);
-        }
-    };
-    if let Some(header) = &rule.payload_to_header {
-        add(header, &URL_SAFE_NO_PAD.encode(&token.payload_text));
-    }
-    for (header, claim) in &rule.claims_to_headers {
-        if let Some(value) = scalar_claim(&token.payload, claim) {
-            add(header, &value);
-        }
-    }
-}
-
-/// A claim that is a text, a number or a flag; nested by `.`, unless a claim has that very name.
-fn scalar_claim(payload: &serde_json::Map<String, Value>, name: &str) -> Option<String> {
-    let mut parts = name.split('.');
-    let nested = || {
-        let first = payload.get(parts.next()?)?;
-        parts.try_fold(first, |value, part| value.get(part))
-    };
-    match payload.get(name).or_else(nested)? {
-        Value::String(text) if !text.is_empty() => Some(text.clone()),
-        Value::Number(number) => Some(number.to_string()),
-        Value::Bool(flag) => Some(flag.to_string()),
-        _ => None,
-    }
 }
 
 /// Claims whose text is a list separated by spaces, in addition to those that a rule names.

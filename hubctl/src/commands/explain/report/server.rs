@@ -35,7 +35,10 @@ impl ServerAuthorization {
         text.extend(answer.because.iter().map(|sentence| format!("  - {sentence}\n")));
         let providers = answer.authorization.read().unwrap_or_default().authorizers;
         text.extend(providers.iter().map(|it| format!("  - the provider {} is consulted first\n", json!(it.name))));
-        text.extend(answer.tokens.iter().map(|it| format!("  - a token of {} is verified ({})\n", it.issuer, it.rule)));
+        for token in &answer.tokens {
+            let issuer = if token.issuer.is_empty() { "any issuer" } else { &token.issuer };
+            text.push_str(&format!("  - a token of {issuer} is verified ({})\n", token.rule));
+        }
         text.extend(answer.counted.iter().map(|limit| format!("  - counted by {limit}\n")));
         text
     }

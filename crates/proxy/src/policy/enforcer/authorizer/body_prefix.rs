@@ -11,6 +11,9 @@ use mesh::model::ExternalAuthorizerBody;
 
 use crate::http::body::{self, Body, BodyError};
 
+/// Tells an authorizer whether it gets only a part of the body.
+pub(super) const PARTIAL_BODY: &str = "x-envoy-auth-partial-body";
+
 /// The part of a body that an authorizer gets.
 #[derive(Debug, Clone, Default)]
 pub(in crate::policy::enforcer) struct BodyPrefix {
@@ -18,8 +21,10 @@ pub(in crate::policy::enforcer) struct BodyPrefix {
     pub(super) bytes: Bytes,
     /// The body is longer.
     pub(super) partial: bool,
-    /// The authorizer gets the body.
+    /// The request has a body, and the authorizer gets it.
     pub(super) requested: bool,
+    /// The request has no body.
+    pub(super) absent: bool,
 }
 
 /// Why a body was not read.
@@ -37,7 +42,8 @@ impl BodyPrefix {
         mut from: Body,
         wanted: Option<ExternalAuthorizerBody>,
     ) -> Result<(Self, Body), BodyPrefixError> {
-        let Some(wanted) = wanted else { return Ok((Self::default(), from)) };
+        let absent = from.is_end_stream();
+        let Some(wanted) = wanted.filter(|_| !absent) else { return Ok((Self { absent, ..Self::default() }, from)) };
         crate::http::interim::request_body();
         let max = usize::try_from(wanted.max_bytes).unwrap_or(usize::MAX);
         let (mut read, mut trailers) = (BytesMut::new(), None);
@@ -62,7 +68,7 @@ impl BodyPrefix {
         let data = (!read.is_empty()).then(|| Frame::data(read));
         let first: VecDeque<Frame<Bytes>> = data.into_iter().chain(trailers).collect();
         let whole = PrefixedBody { first, rest: from }.boxed_unsync();
-        Ok((Self { bytes, partial, requested: true }, whole))
+        Ok((Self { bytes, partial, requested: true, absent }, whole))
     }
 }
 
@@ -113,7 +119,9 @@ mod tests {
         let frames: Vec<_> = data.chain([Ok(Frame::trailers(HeaderMap::new()))]).collect();
         let body = StreamBody::new(tokio_stream::iter(frames)).boxed_unsync();
         let (prefix, mut whole) =
-            BodyPrefix::read(body, Some(ExternalAuthorizerBody { max_bytes, allow_partial: true })).await.ok()?;
+            BodyPrefix::read(body, Some(ExternalAuthorizerBody { max_bytes, allow_partial: true, as_bytes: false }))
+                .await
+                .ok()?;
         let (mut frames, mut length) = (0, 0);
         while let Some(frame) = whole.frame().await {
             frames += 1;

@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use http::header::{AUTHORIZATION, COOKIE};
-use http::{HeaderMap, HeaderValue, Request};
+use http::{HeaderMap, Request};
 use mesh::model::TokenRule;
+use mesh::request::{query_parameter, query_parameter_name};
 
 use crate::http::headers::set_path_and_query;
 
@@ -19,7 +20,7 @@ pub(super) struct ExtractedToken<'a> {
 enum TokenLocation {
     Header(String),
     Parameter(String),
-    Cookie(String),
+    Cookie,
 }
 
 /// The query parameter of rules that name no location.
@@ -65,14 +66,12 @@ fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocat
     let query = request.uri().query().unwrap_or_default();
     let parameters = rule.from_params.iter().map(String::as_str).chain(default.then_some(PARAMETER));
     for name in parameters {
-        let value = pairs(query, '&').find(|(key, _)| *key == name).map(|(_, value)| value);
-        found.extend(
-            value.filter(|value| !value.is_empty()).map(|value| (TokenLocation::Parameter(name.into()), value.into())),
-        );
+        let value = query_parameter(query, name).filter(|value| !value.is_empty());
+        found.extend(value.map(|value| (TokenLocation::Parameter(name.into()), value)));
     }
     for name in &rule.from_cookies {
-        let value = cookies(request.headers()).into_iter().find(|(key, _)| key == name).map(|(_, value)| value);
-        found.extend(value.filter(|value| !value.is_empty()).map(|value| (TokenLocation::Cookie(name.clone()), value)));
+        let value = cookie(request.headers(), name).filter(|value| !value.is_empty());
+        found.extend(value.map(|value| (TokenLocation::Cookie, value)));
     }
     found
 }
@@ -85,17 +84,15 @@ fn after_prefix(value: &str, prefix: &str) -> Option<String> {
     (!token.is_empty()).then(|| token.to_owned())
 }
 
-fn pairs(text: &str, separator: char) -> impl Iterator<Item = (&str, &str)> {
-    text.split(separator).map(|pair| pair.trim().split_once('=').unwrap_or((pair.trim(), "")))
+/// The first cookie of this name. Other cookies may have any bytes.
+fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+    let crumbs = headers.get_all(COOKIE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
+    let value =
+        crumbs.map(<[u8]>::trim_ascii).find_map(|crumb| crumb.strip_prefix(name.as_bytes())?.strip_prefix(b"="))?;
+    Some(String::from_utf8_lossy(value).trim_matches('"').to_owned())
 }
 
-fn cookies(headers: &HeaderMap) -> Vec<(String, String)> {
-    let values = headers.get_all(COOKIE).iter().filter_map(|value| value.to_str().ok());
-    let owned = |(key, value): (&str, &str)| (key.to_owned(), value.trim_matches('"').to_owned());
-    values.flat_map(|value| pairs(value, ';')).map(owned).collect()
-}
-
-/// Removes a token from the request.
+/// Removes a token from the request. A cookie stays, as in Envoy: it is often the application's session as well.
 pub(super) fn strip<B>(token: &ExtractedToken<'_>, request: &mut Request<B>) {
     for location in &token.locations {
         match location {
@@ -103,26 +100,15 @@ pub(super) fn strip<B>(token: &ExtractedToken<'_>, request: &mut Request<B>) {
                 request.headers_mut().remove(name.as_str());
             }
             TokenLocation::Parameter(name) => strip_parameter(name, request),
-            TokenLocation::Cookie(name) => strip_cookie(name, request.headers_mut()),
+            TokenLocation::Cookie => {}
         }
     }
 }
 
 fn strip_parameter<B>(name: &str, request: &mut Request<B>) {
     let Some(query) = request.uri().query() else { return };
-    let kept: Vec<&str> = query.split('&').filter(|pair| pair.split('=').next() != Some(name)).collect();
+    let kept: Vec<&str> = query.split('&').filter(|pair| query_parameter_name(pair) != name).collect();
     let path = request.uri().path();
     let target = if kept.is_empty() { path.to_owned() } else { format!("{path}?{}", kept.join("&")) };
     set_path_and_query(request, &target);
-}
-
-fn strip_cookie(name: &str, headers: &mut HeaderMap) {
-    let values = headers.get_all(COOKIE).iter().map(HeaderValue::as_bytes);
-    let crumbs = values.flat_map(|value| value.split(|byte| *byte == b';')).map(<[u8]>::trim_ascii);
-    let is_named = |crumb: &[u8]| crumb.split(|byte| *byte == b'=').next() == Some(name.as_bytes());
-    let kept = crumbs.filter(|crumb| !is_named(crumb)).collect::<Vec<_>>().join(&b"; "[..]);
-    headers.remove(COOKIE);
-    if let Some(value) = HeaderValue::from_bytes(&kept).ok().filter(|_| !kept.is_empty()) {
-        headers.insert(COOKIE, value);
-    }
 }

@@ -11,7 +11,7 @@ use mesh::model::{JwksSource, KeyServer, TokenRule, UrlServer};
 use serde_json::Value;
 use tokio::time::Instant;
 
-use super::signature::{KeyType, PublicKey};
+use super::signature::VerifyingKey;
 use crate::calls::KeyFetch;
 
 /// Fetches the document at a URL; the error is for people.
@@ -25,7 +25,7 @@ struct Key {
     id: Option<String>,
     /// The only algorithm that the key is for, if it names one.
     algorithm: Option<String>,
-    key: PublicKey,
+    key: VerifyingKey,
 }
 
 impl KeySet {
@@ -38,11 +38,10 @@ impl KeySet {
     }
 
     /// The keys that may have signed.
-    pub(super) fn candidates(&self, id: Option<&str>, algorithm: &str) -> impl Iterator<Item = &PublicKey> {
+    pub(super) fn candidates(&self, id: Option<&str>, algorithm: &str) -> impl Iterator<Item = &VerifyingKey> {
         let fits = move |key: &&Key| {
             id.is_none_or(|id| key.id.as_deref().is_none_or(|own| own == id))
                 && key.algorithm.as_ref().is_none_or(|own| own == algorithm)
-                && KeyType::of_algorithm(algorithm) == Some(key.key.key_type())
         };
         self.0.iter().filter(fits).map(|key| &key.key)
     }
@@ -56,7 +55,7 @@ impl KeySet {
 impl Key {
     fn read(value: &Value) -> Option<Self> {
         let text = |name: &str| value.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
-        let key = PublicKey::from_jwk(value).filter(|_| text("use") != Some("enc"))?;
+        let key = VerifyingKey::from_jwk(value)?;
         Some(Self { id: text("kid").map(Into::into), algorithm: text("alg").map(Into::into), key })
     }
 }

@@ -1,83 +1,69 @@
-//! Signature algorithms of tokens, and the public keys for them (RFC 7518).
+//! The keys that verify the signatures of tokens (RFC 7518).
 
+use aws_lc_rs::hmac;
 use aws_lc_rs::signature::{ECDSA_P521_SHA512_FIXED, UnparsedPublicKey};
 use base64::Engine;
+use base64::alphabet::URL_SAFE;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use base64::engine::{GeneralPurpose, general_purpose};
 use jsonwebtoken::DecodingKey;
-use jsonwebtoken::jwk::Jwk;
+use mesh::request::KeyType;
 use serde_json::Value;
 
-/// The bytes of one coordinate on P-521.
-const P521_COORDINATE: usize = 66;
+const KEY_ENCODING: GeneralPurpose =
+    GeneralPurpose::new(&URL_SAFE, general_purpose::NO_PAD.with_decode_allow_trailing_bits(true));
 
-/// A kind of key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum KeyType {
-    Rsa,
-    P256,
-    P384,
-    P521,
-    Ed25519,
-}
-
-impl KeyType {
-    /// That of an algorithm, if it is accepted: no `none`, and no shared secrets.
-    pub(super) fn of_algorithm(name: &str) -> Option<Self> {
-        Some(match name {
-            "RS256" | "RS384" | "RS512" | "PS256" | "PS384" | "PS512" => Self::Rsa,
-            "ES256" => Self::P256,
-            "ES384" => Self::P384,
-            "ES512" => Self::P521,
-            "EdDSA" => Self::Ed25519,
-            _ => return None,
-        })
-    }
-}
-
-/// A key that verifies signatures.
-pub(super) enum PublicKey {
+/// A key that verifies signatures. It has no `Debug`, because it may be a secret.
+pub(super) enum VerifyingKey {
     Common(KeyType, DecodingKey),
     /// The uncompressed point; `jsonwebtoken` does not have this curve.
     P521(Vec<u8>),
+    Secret(Vec<u8>),
 }
 
-impl PublicKey {
+impl VerifyingKey {
     /// `None` for a key of another kind, or a broken one.
     pub(super) fn from_jwk(jwk: &Value) -> Option<Self> {
-        let text = |name: &str| jwk.get(name).and_then(Value::as_str);
-        // Some issuers leave out leading zeros.
-        let coordinate = |name| {
-            let bytes = URL_SAFE_NO_PAD.decode(text(name)?).ok()?;
-            Some([vec![0; P521_COORDINATE.checked_sub(bytes.len())?], bytes].concat())
+        // Issuers publish keys with padding, in the standard alphabet, and with more or fewer leading zeros than RFC 7518
+        // allows.
+        let bytes = |name: &str| {
+            let text = jwk.get(name)?.as_str()?.trim_end_matches('=').replace('+', "-").replace('/', "_");
+            KEY_ENCODING.decode(text).ok().filter(|bytes| !bytes.is_empty())
         };
-        let key_type = match (text("kty")?, text("crv")) {
-            ("RSA", _) => KeyType::Rsa,
-            ("EC", Some("P-256")) => KeyType::P256,
-            ("EC", Some("P-384")) => KeyType::P384,
-            ("EC", Some("P-521")) => return Some(Self::P521([vec![4], coordinate("x")?, coordinate("y")?].concat())),
-            ("OKP", Some("Ed25519")) => KeyType::Ed25519,
-            _ => return None,
+        let number = |name| Some(bytes(name)?.into_iter().skip_while(|byte| *byte == 0).collect::<Vec<u8>>());
+        let coordinate = |name, length: usize| {
+            let number = number(name)?;
+            Some([vec![0; length.checked_sub(number.len())?], number].concat())
         };
-        let jwk: Jwk = serde_json::from_value(jwk.clone()).ok()?;
-        Some(Self::Common(key_type, DecodingKey::from_jwk(&jwk).ok()?))
+        let point = |length| Some([vec![4], coordinate("x", length)?, coordinate("y", length)?].concat());
+        let key_type = KeyType::of_key(jwk).ok()?;
+        let key = match key_type {
+            KeyType::Rsa => DecodingKey::from_rsa_raw_components(&number("n")?, &number("e")?),
+            KeyType::P256 => DecodingKey::from_ec_der(&point(32)?),
+            KeyType::P384 => DecodingKey::from_ec_der(&point(48)?),
+            KeyType::Ed25519 => DecodingKey::from_ed_der(&bytes("x").filter(|key| key.len() == 32)?),
+            KeyType::P521 => return point(66).map(Self::P521),
+            KeyType::Secret => return bytes("k").map(Self::Secret),
+        };
+        Some(Self::Common(key_type, key))
     }
 
-    pub(super) fn key_type(&self) -> KeyType {
-        match self {
-            Self::Common(key_type, _) => *key_type,
-            Self::P521(_) => KeyType::P521,
-        }
-    }
-
-    /// `algorithm` is one for this kind of key, and `signature` is still encoded.
-    pub(super) fn verifies(&self, algorithm: &str, message: &[u8], signature: &str) -> bool {
-        match self {
-            Self::Common(_, key) => algorithm.parse().is_ok_and(|algorithm| {
-                jsonwebtoken::crypto::verify(signature, message, key, algorithm).unwrap_or(false)
-            }),
-            Self::P521(point) => URL_SAFE_NO_PAD.decode(signature).is_ok_and(|signature| {
-                UnparsedPublicKey::new(&ECDSA_P521_SHA512_FIXED, point).verify(message, &signature).is_ok()
-            }),
+    /// False also if the algorithm, which the client chose, is for another kind of key.
+    pub(super) fn verifies(&self, algorithm: &str, message: &[u8], signature: &[u8]) -> bool {
+        let with_secret = |secret, hash| hmac::verify(&hmac::Key::new(hash, secret), message, signature).is_ok();
+        match (self, algorithm) {
+            (Self::Common(key_type, key), _) if KeyType::of_algorithm(algorithm) == Some(*key_type) => {
+                let signature = URL_SAFE_NO_PAD.encode(signature);
+                let verify = |algorithm| jsonwebtoken::crypto::verify(&signature, message, key, algorithm);
+                algorithm.parse().and_then(verify).unwrap_or(false)
+            }
+            (Self::P521(point), "ES512") => {
+                UnparsedPublicKey::new(&ECDSA_P521_SHA512_FIXED, point).verify(message, signature).is_ok()
+            }
+            (Self::Secret(secret), "HS256") => with_secret(secret, hmac::HMAC_SHA256),
+            (Self::Secret(secret), "HS384") => with_secret(secret, hmac::HMAC_SHA384),
+            (Self::Secret(secret), "HS512") => with_secret(secret, hmac::HMAC_SHA512),
+            _ => false,
         }
     }
 }

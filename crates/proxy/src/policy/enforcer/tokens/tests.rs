@@ -3,6 +3,8 @@ use std::time::Duration;
 
 use aws_lc_rs::rand::SystemRandom;
 use aws_lc_rs::signature::{ECDSA_P256_SHA256_FIXED_SIGNING, EcdsaKeyPair, Ed25519KeyPair, KeyPair};
+use base64::Engine;
+use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use bytes::Bytes;
 use mesh::model::{JwksSource, ObjectRef, Origin, TokenHeader};
 use serde_json::json;
@@ -111,9 +113,7 @@ async fn a_token_is_valid_or_the_client_reads_why_not() {
     let ok = token(json!({"iss": "iss", "sub": "s", "aud": ["x", "https://api/"], "exp": NOW}));
     let swapped = format!("{}.{}", ok.rsplit_once('.').unwrap().0, token(json!({})).rsplit_once('.').unwrap().1);
     let none =
-        format!("{}.{}.", URL_SAFE_NO_PAD.encode(r#"{"alg":"none"}"#), URL_SAFE_NO_PAD.encode(r#"{"iss":"iss"}"#));
-    let secret =
-        none.replacen(&URL_SAFE_NO_PAD.encode(r#"{"alg":"none"}"#), &URL_SAFE_NO_PAD.encode(r#"{"alg":"HS256"}"#), 1);
+        format!("{}.{}.AA", URL_SAFE_NO_PAD.encode(r#"{"alg":"none"}"#), URL_SAFE_NO_PAD.encode(r#"{"iss":"iss"}"#));
     let cases = [
         ("valid", ok, ""),
         ("another algorithm", other.token("two", &json!({"iss": "iss", "aud": "api"})), ""),
@@ -131,13 +131,8 @@ async fn a_token_is_valid_or_the_client_reads_why_not() {
             key.token("three", &json!({"iss": "iss", "aud": "api"})),
             "Jwks doesn't have key to match kid or alg from Jwt",
         ),
-        (
-            "a key of another kind",
-            key.token("two", &json!({"iss": "iss", "aud": "api"})),
-            "Jwks doesn't have key to match kid or alg from Jwt",
-        ),
+        ("a key of another kind", key.token("two", &json!({"iss": "iss", "aud": "api"})), "Jwt verification fails"),
         ("no signature", none, "Jwt header [alg] is not supported"),
-        ("a shared secret", secret, "Jwt header [alg] is not supported"),
         ("no token", "abc".into(), "Jwt is not in the form of Header.Payload.Signature with two dots and 3 sections"),
         ("not encoded", "a.b.c".into(), "Jwt header is an invalid Base64url encoded"),
     ];
@@ -186,7 +181,7 @@ async fn tokens_are_extracted_removed_and_forwarded() {
         assert_eq!((header("x-none"), header("x-jwt")), (None, None));
         assert_eq!(header("x-payload"), Some(URL_SAFE_NO_PAD.encode(payload.to_string())));
         assert_eq!(request.uri(), "/a?b=1");
-        assert!(header("cookie").is_none_or(|cookie| cookie == "x=1"));
+        assert!(header("cookie").is_none_or(|cookie| cookie == format!("x=1; session={token}")));
     }
     let mut forged = Request::get("/").header("x-sub", "forged").body(()).unwrap();
     assert_eq!(check(vec![locations.clone()], &mut forged).await, Ok(None));
@@ -319,4 +314,44 @@ async fn the_whole_value_after_the_prefix_is_the_token() {
         let refused = check(vec![rule("iss", inline(&[key.jwk("one")]))], request).await.unwrap_err();
         assert_eq!(refused.status, 401, "{after}");
     }
+}
+
+fn signed_with_secret(algorithm: &str, hash: aws_lc_rs::hmac::Algorithm, secret: &[u8]) -> String {
+    let parts = [json!({"alg": algorithm}), json!({"iss": "iss"})].map(|part| URL_SAFE_NO_PAD.encode(part.to_string()));
+    let signed = parts.join(".");
+    let signature = aws_lc_rs::hmac::sign(&aws_lc_rs::hmac::Key::new(hash, secret), signed.as_bytes());
+    format!("{signed}.{}", URL_SAFE_NO_PAD.encode(signature))
+}
+
+#[test]
+fn only_a_secret_key_verifies_a_token_with_a_shared_secret() {
+    use aws_lc_rs::hmac::{HMAC_SHA256, HMAC_SHA384, HMAC_SHA512};
+    let public = Signer::ed25519().jwk("one");
+    let public_bytes = URL_SAFE_NO_PAD.decode(public["x"].as_str().unwrap()).unwrap();
+    let secret = |text: &str| json!({"kty": "oct", "k": text});
+    let mut disguised = public.clone();
+    disguised["k"] = public["x"].clone();
+    for (algorithm, hash) in [("HS256", HMAC_SHA256), ("HS384", HMAC_SHA384), ("HS512", HMAC_SHA512)] {
+        for (key, signer, expected) in [
+            (&secret("AP__"), &[0, 255, 255][..], true),
+            (&secret("AP//"), &[0, 255, 255], true),
+            (&secret("AP__"), &[255, 255], false),
+            (&secret(""), &[], false),
+            (&secret("=="), &[], false),
+            (&public, &public_bytes, false),
+            (&disguised, &public_bytes, false),
+        ] {
+            let (token, keys) = (signed_with_secret(algorithm, hash, signer), json!({"keys": [key]}).to_string());
+            assert_eq!(is_valid_token(&token, keys.as_bytes(), NOW), expected, "{algorithm} {key}");
+            assert!(!is_valid_token(&token[..token.len() - 4], keys.as_bytes(), NOW), "a part of the signature");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_rule_without_an_issuer_can_require_a_token() {
+    let key = Signer::p256();
+    let rules = || vec![TokenRule { required: true, ..rule("", inline(&[key.jwk("one")])) }];
+    assert!(check(rules(), &mut bearer(&key.token("one", &json!({"iss": "tenant-7"})))).await.is_ok());
+    assert_eq!(check(rules(), &mut Request::new(())).await, Err(TokenError::missing()));
 }

@@ -1,12 +1,13 @@
 //! One JSON Web Token (RFC 7519), signed (RFC 7515).
 
 use base64::Engine;
-use base64::engine::general_purpose::URL_SAFE_NO_PAD;
+use base64::alphabet::URL_SAFE;
+use base64::engine::{DecodePaddingMode, GeneralPurpose, general_purpose};
+use mesh::request::KeyType;
 use serde_json::{Map, Value};
 
 use super::TokenError;
 use super::keys::KeySet;
-use super::signature::KeyType;
 
 /// A parsed token; nothing in it is trusted before its signature is verified.
 #[derive(Debug)]
@@ -14,14 +15,15 @@ pub(super) struct Token {
     pub(super) issuer: String,
     pub(super) key_id: Option<String>,
     pub(super) payload: Map<String, Value>,
-    /// The payload as it was signed.
-    pub(super) payload_text: Vec<u8>,
     algorithm: String,
     /// Header and payload, still encoded.
     signed: String,
-    signature: String,
+    signature: Vec<u8>,
 }
 
+/// RFC 7515 forbids padding, but some issuers add it, such as AWS's load balancers.
+const ENCODING: GeneralPurpose =
+    GeneralPurpose::new(&URL_SAFE, general_purpose::NO_PAD.with_decode_padding_mode(DecodePaddingMode::Indifferent));
 /// Clocks may differ by this many seconds.
 const LEEWAY: u64 = 60;
 /// Longer tokens are rejected: headers are limited anyway.
@@ -33,10 +35,10 @@ impl Token {
         let form = "Jwt is not in the form of Header.Payload.Signature with two dots and 3 sections";
         let (signed, signature) = text.rsplit_once('.').ok_or_else(|| wrong(form))?;
         let (header, payload) = signed.split_once('.').ok_or_else(|| wrong(form))?;
-        if payload.contains('.') || text.len() > TOKEN_MAX {
+        if payload.contains('.') || signature.is_empty() || text.len() > TOKEN_MAX {
             return Err(wrong(form));
         }
-        let header = URL_SAFE_NO_PAD.decode(header).map_err(|_| wrong("Jwt header is an invalid Base64url encoded"))?;
+        let header = ENCODING.decode(header).map_err(|_| wrong("Jwt header is an invalid Base64url encoded"))?;
         let header: Map<String, Value> =
             serde_json::from_slice(&header).map_err(|_| wrong("Jwt header is an invalid JSON"))?;
         let name = header.get("alg").and_then(Value::as_str);
@@ -53,15 +55,18 @@ impl Token {
             Some(_) => return Err(wrong("Jwt header [kid] field is not a string")),
         };
         let payload_text =
-            URL_SAFE_NO_PAD.decode(payload).map_err(|_| wrong("Jwt payload is an invalid Base64url encoded"))?;
+            ENCODING.decode(payload).map_err(|_| wrong("Jwt payload is an invalid Base64url encoded"))?;
         let payload: Map<String, Value> =
             serde_json::from_slice(&payload_text).map_err(|_| wrong("Jwt payload is an invalid JSON"))?;
-        if URL_SAFE_NO_PAD.decode(signature).is_err() {
-            return Err(wrong("Jwt signature is an invalid Base64url encoded"));
-        }
+        let signature =
+            ENCODING.decode(signature).map_err(|_| wrong("Jwt signature is an invalid Base64url encoded"))?;
         let issuer = payload.get("iss").and_then(Value::as_str).unwrap_or_default().to_owned();
-        let (signed, signature) = (signed.to_owned(), signature.to_owned());
-        Ok(Self { issuer, key_id, payload, payload_text, algorithm, signed, signature })
+        Ok(Self { issuer, key_id, payload, algorithm, signed: signed.to_owned(), signature })
+    }
+
+    /// The payload as it was signed.
+    pub(super) fn encoded_payload(&self) -> &str {
+        self.signed.split_once('.').map_or("", |(_, payload)| payload)
     }
 
     /// `now` in Unix seconds.
@@ -78,7 +83,7 @@ impl Token {
     }
 
     fn seconds(&self, name: &str) -> Result<Option<f64>, TokenError> {
-        let wrong = || TokenError::new(format!("Jwt payload [{name}] field is not an integer or overflow"));
+        let wrong = || TokenError::new(format!("Jwt payload [{name}] field is not an integer"));
         self.payload.get(name).map(|value| value.as_f64().ok_or_else(wrong)).transpose()
     }
 

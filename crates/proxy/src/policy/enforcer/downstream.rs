@@ -1,0 +1,58 @@
+//! The connection on which a request or flow arrived.
+
+use std::net::{IpAddr, SocketAddr};
+use std::sync::Arc;
+
+use http::HeaderMap;
+use identity::PeerIdentity;
+use mesh::model::{InboundPolicy, SpiffeId};
+use mesh::request::ClientCertificate;
+
+/// What is known about the downstream connection of a request or flow.
+#[derive(Debug, Clone)]
+pub struct DownstreamInfo {
+    /// The client's identity by mTLS; for callers of other clusters the inner, end-to-end identity.
+    pub peer: Option<Arc<PeerIdentity>>,
+    /// The verified certificate of a client outside the mesh.
+    pub certificate: Option<Arc<ClientCertificate>>,
+    /// The identity that the proxy presented to [`Self::peer`].
+    pub local_identity: Option<SpiffeId>,
+    /// The port of the workload, or of the gateway's listener, as configuration names it.
+    pub port: u16,
+    /// The peer's address.
+    pub source: Option<SocketAddr>,
+    /// The client's address behind trusted hops (`mesh::request::remote_ip`); `None`: it is the peer's.
+    pub remote_ip: Option<IpAddr>,
+    /// The original destination.
+    pub destination_ip: Option<IpAddr>,
+    /// The server name in the ClientHello.
+    pub sni: Option<Arc<str>>,
+    /// `http` or `https`, as the client used.
+    pub scheme: &'static str,
+}
+
+impl DownstreamInfo {
+    /// The same with the client's address, if trusted hops report it and it is not known yet.
+    pub(super) fn with_remote_ip(&self, policy: &InboundPolicy, headers: &HeaderMap) -> Self {
+        let mut downstream = self.clone();
+        if let (None, Some(source)) = (downstream.remote_ip, downstream.source) {
+            let values = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
+            downstream.remote_ip = Some(mesh::request::remote_ip(values, source.ip(), policy.trusted_hops));
+        }
+        downstream
+    }
+
+    /// The scheme that the first client used, which a proxy in front of this one reports if it terminated TLS.
+    pub(super) fn original_scheme(&self, headers: &HeaderMap) -> &'static str {
+        let reported = headers.get("x-forwarded-proto").map(http::HeaderValue::as_bytes).unwrap_or_default();
+        let is_reported = |scheme: &&str| reported.eq_ignore_ascii_case(scheme.as_bytes());
+        ["http", "https"].into_iter().find(is_reported).unwrap_or(self.scheme)
+    }
+
+    /// The client's certificate. Of a mesh peer's certificate, only the identity and the fingerprint are known.
+    pub(super) fn client_certificate(&self) -> Option<Arc<ClientCertificate>> {
+        let Some(peer) = &self.peer else { return self.certificate.clone() };
+        let (uris, fingerprint) = (vec![peer.id.to_string()], identity::hex(&peer.fingerprint));
+        Some(Arc::new(ClientCertificate { uris, fingerprint, ..ClientCertificate::default() }))
+    }
+}
