@@ -11,6 +11,7 @@ mod ca_rotation;
 mod cases;
 mod connections;
 mod control;
+mod differential;
 mod docs_examples;
 mod edge_hygiene;
 mod envoy_edges;

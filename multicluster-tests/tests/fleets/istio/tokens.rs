@@ -149,7 +149,7 @@ async fn places(scenario: &Scenario, keys: &Path) {
     assert_eq!((outcome.status, outcome.answer.path.as_str()), (200, "/x?a=1&b=2"), "{outcome:?}");
     let outcome = scenario.get_from("east/web", &format!("{API}/x"), &[&by_cookie]).await;
     assert_eq!(outcome.status, 200);
-    println!("cookie as the application gets it: {:?}", outcome.request_header("cookie"));
+    assert_eq!(format!("cookie: {}", outcome.request_header("cookie")), by_cookie, "a cookie stays");
     scenario.delete("east", WHO).await;
 }
 

@@ -1,0 +1,61 @@
+"""The listeners and clusters of an Envoy that runs as Istio's ingress gateway."""
+
+import envoy_routes
+import envoy_security
+from envoy_fields import http_filter, typed
+from services import GRPC, PORTS
+
+
+def socket(address, port):
+    return {"socket_address": {"address": address, "port_value": port}}
+
+
+def clusters(address):
+    return [cluster(name, socket(address, port)) for name, port in PORTS.items()]
+
+
+def cluster(name, address):
+    protocol = "http2_protocol_options" if name in GRPC else "http_protocol_options"
+    options = typed("upstreams.http.v3.HttpProtocolOptions", {"explicit_http_config": {protocol: {}}})
+    endpoints = [{"lb_endpoints": [{"endpoint": {"address": address}}]}]
+    return {
+        "name": f"{name}.test",
+        "load_assignment": {"cluster_name": f"{name}.test", "endpoints": endpoints},
+        "typed_extension_protocol_options": {"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": options},
+    }
+
+
+def listeners(scenario, address, certificates, fetch_keys):
+    """Ports 8080 and 8443 of the scenario's address, where the Gateway has ports 80 and 443."""
+    routes = envoy_routes.routes(scenario["http"])
+    hosts = [{"name": "*", "domains": ["*"], "routes": routes, "include_request_attempt_count": True}]
+    manager = {
+        "stat_prefix": "gateway",
+        "use_remote_address": True,
+        "xff_num_trusted_hops": scenario["numTrustedProxies"],
+        "normalize_path": True,
+        "forward_client_cert_details": "SANITIZE_SET",
+        "set_current_client_cert_details": {"subject": True, "cert": True, "uri": True, "dns": True},
+        "upgrade_configs": [{"upgrade_type": "websocket"}],
+        "route_config": {"virtual_hosts": hosts},
+        "http_filters": [*envoy_security.filters(scenario, fetch_keys), http_filter("router", "Router", {})],
+    }
+    manager = typed("filters.network.http_connection_manager.v3.HttpConnectionManager", manager)
+    chain = {"filters": [{"name": "http", "typed_config": manager}]}
+    inspector = {"name": "sni", "typed_config": typed("filters.listener.tls_inspector.v3.TlsInspector", {})}
+    secured = chain | {"transport_socket": mutual_tls(certificates)}
+    return [
+        {"address": socket(address, 8080), "filter_chains": [chain]},
+        {"address": socket(address, 8443), "filter_chains": [secured], "listener_filters": [inspector]},
+    ]
+
+
+def mutual_tls(certificates):
+    file = lambda name: {"filename": f"{certificates}/{name}"}
+    context = {
+        "tls_certificates": [{"certificate_chain": file("shop.crt"), "private_key": file("shop.key")}],
+        "validation_context": {"trusted_ca": file("ca.crt")},
+        "alpn_protocols": ["h2", "http/1.1"],
+    }
+    context = {"common_tls_context": context, "require_client_certificate": True}
+    return {"name": "tls", "typed_config": typed("transport_sockets.tls.v3.DownstreamTlsContext", context)}

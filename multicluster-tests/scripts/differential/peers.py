@@ -1,0 +1,101 @@
+"""The servers behind both proxies of the differential test: peers.py <address> <directory>.
+
+Each server appends what it receives to <directory>/seen.jsonl before it responds, and takes its response from
+<directory>/responses.json. The key server serves the files in <directory>/keys.
+"""
+
+import http.server
+import json
+import pathlib
+import socket
+import sys
+import threading
+from concurrent import futures
+
+import grpc
+from envoy.service.auth.v3 import external_auth_pb2, external_auth_pb2_grpc
+from google.protobuf import json_format
+from services import PORTS
+
+address, directory = sys.argv[1], pathlib.Path(sys.argv[2])
+
+
+def record(role, seen):
+    with open(directory / "seen.jsonl", "a") as file:
+        file.write(json.dumps({f"{role}.{name}": value for name, value in seen.items()}) + "\n")
+
+
+def response_of(role):
+    return json.loads((directory / "responses.json").read_text()).get(role) or {}
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def log_message(self, *_):
+        pass
+
+    def respond(self, status, headers, body):
+        self.send_response_only(status)
+        for header in headers:
+            name, _, value = header.partition(":")
+            self.send_header(name, value.strip())
+        self.send_header("content-length", str(len(body)))
+        self.end_headers()
+        if body and self.command != "HEAD":
+            self.wfile.write(body)
+
+
+class Recorder(Handler):
+    def serve(self):
+        body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        seen = {"service": self.server.name, "method": self.command, "path": self.path, "body": body.decode("latin-1")}
+        seen |= {f"header.{name.lower()}": " | ".join(self.headers.get_all(name)) for name in self.headers}
+        record(self.server.role, seen)
+        response = response_of(self.server.role)
+        self.respond(response.get("status", 200), response.get("headers", []), response.get("body", "").encode())
+
+    do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = do_OPTIONS = serve
+
+
+class KeyServer(Handler):
+    def do_GET(self):
+        file = directory / "keys" / pathlib.Path(self.path).name
+        self.respond(*((200, [], file.read_bytes()) if file.is_file() else (404, [], b"")))
+
+
+class GrpcAuthorizer(external_auth_pb2_grpc.AuthorizationServicer):
+    def Check(self, request, context):
+        attributes = request.attributes
+        checked = attributes.request.http
+        seen = {name: str(getattr(checked, name)) for name in ["method", "path", "host", "scheme", "protocol", "size"]}
+        seen |= {"body": checked.body, "raw_body": checked.raw_body.hex(), "sni": attributes.tls_session.sni}
+        seen |= {"source.principal": attributes.source.principal}
+        seen |= {"source.address": attributes.source.address.socket_address.address}
+        seen |= {f"header.{name}": value for name, value in checked.headers.items()}
+        record("authorizer", seen)
+        response = response_of("authorizer")
+        if "error" in response:
+            context.abort(grpc.StatusCode[response["error"]], "as the table says")
+        return json_format.ParseDict(response, external_auth_pb2.CheckResponse())
+
+
+def http_server(name, handler, role=None):
+    server = http.server.ThreadingHTTPServer((address, PORTS[name]), handler)
+    server.name, server.role = name, role
+    threading.Thread(target=server.serve_forever, daemon=True).start()
+
+
+authorizer = grpc.server(futures.ThreadPoolExecutor(max_workers=2))
+external_auth_pb2_grpc.add_AuthorizationServicer_to_server(GrpcAuthorizer(), authorizer)
+authorizer.add_insecure_port(f"{address}:{PORTS['grpc-authorizer']}")
+authorizer.start()
+# The kernel completes connections to this socket, and nothing ever reads them.
+silent = socket.create_server((address, PORTS["silent"]))
+http_server("keys", KeyServer)
+http_server("http-authorizer", Recorder, "authorizer")
+http_server("other", Recorder, "application")
+# The test waits for this port, so it opens last.
+http_server("app", Recorder, "application")
+authorizer.wait_for_termination()

@@ -1,0 +1,16 @@
+"""The services that scenarios can name, as `<name>.test`. peers.py serves them on one address."""
+
+PORTS = {
+    "app": 8000,
+    "other": 8001,
+    "keys": 8002,
+    "http-authorizer": 8003,
+    "grpc-authorizer": 8004,
+    # Accepts connections and never responds.
+    "silent": 8005,
+    "silent-grpc": 8005,
+    # Nothing listens.
+    "closed-http": 8006,
+    "closed-grpc": 8007,
+}
+GRPC = ["grpc-authorizer", "silent-grpc", "closed-grpc"]
