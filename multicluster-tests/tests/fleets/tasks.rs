@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use fleet::block;
-use multicluster_tests::{PrivateRegistry, binaries, require_tool};
+use multicluster_tests::{PrivateRegistry, binaries, conda_binary, require_tool};
 use tempfile::TempDir;
 
 /// The time limit for a page, as an argument of `timeout`. It ends `until` loops whose condition never holds.
@@ -103,7 +103,7 @@ impl Sandbox {
     fn command(&self, program: &str) -> Command {
         let mut command = Command::new("timeout");
         command.args(["--kill-after=10s", TIME_LIMIT, program]).current_dir(self.path("work")).stdin(Stdio::null());
-        command.env("PATH", format!("{}:{}", binaries().display(), std::env::var("PATH").unwrap()));
+        command.env("PATH", search_path());
         command.env(block::ENV_REGISTRY, self.registry.path()).env("TMPDIR", self.path("tmp"));
         command.env_remove("ISTHMUS_FLEET").env_remove("ISTHMUS_OPERATOR").env_remove("ISTHMUS_CONTEXT");
         command
@@ -117,12 +117,21 @@ impl Drop for Sandbox {
     }
 }
 
+fn search_path() -> String {
+    format!("{}:{}", binaries().display(), std::env::var("PATH").unwrap())
+}
+
 fn docs() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs")
 }
 
 /// Runs a page, given by its path in `docs/`.
 fn run_page(name: &str) {
+    run_page_with(name, None);
+}
+
+/// Runs a page with an additional directory in `PATH`.
+fn run_page_with(name: &str, programs: Option<&Path>) {
     require_tool("curl", "curl");
     // Build first, so that a failed build does not panic again while the sandbox is dropped.
     binaries();
@@ -135,6 +144,7 @@ fn run_page(name: &str) {
     // A file rather than a pipe, which a leftover process could keep open.
     let log = File::create(sandbox.path("output")).unwrap();
     let mut bash = sandbox.command("bash");
+    bash.envs(programs.map(|programs| ("PATH", format!("{}:{}", programs.display(), search_path()))));
     let status = bash.args(["-euo", "pipefail"]).arg(sandbox.path("page.sh")).stdout(log).status().unwrap();
     let output = String::from_utf8_lossy(&fs::read(sandbox.path("output")).unwrap()).into_owned();
     let last = steps.iter().take(output.matches(SEPARATOR).count()).next_back().map(|step| step.commands.join("\n"));
@@ -173,6 +183,15 @@ fn ingress_with_tls() {
 }
 
 #[test]
+#[ignore = "needs micromamba"]
+fn login_at_the_ingress() {
+    require_tool("openssl", "openssl");
+    require_tool("python3", "python3");
+    let oauth2_proxy = conda_binary("oauth2-proxy=7.15.1", "oauth2-proxy");
+    run_page_with("tasks/login.md", oauth2_proxy.parent());
+}
+
+#[test]
 fn control_egress() {
     run_page("tasks/egress.md");
 }
@@ -198,7 +217,8 @@ fn every_task_page_has_a_test() {
         let name = entry.unwrap().file_name().into_string().unwrap();
         // Federation needs a SPIFFE deployment outside the mesh.
         if name != "spiffe-federation.md" {
-            assert!(source.contains(&format!("run_page(\"tasks/{name}\");")), "docs/tasks/{name} has no test");
+            let is_run = |function| source.contains(&format!("{function}(\"tasks/{name}\""));
+            assert!(["run_page", "run_page_with"].into_iter().any(is_run), "docs/tasks/{name} has no test");
         }
     }
 }
