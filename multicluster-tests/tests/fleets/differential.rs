@@ -36,7 +36,7 @@ async fn isthmus_and_envoy_treat_requests_alike() {
     let bench = Bench::start(&table::scenarios()).await;
     let mut failures = Vec::new();
     for scenario in &bench.scenarios {
-        bench.fleet.apply("east", table::text(scenario, "objects")).await;
+        bench.apply(table::text(scenario, "objects")).await;
         let envoy = table::text(scenario, "envoy").parse().expect("an address");
         for request in table::list(scenario, "requests") {
             let of_envoy = observe::send(envoy, request, &bench.files, &bench.certificates).await;

@@ -22,7 +22,7 @@ pub(super) struct Bench {
     pub(super) files: PathBuf,
     pub(super) certificates: Certificates,
     servers: [ExternalServer; 2],
-    pub(super) fleet: Scenario,
+    fleet: Scenario,
 }
 
 impl Bench {
@@ -55,6 +55,12 @@ impl Bench {
         fleet.apply("east", table::text(&plan, "objects")).await;
         let gateway = fleet.fleet.cluster("east").expect("east").edges[0].ip;
         Self { scenarios, gateway, files, certificates, servers: [peers, envoy], fleet }
+    }
+
+    /// Applies the objects of a scenario. `hubctl` returns when the gateway has them.
+    pub(super) async fn apply(&self, objects: &str) {
+        let file = self.fleet.write_test_file("scenario.yaml", objects);
+        self.fleet.ok(&["fleet", "apply", "east", "-f", &file]).await;
     }
 
     /// The output of Envoy and of the servers.
