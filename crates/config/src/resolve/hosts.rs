@@ -60,10 +60,10 @@ impl<'a> Hosts<'a> {
     /// full name, as in Istio, unless it is `<service>.<namespace>` of an existing service.
     pub(crate) fn full_name(&self, host: &str, namespace: &Namespace) -> String {
         let host = normal(host);
-        if host == "*" || host.parse::<std::net::IpAddr>().is_ok() || self.entry_hosts.contains_key(&host) {
+        let labels: Vec<&str> = host.split('.').collect();
+        if host == "*" || host.parse::<std::net::IpAddr>().is_ok() || self.means_entry(&host, &labels, namespace) {
             return host;
         }
-        let labels: Vec<&str> = host.split('.').collect();
         match labels.as_slice() {
             [name] => format!("{name}.{namespace}{CLUSTER_SUFFIX}"),
             [name, other, "svc"] => format!("{name}.{other}{CLUSTER_SUFFIX}"),
@@ -97,6 +97,19 @@ impl<'a> Hosts<'a> {
             (_, Some(service)) => Host::Clusterset(service),
             _ => Host::External(name),
         }
+    }
+
+    /// Whether a host is that of a ServiceEntry. Another namespace cannot take over a short name of the namespace's own
+    /// Service this way, which would detach its routes and TLS settings.
+    fn means_entry(&self, host: &str, labels: &[&str], namespace: &Namespace) -> bool {
+        let Some(entries) = self.entry_hosts.get(host) else { return false };
+        let own = namespace.as_str();
+        let is_own_service = match labels {
+            [name] => self.is_service(name, own),
+            [name, of] | [name, of, "svc"] => *of == own && self.is_service(name, own),
+            _ => false,
+        };
+        !is_own_service || entries.iter().any(|entry| entry.manifest.namespace() == own)
     }
 
     fn is_service(&self, name: &str, namespace: &str) -> bool {

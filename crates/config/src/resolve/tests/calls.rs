@@ -121,3 +121,16 @@ fn an_ambiguous_provider_fails_closed_with_a_finding() {
     assert_eq!(targets, ["Deny", "outside"]);
     assert_eq!(findings.matches(r#"set service to "security/authz.corp.example""#).count(), 2, "{findings}");
 }
+
+#[test]
+fn only_a_namespaces_own_service_entry_takes_over_a_short_name_of_its_service() {
+    for host in ["login", "login.bank", "login.bank.svc"] {
+        let rule = format!("spec: {{host: {host}, trafficPolicy: {{tls: {{mode: SIMPLE}}}}}}");
+        let has_rule = |entry_key| {
+            let objects = [service("bank/login"), object("DestinationRule", "bank/tls", &rule), entry(entry_key, host)];
+            let found = compiled(&inventory(&objects, &[pod("bank/pay", &[], true)]));
+            found.services.iter().any(|(name, config)| name.name() == "login" && !config.destinations.is_empty())
+        };
+        assert_eq!(["shop/a", "bank/a"].map(has_rule), [true, false], "{host}");
+    }
+}

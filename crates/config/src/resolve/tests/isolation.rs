@@ -54,6 +54,10 @@ fn objects(namespace: &'static str) -> impl Strategy<Value = Vec<String>> {
             let labels = format!("labels: {{kubernetes.io/service-name: {named}}}, name:");
             ((kind, name), object(kind, &format!("{namespace}/{name}"), &rest).replacen("name:", &labels, 1))
         });
+    // To call an alias of a Service in `shop` is to trust `shop`, so only a name that nobody calls may be one.
+    let one = one.prop_filter("a called alias", move |((_, name), text)| {
+        namespace != "bank" || *name == "istio" || !text.contains("externalName: a.shop")
+    });
     vec(one, 0..40).prop_map(|all| all.into_iter().collect::<BTreeMap<_, _>>().into_values().collect())
 }
 
@@ -136,11 +140,6 @@ fn view(local: &LocalCluster, found: &Compiled, workload: Workload) -> View {
 fn own_calls(view: &View) -> String {
     let workload = view.workload.as_ref().unwrap();
     let config = &workload.config;
-    // A Service of `bank` that is an alias of one in `shop` has chosen to trust `shop`.
-    let mut own = view.services.values().filter(|service| service.name.namespace().as_str() == "bank");
-    if own.any(|service| service.config.alias.as_ref().is_some_and(|alias| alias.text().contains(".shop."))) {
-        return String::new();
-    }
     let decide = |name: &str, port, target, purpose| {
         let call = OwnCall { name, target, purpose };
         let decision = route_call(view, &call, &RouteRequest::to(&call.host(workload.parse_host(name)), port));
