@@ -4,6 +4,7 @@
 //! [cost](cost) is within the limit, once for as long as any configuration has them.
 
 mod cost;
+mod re2;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
@@ -33,7 +34,11 @@ impl RegularExpression {
         if let Some(known) = lock().0.get(source).and_then(Weak::upgrade) {
             return Ok(known);
         }
-        let cost::Analysis { text, cost } = cost::analyze(source)?;
+        let cost::Analysis { text, cost } = match cost::analyze(source) {
+            // What the library accepts keeps the library's meaning, which released configuration may rely on.
+            Err(RegexError::Syntax(_)) => cost::analyze(&re2::translate(source))?,
+            analysis => analysis?,
+        };
         let new = Arc::new(Self { text, cost, compiled: OnceLock::new() });
         let (all, sweep_at) = &mut *lock();
         if all.len() >= *sweep_at {

@@ -60,6 +60,28 @@ fn perl_classes_are_ascii_as_in_re2() {
 }
 
 #[test]
+fn what_only_re2_accepts_has_its_meaning() {
+    let cases = [
+        (r"[\w-.]+", "a-b.c", "a/b"),
+        (r"[\d-a-c[:upper:]-]{2,}", "1-bX", "d1"),
+        (r"\Q/a.b\E.*", "/a.b/c", "/axb"),
+        (r"/u/{id}/\p{Greek}{2}", "/u/{id}/αβ", "/u/1/αβ"),
+        (r"[^[]+", "a]", "a["),
+        (r"[][]+", "[]", "a"),
+        (r"a{,3}", "a{,3}", "aa"),
+        (r"\101[\60-\x{39}]\0", "A5\0", "A:\0"),
+    ];
+    for (source, matching, other) in cases {
+        let expression = RegularExpression::new(&format!("^(?:{source})$")).unwrap();
+        assert!(expression.is_match(matching) && !expression.is_match(other), "{source}");
+    }
+    for source in [r"(a)\1", r"[a-\d]", "[a", "[", "[]", "\\", r"[\", "a{2,1}", "(?=a)"] {
+        assert!(matches!(RegularExpression::new(source), Err(RegexError::Syntax(_))), "{source}");
+    }
+    assert_eq!(RegularExpression::new(r"[\pL-.]{100}").err(), Some(RegexError::TooCostly));
+}
+
+#[test]
 fn invalid_expressions_are_rejected_without_compiling_them() {
     for (source, why) in [("(", "unclosed group"), (r"[\p{Klingon}]", "not found"), ("(?-u).", "invalid UTF-8")] {
         let error = RegularExpression::new(source).unwrap_err().to_string();
@@ -90,6 +112,7 @@ proptest! {
     ) {
         match (RegularExpression::new(&source), Regex::new(&source)) {
             (Ok(ours), Ok(theirs)) => prop_assert_eq!(ours.is_match(&text), theirs.is_match(&text)),
+            (Ok(_), Err(_)) => prop_assert!(Regex::new(&re2::translate(&source)).is_ok()),
             (Err(RegexError::TooCostly), _) | (Err(_), Err(_)) => {}
             (ours, theirs) => prop_assert!(false, "{ours:?}, but {theirs:?}"),
         }
