@@ -95,7 +95,8 @@ fn is_cors_preflight<B>(request: &Request<B>) -> bool {
     request.method() == Method::OPTIONS && has(ORIGIN) && has(ACCESS_CONTROL_REQUEST_METHOD)
 }
 
-/// The first rule that accepts the token, where rules that name its issuer come first; the error is the last rule's.
+/// The first rule that accepts the token, where rules that name its issuer come first. The error is that of the
+/// last such rule, or else of the last rule without an issuer.
 async fn accept<'a>(
     store: &KeyStore,
     candidate: &ExtractedToken<'a>,
@@ -105,9 +106,11 @@ async fn accept<'a>(
     let mut error = TokenError::new("Jwt issuer is not configured");
     let mut rules: Vec<_> = candidate.rules.iter().copied().filter(|rule| rule.applies_to(&token.issuer)).collect();
     rules.sort_by_key(|rule| rule.issuer.is_empty());
+    let is_named = rules.first().is_some_and(|rule| !rule.issuer.is_empty());
     for rule in rules {
         match check(store, rule, &token, now).await {
             Ok(()) => return Ok((token, rule)),
+            Err(_) if is_named && rule.issuer.is_empty() => {}
             Err(why) => error = why,
         }
     }

@@ -355,3 +355,12 @@ async fn a_rule_without_an_issuer_can_require_a_token() {
     assert!(check(rules(), &mut bearer(&key.token("one", &json!({"iss": "tenant-7"})))).await.is_ok());
     assert_eq!(check(rules(), &mut Request::new(())).await, Err(TokenError::missing()));
 }
+
+#[tokio::test]
+async fn the_rule_that_names_the_issuer_says_why_a_token_is_rejected() {
+    let key = Signer::p256();
+    let named = TokenRule { audiences: vec!["api".into()], ..rule("iss", inline(&[key.jwk("one")])) };
+    let rules = vec![named, rule("", inline(&[Signer::p256().jwk("one")]))];
+    let token = key.token("one", &json!({"iss": "iss", "aud": "web"}));
+    assert_eq!(check(rules, &mut bearer(&token)).await, Err(TokenError::audience()));
+}
