@@ -291,3 +291,22 @@ fn exports_that_differ_are_found_in_both_clusters() {
     let clusters = [cluster("east", &[SERVICES, export, &dr("v1")]), cluster("west", &[SERVICES, export, &dr("v2")])];
     assert_eq!(lines(&clusters, "east"), BTreeSet::from(["ISM0005 DestinationRule default/dr spec".to_owned()]));
 }
+
+#[test]
+fn an_authorizer_whose_service_is_missing_is_reported() {
+    let objects = |service: &str| {
+        let provider = format!("{{name: a, envoyExtAuthzHttp: {{service: {service}, port: 9080, failOpen: true}}}}");
+        format!(
+            "{{apiVersion: v1, kind: ConfigMap, metadata: {{name: istio, namespace: istio-system}}, \
+             data: {{mesh: 'extensionProviders: [{provider}]'}}}}\n---\n\
+             {{apiVersion: security.istio.io/v1, kind: AuthorizationPolicy, metadata: {{name: p, namespace: default}}, \
+             spec: {{action: CUSTOM, provider: {{name: a}}, rules: [{{}}]}}}}\n"
+        )
+    };
+    let is_reported = |service| {
+        let found = lines(&[cluster("east", &[SERVICES, &objects(service)])], "east");
+        found.contains("IST0101 AuthorizationPolicy default/p spec.provider.name")
+    };
+    let services = ["reviews.default.svc.cluster.local", "reviews.defualt.svc.cluster.local", "reviews"];
+    assert_eq!(services.map(is_reported), [false, true, true]);
+}

@@ -58,12 +58,24 @@ impl Calls<'_> {
         let trusted = qualifier.into_iter().chain([self.root]).chain(user.filter(|_| qualifier.is_none())).collect();
         let namespace = qualifier.unwrap_or(ROOT_NAMESPACE);
         let target = self.resolve(Reference { name: &name, port: address.port, namespace, qualifier, trusted });
+        // Nobody who writes `authz` means a Service that the root namespace does not have.
+        let target = match target {
+            CallTarget::Service(host) if qualifier.is_none() && !name.contains('.') && !self.exists(&host) => {
+                CallTarget::Outside
+            }
+            target => target,
+        };
         let host = match &target {
             CallTarget::Service(host) => host.clone(),
             CallTarget::Entry { host, .. } if *host == name => Host::External(name),
             CallTarget::Entry { .. } | CallTarget::Outside => address.host.clone(),
         };
         ProviderAddress { host, target: Some(target), ..address.clone() }
+    }
+
+    /// Whether a host is that of a local or imported service.
+    pub(crate) fn exists(&self, host: &Host) -> bool {
+        host.service().is_some_and(|service| self.hosts.services.contains_key(service))
     }
 
     /// The message for a provider whose host only namespaces define that it does not trust.
@@ -88,7 +100,7 @@ impl Calls<'_> {
         let Some(service) = host.service() else {
             return self.entry(name, port, &trusted).unwrap_or(CallTarget::Outside);
         };
-        let exists = self.hosts.services.contains_key(service);
+        let exists = self.exists(&host);
         if name.split('.').count() != 2 {
             trusted.push(service.namespace().as_str());
             return match exists {

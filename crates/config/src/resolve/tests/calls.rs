@@ -111,6 +111,14 @@ fn a_provider_is_in_the_namespace_that_mesh_config_names() {
 }
 
 #[test]
+fn a_short_name_without_a_service_in_the_root_namespace_fails_closed() {
+    let (targets, findings) = providers("authz", &[service("bank/authz")]);
+    assert_eq!(targets, ["Deny", "outside"]);
+    assert!(findings.contains(r#"the service "authz" with port 80 was not found"#), "{findings}");
+    assert_eq!(providers("authz", &[service("istio-system/authz")]).0, ["authz.istio-system.svc.cluster.local"; 2]);
+}
+
+#[test]
 fn a_policys_namespace_may_define_its_authorizer_but_not_a_collector() {
     assert_eq!(providers("authz.local", &[entry("bank/a", "authz.local")]).0, ["bank/authz.local", "outside"]);
 }
