@@ -18,6 +18,7 @@ async fn quick_mistakes_are_rejected_and_a_stored_one_harms_nobody() {
     mistakes_are_rejected_when_they_are_applied(scenario).await;
     the_agent_writes_only_what_is_its_own(scenario).await;
     pods_have_mtls_without_a_service_or_our_label(scenario).await;
+    a_route_does_not_reach_the_callers_sidecar(scenario).await;
     mistakes_made_while_the_agents_are_away_harm_nobody(scenario).await;
     an_upgrade_of_the_crds_spares_stored_mistakes(scenario).await;
 }
@@ -141,6 +142,22 @@ async fn pods_have_mtls_without_a_service_or_our_label(scenario: &KindScenario) 
     scenario.sh("east -n shop wait --for=condition=Ready pod/copy --timeout=180s").await;
     scenario.sh("east -n shop label pod copy app=pay; east -n shop delete pod original").await;
     scenario.until(&call("pay", "/open"), "/ns/shop/sa/default").await;
+}
+
+async fn a_route_does_not_reach_the_callers_sidecar(scenario: &KindScenario) {
+    step("a route to the caller's own sidecar");
+    let entry = json!({"hosts": ["local.test"], "resolution": "STATIC", "endpoints": [{"address": "127.0.0.1"}],
+        "ports": [{"number": 80, "name": "http", "protocol": "HTTP", "targetPort": 15020}]});
+    let route = json!({"hosts": ["pay"],
+        "http": [{"rewrite": {"uri": "/quitquitquit"}, "route": [{"destination": {"host": "local.test"}}]}]});
+    for (kind, spec) in [("ServiceEntry", entry), ("VirtualService", route)] {
+        scenario.sh(&apply(&object("networking.istio.io/v1", kind, &spec))).await;
+    }
+    scenario.until(&format!("{} -d order=1", call("pay", "/open")), "status 503").await;
+    let log = scenario.sh("east -n shop logs client -c isthmus-sidecar").await;
+    assert!(!log.contains("draining"), "{log}");
+    scenario.sh("east -n shop delete vs,serviceentry a").await;
+    scenario.until(&call("pay", "/open"), "status 200").await;
 }
 
 async fn mistakes_made_while_the_agents_are_away_harm_nobody(scenario: &KindScenario) {
