@@ -133,11 +133,12 @@ fn authorizer(name: &str, raw: RawAuthorizer, grpc: bool) -> Result<ExternalAuth
             ("statusOnError", format!("{text:?} is not an HTTP status"), "use a number from 200 to 599")
         })?,
     };
-    let destination = destination(&raw.service, raw.port)?;
+    let mut destination = destination(&raw.service, raw.port)?;
+    let packed = raw.include_request_body_in_check.as_ref().and_then(|body| body.pack_as_bytes);
+    destination.raw_body = grpc && packed == Some(true);
     let body = raw.include_request_body_in_check.as_ref().map(|body| ExternalAuthorizerBody {
         max_bytes: body.max_request_bytes.0,
         allow_partial: body.allow_partial_message,
-        as_bytes: grpc && body.pack_as_bytes == Some(true),
     });
     Ok(ExternalAuthorizer {
         name: name.to_owned(),

@@ -36,12 +36,16 @@ pub struct ProviderAddress {
     /// `None` in configuration from an agent before 0.3.0.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub target: Option<CallTarget>,
+    /// A gRPC authorizer gets the body in `raw_body` instead of `body`. Older proxies skip this field here, and would deny
+    /// requests if it were in any other part of the authorizer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub raw_body: bool,
 }
 
 impl ProviderAddress {
     /// The address of a provider that no agent has resolved.
     pub fn new(host: Host, port: u16) -> Self {
-        Self { host, port, service: String::new(), target: None }
+        Self { host, port, service: String::new(), target: None, raw_body: false }
     }
 
     /// `host:port`.
@@ -92,7 +96,11 @@ mod tests {
     fn proxies_and_agents_of_the_previous_version_exchange_provider_addresses() {
         let (host, port) = (Host::External("authz.example".into()), 80);
         let old = Destination { host: host.clone(), subset: None, port: Some(port) };
-        let new = ProviderAddress { target: Some(CallTarget::Outside), ..ProviderAddress::new(host.clone(), port) };
+        let new = ProviderAddress {
+            target: Some(CallTarget::Outside),
+            raw_body: true,
+            ..ProviderAddress::new(host.clone(), port)
+        };
         assert_eq!(read_document::<Destination>(&serde_json::to_vec(&new).unwrap()).unwrap().0, old);
         let read = read_document::<ProviderAddress>(&serde_json::to_vec(&old).unwrap()).unwrap();
         assert_eq!(read, (ProviderAddress::new(host, port), Vec::new()));

@@ -76,7 +76,7 @@ async fn a_denied_request_is_logged_with_its_id() {
 #[tokio::test]
 async fn a_client_is_asked_for_its_body_when_the_authorizer_needs_it() {
     let (world, authorizer) =
-        with_authorizer(Some(ExternalAuthorizerBody { max_bytes: 64, allow_partial: false, as_bytes: false })).await;
+        with_authorizer(Some(ExternalAuthorizerBody { max_bytes: 64, allow_partial: false })).await;
     let mut client = connect(&world).await;
     let head =
         "PUT / HTTP/1.1\r\nhost: a.example\r\nconnection: close\r\nexpect: 100-continue\r\ncontent-length: 2\r\n\r\n";

@@ -208,9 +208,6 @@ pub struct ExternalAuthorizerBody {
     pub max_bytes: u32,
     /// Send a part of a larger body; else such a request is rejected with 413.
     pub allow_partial: bool,
-    /// Send the body to a gRPC authorizer in `raw_body` instead of `body`.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub as_bytes: bool,
 }
 
 /// HTTP or gRPC.

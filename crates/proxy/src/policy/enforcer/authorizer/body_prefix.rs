@@ -119,9 +119,7 @@ mod tests {
         let frames: Vec<_> = data.chain([Ok(Frame::trailers(HeaderMap::new()))]).collect();
         let body = StreamBody::new(tokio_stream::iter(frames)).boxed_unsync();
         let (prefix, mut whole) =
-            BodyPrefix::read(body, Some(ExternalAuthorizerBody { max_bytes, allow_partial: true, as_bytes: false }))
-                .await
-                .ok()?;
+            BodyPrefix::read(body, Some(ExternalAuthorizerBody { max_bytes, allow_partial: true })).await.ok()?;
         let (mut frames, mut length) = (0, 0);
         while let Some(frame) = whole.frame().await {
             frames += 1;

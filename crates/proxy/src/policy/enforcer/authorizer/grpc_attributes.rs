@@ -33,7 +33,7 @@ pub(super) fn attributes(
     };
     let http = request.map(|(request, body_prefix)| {
         let head = http_request(downstream, request, body_prefix);
-        if authorizer.body.is_some_and(|body| body.as_bytes) {
+        if authorizer.destination.raw_body {
             return HttpRequest { raw_body: body_prefix.bytes.to_vec(), ..head };
         }
         // Envoy sends bytes that are not UTF-8 in the same field, as invalid text; here it is at least valid.
