@@ -39,7 +39,9 @@ fn lost_datagrams_delay_no_others() {
             let mut measured = Vec::new();
             for (way, datagrams) in [("datagrams", true), ("streams", false)] {
                 step(&format!("{congestion}, {way}"));
-                scenario.set_tunnels(&format!("{{congestion: {congestion}, datagrams: {datagrams}}}")).await;
+                // If a lost packet delayed QUIC's handshake, the flow would start on TCP and stay there.
+                let settings = format!("{{congestion: {congestion}, datagrams: {datagrams}, fallback: false}}");
+                scenario.set_tunnels(&settings).await;
                 measured.push(Measured::take(scenario, echo, &format!("{way}, {congestion}")));
             }
             let (datagrams, streams) = (&measured[0], &measured[1]);

@@ -143,8 +143,11 @@ async fn the_released_programs_read_the_files_of_a_new_fleet() {
     for agent in fleet.processes(&[Agent]) {
         fleet.start(&agent, Build::Released).await;
     }
-    fleet.check(Build::Released).await;
+    // `hubctl check` fails without a hub.
+    let proxies = async || fleet.hubctl(Build::Released, &["proxy-status"]).await;
+    eventually("every proxy is connected", PATIENCE, proxies).await;
     assert_eq!(call_once(&fleet.scenario.call("9080/admin")).await.status, 403);
     fleet.start("hub-1", Build::Current).await;
+    fleet.check(Build::Released).await;
     fleet.announce(1).await;
 }
