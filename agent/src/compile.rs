@@ -88,8 +88,8 @@ impl Compiler {
         })
     }
 
-    /// The same if only endpoints or pods changed. After `None`, the compiler still has its snapshot and can make
-    /// [interim](Self::interim) ones, but cannot be updated.
+    /// Updates the snapshot if only endpoints or pods changed. After `None`, the compiler still has its snapshot and
+    /// can make [interim](Self::interim) ones, but cannot be updated.
     pub(crate) fn update_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
         let before = self.sources.clone();
         let recompiled = self.compile_touched(sources, allocate);
