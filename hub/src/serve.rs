@@ -110,18 +110,21 @@ pub async fn serve(config: Config, listeners: Listeners, shutdown: Shutdown) -> 
     tokio::spawn(background.clone().run_until_cancelled_owned(crate::address_sweeps::run(node.clone())));
     tokio::spawn(background.clone().run_until_cancelled_owned(Box::pin(crate::cluster_profiles::run(node.clone()))));
     tokio::spawn(admin::update_gauges(node.clone(), background.clone()));
-    let ready = tokio::spawn({
-        let node = node.clone();
-        async move {
-            let mut metrics = node.raft().server_metrics();
-            let _ = metrics.wait_for(|metrics| metrics.current_leader.is_some()).await;
-            drop(no_leader);
+    // Open admin connections outlive the listeners, so the guard must outlive a node that fails before it has a leader.
+    let mut no_leader = Some(no_leader);
+    let become_ready = async {
+        if node.raft().server_metrics().wait_for(|metrics| metrics.current_leader.is_some()).await.is_ok() {
+            drop(no_leader.take());
         }
-    });
+        std::future::pending().await
+    };
 
     // On the heap: the servers' futures are large, and this one is awaited by whoever runs a node.
-    let served = Box::pin(serve_listeners(&config, listeners, &node, &trust, (registry, readiness), &shutdown)).await;
-    ready.abort();
+    let serving = Box::pin(serve_listeners(&config, listeners, &node, &trust, (registry, readiness), &shutdown));
+    let served = tokio::select! {
+        served = serving => served,
+        never = become_ready => never,
+    };
     background.cancel();
     node.consensus().stop().await;
     shutdown.end();

@@ -150,11 +150,20 @@ impl Hub {
         self.nodes.get_mut(&id).unwrap().running = Some(spawn(config, bound));
     }
 
-    /// Why a node does not start.
+    /// Why a node does not start. It must not report itself ready on the way, not even while it stops.
     pub(crate) async fn start_error(&self, id: u64) -> String {
         let config = self.nodes[&id].config.clone();
         let bound = bind(config.listen_api, config.listen_join, config.listen_admin).await;
+        let mut admin = TcpStream::connect(config.listen_admin).await.unwrap();
+        let probing = tokio::spawn(async move {
+            let mut answers = Vec::new();
+            while admin.write_all(b"GET /readyz HTTP/1.1\r\nhost: x\r\n\r\n").await.is_ok()
+                && admin.read_buf(&mut answers).await.is_ok_and(|length| length > 0)
+            {}
+            String::from_utf8_lossy(&answers).matches("200 OK").count()
+        });
         let error = hub::serve(config, bound, Shutdown::manual()).await.expect_err("it must not start");
+        assert_eq!(probing.await.unwrap(), 0, "it was ready before it failed with: {error:#}");
         format!("{error:#}")
     }
 
