@@ -4,11 +4,12 @@ use k8s_openapi::api::core::v1::PodSpec;
 use serde_json::{Map, Value, json};
 
 use crate::names::{
-    ADMIN_PORT, CAPTURE_CONTAINER, CAPTURE_DNS_VARIABLE, EXPLICIT_PORT, EXPLICIT_PORT_VARIABLE, PROBES_VARIABLE,
-    PROXY_CONFIG_MAP, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
+    ADMIN_PORT, CAPTURE_CONTAINER, CAPTURE_DNS_VARIABLE, EXPLICIT_PORT, EXPLICIT_PORT_VARIABLE, PROXY_CONFIG_MAP,
+    SIDECAR_CONTAINER, VALIDATION_CONTAINER,
 };
 use crate::options::{Capture, Options};
 use crate::patch::PatchBuilder;
+use crate::probes;
 use crate::revision::agent_host;
 
 /// Configuration, roots and addresses from the agent; the pod's annotations.
@@ -108,9 +109,7 @@ pub(crate) fn sidecar(kind: SidecarKind, options: &Options, resources: &Value, p
         json!({"name": EXPLICIT_PORT_VARIABLE, "value": EXPLICIT_PORT.to_string()}),
     ];
     if !probes.is_empty() {
-        // Kubernetes expands `$(…)` in values, and `$$` to one `$`.
-        let probes = Value::from(probes).to_string().replace('$', "$$");
-        environment.push(json!({"name": PROBES_VARIABLE, "value": probes}));
+        environment.push(probes::to_variable(probes));
     }
     let ready = json!({"path": "/readyz", "port": ADMIN_PORT, "scheme": "HTTP"});
     let mut container = json!({

@@ -18,12 +18,12 @@ use crate::proxy_config::ProxyConfig;
 use crate::refusal::Refusal;
 use crate::resources::resources;
 use crate::scraping::Takeover;
-use crate::{annotations, gateway, overrides, probes, scraping, user_volumes};
+use crate::{annotations, gateway, late, overrides, probes, scraping, user_volumes};
 
 /// What happens to a pod.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Decision {
-    /// It gets a sidecar.
+    /// It gets a sidecar, or its sidecar takes over more probes.
     Inject(Injection),
     /// It stays as it is.
     Skip(SkipReason),
@@ -34,6 +34,7 @@ pub enum Decision {
 /// Decides whether a pod gets a sidecar, and what has to be changed for it.
 pub fn inject(pod: &Pod, namespace: Namespace<'_>, options: &Options) -> Decision {
     match skip_reason(pod, namespace) {
+        Some(reason @ SkipReason::AlreadyInjected) => late::plan(pod).map_or(Decision::Skip(reason), Decision::Inject),
         Some(reason) => Decision::Skip(reason),
         None if gateway::is_of_istios_chart(pod) => {
             gateway::plan(pod, options).map_or_else(Decision::Refuse, Decision::Inject)
@@ -79,7 +80,7 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     // Before the lists of containers change, because probes are found by their container's index.
     let probes = match boolean(annotations, ISTIO_REWRITE_PROBES)? {
         Some(false) => Map::new(),
-        _ => probes::take_over(spec, &captured, &mut patch),
+        _ => probes::take_over(spec, native.then_some(0), &captured, &mut patch),
     };
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
     scraping.iter().for_each(|takeover| takeover.apply(&mut sidecar, &mut patch));

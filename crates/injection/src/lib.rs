@@ -19,6 +19,7 @@ mod gateway;
 #[cfg(test)]
 mod golden;
 mod inject;
+mod late;
 mod names;
 mod object;
 mod options;

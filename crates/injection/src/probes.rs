@@ -7,13 +7,16 @@ use k8s_openapi::api::core::v1::{Container, ContainerPort, HTTPGetAction, PodSpe
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use serde_json::{Map, Value, json};
 
-use crate::names::ADMIN_PORT;
+use crate::names::{ADMIN_PORT, PROBES_VARIABLE, SIDECAR_CONTAINER};
 use crate::patch::PatchBuilder;
 
 /// Points all probes of the pod's containers to the sidecar. Returns the original ones by the path that stands for them.
 /// The kubelet reaches ports that are not captured by itself, so their probes stay as they are.
+///
+/// `native_at` is the sidecar's position among the init containers, or `None` if it starts after all of them.
 pub(crate) fn take_over(
     spec: &PodSpec,
+    native_at: Option<usize>,
     capture: &capture_options::Options,
     patch: &mut PatchBuilder,
 ) -> Map<String, Value> {
@@ -21,10 +24,17 @@ pub(crate) fn take_over(
     let init = spec.init_containers.iter().flatten().enumerate().map(|found| ("initContainers", found));
     for (list, (index, container)) in spec.containers.iter().enumerate().map(|found| ("containers", found)).chain(init)
     {
+        if container.name == SIDECAR_CONTAINER {
+            continue;
+        }
+        let mut requests = requests(container);
+        requests.retain(|request| request.port().is_none_or(|port| capture.captures_inbound(port)));
+        // The sidecar cannot answer a request that must succeed before the sidecar starts.
+        if list == "initContainers" && native_at.is_none_or(|sidecar| index < sidecar) {
+            requests.retain(|request| !request.delays_later_containers());
+        }
         let index = index.to_string();
-        for request in
-            requests(container).into_iter().filter(|it| it.port().is_none_or(|port| capture.captures_inbound(port)))
-        {
+        for request in requests {
             let path = format!("/{}/{}/{}", request.prefix, container.name, request.name);
             let member = [["spec", list, &index].as_slice(), request.member].concat();
             if request.handler != "httpGet" {
@@ -36,6 +46,17 @@ pub(crate) fn take_over(
         }
     }
     taken
+}
+
+/// The environment variable that gives the original probes to the sidecar.
+pub(crate) fn to_variable(taken: Map<String, Value>) -> Value {
+    // Kubernetes expands `$(…)` in values, and `$$` to one `$`.
+    json!({"name": PROBES_VARIABLE, "value": Value::from(taken).to_string().replace('$', "$$")})
+}
+
+/// Reads the value of [`to_variable`].
+pub(crate) fn from_variable(value: &str) -> Option<Map<String, Value>> {
+    serde_json::from_str(&value.replace("$$", "$")).ok()
 }
 
 /// Undoes [`take_over`] for one container. A port that had a name keeps its number.
@@ -64,6 +85,10 @@ struct KubeletRequest {
 }
 
 impl KubeletRequest {
+    fn delays_later_containers(&self) -> bool {
+        matches!(self.member, ["startupProbe"] | ["lifecycle", "postStart"])
+    }
+
     fn port(&self) -> Option<u16> {
         self.original[self.handler]["port"].as_u64()?.try_into().ok()
     }

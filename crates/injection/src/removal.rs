@@ -55,5 +55,5 @@ pub(crate) fn without_sidecar(template: &Value) -> Option<Value> {
 /// The probes that a sidecar has taken over.
 fn probes_of(container: &Value) -> Option<Map<String, Value>> {
     let variable = container["env"].as_array()?.iter().find(|variable| variable["name"] == PROBES_VARIABLE)?;
-    serde_json::from_str(&variable["value"].as_str()?.replace("$$", "$")).ok()
+    probes::from_variable(variable["value"].as_str()?)
 }

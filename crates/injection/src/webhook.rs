@@ -134,7 +134,8 @@ impl Selection {
             match_policy: Some("Equivalent".to_owned()),
             namespace_selector: Some(selector(namespace)),
             object_selector: Some(selector(self.pod)),
-            reinvocation_policy: Some("Never".to_owned()),
+            // A later webhook may add a container with probes.
+            reinvocation_policy: Some("IfNeeded".to_owned()),
             rules: Some(vec![RuleWithOperations {
                 api_groups: Some(vec![String::new()]),
                 api_versions: Some(vec!["v1".to_owned()]),

@@ -43,6 +43,8 @@ pub(super) async fn review(
     };
     let namespace = request.namespace.as_deref().or(pod.metadata.namespace.as_deref()).unwrap_or_default();
     let name = pod.metadata.name.as_deref().or(pod.metadata.generate_name.as_deref()).unwrap_or_default();
+    // The API server asks again about most pods, and a sidecar keeps its user.
+    let namespaces = namespaces.filter(|_| !injection::has_sidecar(pod));
     let proxy_user = assigned_user(namespaces, namespace).await.unwrap_or(options.proxy_user);
     let options = Options { proxy_user, ..options.clone() };
     let response = match inject(pod, Namespace { name: namespace, policy }, &options) {
