@@ -8,6 +8,7 @@
 //! [`plan()`] is pure; [`run`] writes what it returns. A condition is written when it changes, and again if somebody removed
 //! it, which a list from time to time shows.
 
+mod analysis;
 mod conditions;
 mod plan;
 mod warnings;
@@ -17,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use config::LocalCluster;
+use config::{LocalCluster, Severity};
 use federation_crds::ManifestKey;
 use k8s_openapi::jiff::Timestamp;
 use kube::Client;
@@ -31,7 +32,7 @@ use crate::kubernetes::retries::Retries;
 use crate::kubernetes::watch::Objects;
 pub(crate) use conditions::dated;
 pub(crate) use plan::InForce;
-use plan::{Inputs, plan};
+use plan::{Analysis, Inputs, plan};
 use warnings::{Warning, warnings};
 use writer::{Conditions, Writer};
 
@@ -62,7 +63,10 @@ pub(crate) struct StatusSources {
 
 /// Keeps the conditions in sync until shutdown.
 pub(crate) async fn run(client: Client, sources: StatusSources, shutdown: CancellationToken) {
+    let (results, analysis) = watch::channel(Arc::default());
+    let analyzing = analysis::run(sources.in_force.clone(), sources.may_write.clone(), results);
     let mut reporter = Reporter {
+        analysis,
         writer: Writer::new(client),
         sources,
         known: None,
@@ -80,12 +84,14 @@ pub(crate) async fn run(client: Client, sources: StatusSources, shutdown: Cancel
                     }
                     due = due.min(Instant::now() + SETTLE_TIME);
                 }
+                Ok(()) = reporter.analysis.changed() => due = due.min(Instant::now() + SETTLE_TIME),
                 () = tokio::time::sleep_until(due) => due = Box::pin(reporter.reconcile()).await,
             }
         }
     };
     tokio::select! {
         () = shutdown.cancelled() => {}
+        () = analyzing => {}
         () = work => {}
     }
 }
@@ -113,6 +119,7 @@ struct Known {
 struct Reporter {
     writer: Writer,
     sources: StatusSources,
+    analysis: watch::Receiver<Arc<Analysis>>,
     known: Option<Known>,
     retries: Retries<ManifestKey, ()>,
     /// The objects of the last round.
@@ -154,9 +161,11 @@ impl Reporter {
                 known.conditions.remove(&key);
             }
         }
+        let analysis = Arc::clone(&self.analysis.borrow_and_update());
         let mut changes = {
             let inputs = Inputs {
                 in_force: &in_force,
+                analysis: &analysis,
                 refused: &refused,
                 local: &self.sources.local.borrow_and_update(),
                 signed_exports: &self.sources.signed_exports.borrow_and_update(),
@@ -182,7 +191,10 @@ impl Reporter {
             }
         }
         let next = self.retries.next().unwrap_or(later).min(known.outdated_at);
-        let warnings = warnings(&in_force.findings, &refused, &self.sources.facts.borrow().refused);
+        // Most Services have an informational finding, which is no reason for a warning.
+        let serious = analysis.findings.iter().filter(|finding| finding.severity != Severity::Info);
+        let warnings =
+            warnings(in_force.findings.iter().chain(serious), &refused, &self.sources.facts.borrow().refused);
         if self.warn(&warnings).await { next } else { next.min(now + PAUSE) }
     }
 

@@ -26,7 +26,7 @@ mod subsets;
 
 pub use candidate::of_candidate;
 pub use clusters::{ClusterManifests, analyze_mesh, imports};
-pub use credentials::check_key_pairs;
+pub use credentials::{check_key_pairs, of_running_cluster};
 pub use effect::{not_in_effect, rejected};
 pub use excerpt::Gaps;
 

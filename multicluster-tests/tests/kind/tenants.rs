@@ -91,7 +91,14 @@ async fn mistakes_are_rejected_when_they_are_applied(scenario: &KindScenario) {
     assert!(refusal(scenario, "east -n shop label service pay isthmus.dev/globl=true").await.contains("hint: "));
     let warned = scenario.sh(&apply(&route("pya", "1s"))).await;
     assert!(warned.contains("Warning: VirtualService shop/a [IST0101]") && warned.contains("created"), "{warned}");
+    let findings = r#"-o 'jsonpath={.status.conditions[?(@.type=="Findings")].reason}'"#;
+    scenario.until(&format!("east -n shop get vs a {findings}"), "IST0101").await;
     scenario.sh("east -n shop --as owner delete vs a").await;
+    let idle = json!({"apiVersion": "security.istio.io/v1", "kind": "AuthorizationPolicy", "metadata": {"name": "idle"},
+        "spec": {"selector": {"matchLabels": {"app": "pya"}}}});
+    scenario.sh(&apply(&idle.to_string())).await;
+    scenario.until(&format!("east -n shop get ap idle {findings}"), "IST0127").await;
+    scenario.sh("east -n shop delete ap idle").await;
 
     step("CRDs and roles");
     assert!(scenario.sh("east explain authorizationpolicy.spec.rules.to.operation").await.contains("notPaths"));

@@ -20,6 +20,8 @@ use crate::imports::AcceptedFacts;
 
 /// Findings that a condition cites.
 const MAX_FINDINGS: usize = 10;
+/// Bytes of one finding, which may quote the object. The API limits a condition's message to 32 KiB.
+const MAX_LINE: usize = 2048;
 
 /// The configuration that proxies get.
 #[derive(Debug, Clone, Default)]
@@ -28,7 +30,7 @@ pub(crate) struct InForce {
     pub(crate) revision: u64,
     /// The Kubernetes objects that are in effect.
     pub(crate) inventory: Arc<Inventory>,
-    /// What analysis says about them.
+    /// What compilation found. [`Analysis`] has more.
     pub(crate) findings: Arc<Vec<Finding>>,
     /// The services and workloads among them.
     pub(crate) local: Arc<LocalCluster>,
@@ -51,11 +53,35 @@ impl InForce {
     }
 }
 
+/// The findings about a configuration, which may be older than the one in effect.
+#[derive(Debug, Default, PartialEq)]
+pub(crate) struct Analysis {
+    /// What `hubctl analyze` finds within this cluster.
+    pub(crate) findings: Vec<Finding>,
+    /// The UID and generation of each object that was analyzed.
+    versions: BTreeMap<ManifestKey, (Option<String>, Option<i64>)>,
+}
+
+impl Analysis {
+    pub(crate) fn new(inventory: &Inventory, findings: Vec<Finding>) -> Self {
+        let objects = inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
+        let version = |it: &Manifest| (it.key(), (it.metadata().uid.clone(), it.metadata().generation));
+        Self { findings, versions: objects.map(version).collect() }
+    }
+
+    fn covers(&self, manifest: &Manifest) -> bool {
+        let (analyzed, metadata) = (self.versions.get(&manifest.key()), manifest.metadata());
+        analyzed.is_some_and(|(uid, generation)| *uid == metadata.uid && *generation == metadata.generation)
+    }
+}
+
 /// What conditions are made of.
 #[derive(Clone, Copy)]
 pub(crate) struct Inputs<'a> {
     /// The newest configuration.
     pub(crate) in_force: &'a InForce,
+    /// The newest analysis.
+    pub(crate) analysis: &'a Analysis,
     /// Objects whose newest content is rejected, and why.
     pub(crate) refused: &'a BTreeMap<ManifestKey, String>,
     /// This cluster's services, with the exports that are not valid.
@@ -84,7 +110,7 @@ pub(crate) fn plan(
     now: Timestamp,
 ) -> Vec<StatusChange> {
     let exports = inputs.signed_exports.exports();
-    let findings = findings(&inputs.in_force.findings);
+    let (findings, analyzed) = (findings(&inputs.in_force.findings), findings(&inputs.analysis.findings));
     let in_force =
         inputs.in_force.inventory.manifests.iter().filter(|manifest| manifest.kind().descriptor().is_configuration());
     let in_force = in_force.map(|manifest| (manifest.key(), Some(manifest)));
@@ -95,6 +121,7 @@ pub(crate) fn plan(
     let change = |(key, manifest): (ManifestKey, Option<&Manifest>)| {
         let generation = manifest.and_then(|manifest| manifest.metadata().generation);
         let previous = known.get(&key).map_or(&[][..], Vec::as_slice);
+        let awaits_analysis = manifest.is_some_and(|manifest| !inputs.analysis.covers(manifest));
         let states = match (inputs.refused.get(&key), key.kind.descriptor().status) {
             (Some(why), StatusShape::Export) => vec![ConditionState::new("Valid", false, "Invalid", why)],
             (Some(why), _) => vec![ConditionState::new("Programmed", false, "Invalid", why)],
@@ -109,11 +136,14 @@ pub(crate) fn plan(
                     (None, Some(lost)) => held_state(lost),
                     (None, None) => ConditionState::new("Programmed", true, "Programmed", &revision),
                 };
-                vec![programmed, findings_state(findings)]
+                let found = (!awaits_analysis).then(|| findings_state(analyzed.get(&key).map_or(&[], Vec::as_slice)));
+                [programmed].into_iter().chain(found).collect()
             }
         };
         let mut conditions = dated(&states, previous, generation, now);
         keep_revision(&mut conditions, previous);
+        // The earlier condition stays, and its `observedGeneration` shows which content it is about.
+        conditions.extend(previous.iter().filter(|known| awaits_analysis && known.type_ == "Findings").cloned());
         let is_new = conditions.iter().any(|condition| !previous.contains(condition));
         is_new.then(|| StatusChange { events: events(previous, &conditions), key, generation, conditions })
     };
@@ -194,7 +224,9 @@ fn findings_state(findings: &[&Finding]) -> ConditionState {
     let line = |finding: &&Finding| {
         let path = if finding.path.is_empty() { String::new() } else { format!("{}: ", finding.path) };
         let hint = if finding.hint.is_empty() { String::new() } else { format!("; hint: {}", finding.hint) };
-        format!("{:?} [{}] {path}{}{hint}", finding.severity, finding.code, finding.message)
+        let mut line = format!("{:?} [{}] {path}{}{hint}", finding.severity, finding.code, finding.message);
+        line.truncate(line.floor_char_boundary(MAX_LINE));
+        line
     };
     let mut lines: Vec<String> = findings.iter().take(MAX_FINDINGS).map(line).collect();
     if findings.len() > MAX_FINDINGS {

@@ -1,5 +1,7 @@
 //! Which conditions are written when, and what people read in events.
 
+mod findings;
+
 use config::finding::{Code, Severity};
 use config::{Finding, Inventory};
 use federation_crds::parse_manifests;
@@ -67,6 +69,7 @@ fn changes(
     };
     let inputs = Inputs {
         in_force,
+        analysis: &analysis::analyze(in_force, std::time::UNIX_EPOCH),
         refused: &refused,
         local: &content,
         signed_exports: &no_exports(),
@@ -136,6 +139,7 @@ fn a_refused_export_is_not_ready_and_says_why() {
     signed.refused.reasons.insert("default/reviews".parse().expect("a name"), "over quota".into());
     let inputs = Inputs {
         in_force: &in_force(EXPORTS, 7, &[]),
+        analysis: &Analysis::default(),
         refused: &BTreeMap::new(),
         local: &LocalCluster::default(),
         signed_exports: &signed,

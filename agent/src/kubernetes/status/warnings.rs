@@ -21,13 +21,13 @@ pub(crate) struct Warning {
 
 /// All warnings that hold now. What is rejected of other clusters has no object here, so it is told of the Service
 /// `agent`.
-pub(crate) fn warnings(
-    findings: &[Finding],
+pub(crate) fn warnings<'a>(
+    findings: impl IntoIterator<Item = &'a Finding>,
     refused: &BTreeMap<ManifestKey, String>,
     facts: &[RefusedFact],
 ) -> BTreeSet<Warning> {
     let has_no_status = |key: &ManifestKey| key.kind.descriptor().status == StatusShape::None;
-    let found = findings.iter().filter_map(|Finding { object, code, message, hint, .. }| {
+    let found = findings.into_iter().filter_map(|Finding { object, code, message, hint, .. }| {
         let key = config::key_of(object).filter(has_no_status)?;
         let note = if hint.is_empty() { message.clone() } else { format!("{message}; hint: {hint}") };
         Some(Warning { key, reason: code.0, note })

@@ -5,13 +5,21 @@ use std::collections::BTreeMap;
 use mesh::model::Secret;
 
 use super::clusters::ClusterManifests;
-use super::codes;
+use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
+use super::{checks, codes};
 use crate::finding::Finding;
 use crate::gateways::material;
 use crate::input::Input;
 use crate::resolve::Resolved;
 use crate::resolve::secrets::SecretReference;
+
+/// All findings that need no other cluster's objects. `check` is as for [`check_key_pairs`].
+pub fn of_running_cluster(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>) -> Vec<Finding> {
+    let mut findings = checks::run(input, &Gaps::default());
+    add_rejected(input, check, &mut findings);
+    findings
+}
 
 /// Adds a finding for each Secret that is named as certificate and key and that `check` rejects. The caller brings the
 /// check, because it takes cryptography and a clock.
@@ -21,8 +29,11 @@ pub fn check_key_pairs(
     findings: &mut Vec<Finding>,
 ) {
     let ClusterManifests { manifests, local, mesh, .. } = cluster;
-    let imported = BTreeMap::new();
-    let Resolved { secrets, .. } = Resolved::new(&Input { manifests, local, mesh, imported: &imported });
+    add_rejected(&Input { manifests, local, mesh, imported: &BTreeMap::new() }, check, findings);
+}
+
+fn add_rejected(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>, findings: &mut Vec<Finding>) {
+    let Resolved { secrets, .. } = Resolved::new(input);
     let mut found = Findings::default();
     for SecretReference { object, credential, namespaces } in &secrets.references {
         let mut named: Vec<_> = namespaces.iter().map(|namespace| secrets.get(namespace, credential.name)).collect();
