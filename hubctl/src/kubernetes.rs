@@ -9,6 +9,8 @@ pub(crate) mod changes;
 pub(crate) mod charts;
 pub(crate) mod client;
 pub(crate) mod cluster_dns;
+pub(crate) mod components;
+pub(crate) mod crd_removal;
 pub(crate) mod crds;
 pub(crate) mod gateway_address;
 pub(crate) mod health;

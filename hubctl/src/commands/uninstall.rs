@@ -7,7 +7,6 @@ use k8s_openapi::api::admissionregistration::v1::{
 };
 use k8s_openapi::api::core::v1::Namespace;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding};
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{Api, DeleteParams, ListParams};
 use mesh::model::SYSTEM_NAMESPACE;
 
@@ -18,7 +17,7 @@ use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::home::Home;
 use crate::kubernetes::manifests::{HUB_NAMESPACE, MANAGED_BY, PART_OF};
 use crate::kubernetes::removal::{delete_all, deleted, mark_exports_withdrawn, remove_member, remove_namespace};
-use crate::kubernetes::{changes, cluster_dns, neighbours};
+use crate::kubernetes::{changes, cluster_dns, crd_removal, neighbours};
 use crate::output::note;
 
 pub(super) async fn run(options: Uninstall) -> Result<u8> {
@@ -68,8 +67,7 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
         }
     }
     if options.crds {
-        delete_all::<CustomResourceDefinition>(&client, &ListParams::default().labels(&managed_by_us())).await?;
-        note("the CRDs and all objects of their kinds are deleted");
+        Box::pin(crd_removal::remove(&client)).await?;
     }
     recorded::remove(&options.context)?;
     if let Some(member) = member {
@@ -82,10 +80,6 @@ pub(super) async fn run(options: Uninstall) -> Result<u8> {
         note("pods keep their sidecar until they are recreated");
     }
     Ok(0)
-}
-
-fn managed_by_us() -> String {
-    format!("{}={}", MANAGED_BY.0, MANAGED_BY.1)
 }
 
 /// The hub is gone, so commands must not find its credential any more.

@@ -18,8 +18,8 @@ use crate::context::Context;
 use crate::kubernetes::admission_probe::{self, Admission};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, Forwarders, Resolution};
-use crate::kubernetes::manifests::HUB_NAMESPACE;
-use crate::kubernetes::{crds, gateway_address, pod_admin, wait};
+use crate::kubernetes::manifests::{HUB_NAMESPACE, Member};
+use crate::kubernetes::{components, crds, gateway_address, pod_admin, wait};
 use crate::output::{self, Table};
 
 /// The result of one check.
@@ -45,7 +45,7 @@ pub(super) async fn run(context: &Context, options: VerifyInstall) -> Result<u8>
 async fn findings(client: &Client) -> Result<Vec<Finding>> {
     let sets: Api<StatefulSet> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
     let member = recorded_member(client).await?;
-    let optional = member.as_ref().map(|member| member.optional_components()).unwrap_or_default();
+    let optional = optional_components(client, member.as_ref()).await?;
     let mut components = vec!["agent", "gateway", "dns"];
     components.extend(optional.iter().map(String::as_str));
     if Api::<StatefulSet>::namespaced(client.clone(), HUB_NAMESPACE).get_opt("hub").await.map_err(explain)?.is_some() {
@@ -57,14 +57,30 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
         let reasons = if state.ready { String::new() } else { wait::reasons(client, &state.name).await? };
         findings.push(Finding { what: state.name, ok: state.ready, detail: state.detail + &reasons });
     }
-    if let Some(gateways) = sets.get_opt("gateway").await.map_err(explain)? {
-        findings.push(gateway_addresses(client, &gateways).await?);
+    let gateways = sets.get_opt("gateway").await.map_err(explain)?;
+    if let Some(gateways) = &gateways {
+        findings.push(gateway_addresses(client, gateways).await?);
     }
     findings.push(crds(client).await?);
-    findings.push(webhook(client, member.as_ref().map_or(IMAGE, |member| &member.image)).await?);
+    // The cluster's policies may admit only images from its own registry.
+    let image = gateways.and_then(|set| set.spec.template.spec?.containers.into_iter().next()?.image);
+    let image = member.as_ref().map(|member| member.image.as_str()).or(image.as_deref());
+    findings.push(webhook(client, image.unwrap_or(IMAGE)).await?);
     findings.extend(validator(client).await?);
     findings.push(zone(client, member.is_some_and(|member| member.no_dns)).await?);
     Ok(findings)
+}
+
+/// The recorded components, followed by those that only their objects show.
+async fn optional_components(client: &Client, member: Option<&Member>) -> Result<Vec<String>> {
+    let recorded = member.map(Member::optional_components).unwrap_or_default();
+    let mut found = match Box::pin(components::optional(client)).await {
+        // With a record, the operator needs no permission to list objects in all namespaces.
+        Err(_) if member.is_some() => return Ok(recorded),
+        found => found?,
+    };
+    found.retain(|name| !recorded.contains(name));
+    Ok(recorded.into_iter().chain(found).collect())
 }
 
 async fn gateway_addresses(client: &Client, gateways: &StatefulSet) -> Result<Finding> {

@@ -196,7 +196,7 @@ pub(crate) fn lenient_crd(name: &str) -> Option<CustomResourceDefinition> {
 }
 
 fn labelled(mut crd: CustomResourceDefinition) -> CustomResourceDefinition {
-    crd.metadata.labels.get_or_insert_default().insert(MANAGED_BY.0.to_owned(), MANAGED_BY.1.to_owned());
+    crd.metadata.labels.get_or_insert_default().extend(parts::to_map([MANAGED_BY, PART_OF]));
     crd
 }
 

@@ -132,7 +132,7 @@ where
     Api::namespaced(client.clone(), SYSTEM_NAMESPACE)
 }
 
-/// Deletes objects of a cluster-scoped kind.
+/// Deletes objects of a cluster-scoped kind. CRDs need [`super::crd_removal`] instead.
 pub(crate) async fn delete_all<K>(client: &Client, which: &ListParams) -> Result<()>
 where
     K: Resource<DynamicType = ()> + Clone + std::fmt::Debug + DeserializeOwned,

@@ -3,7 +3,9 @@
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, curl, deploy_samples, shell_blocks};
+use crate::support::{
+    EMPTY, FROM_WEST, assert_exports_go_with_their_crd, assert_nothing_is_left, curl, deploy_samples, shell_blocks,
+};
 
 const PAGE: &str = include_str!("../../../docs/install/helm.md");
 
@@ -29,6 +31,8 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     let upgrade = "helm --kube-context kind-west upgrade isthmus $charts/isthmus -n isthmus-system --wait";
     scenario.sh(&typed(&format!("{upgrade} --set cluster=west -f - <<END\n{values}END"))).await;
     scenario.sh("west get deployment/istio-ingressgateway; west -n isthmus-system get deployment/agent-canary").await;
+    let rows = scenario.until("hubctl verify-install --context kind-west", "default/istio-ingressgateway").await;
+    assert!(rows.contains("agent-canary"), "{rows}");
     scenario.assert_fails("west -n isthmus-system get secret join", &[r#"secrets "join" not found"#]).await;
     let renamed = scenario.try_sh(&typed(&format!("{upgrade} --set cluster=north"))).await.expect_err("another name");
     assert!(renamed.contains("a member under another name"), "{renamed}");
@@ -70,4 +74,5 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     for cluster in ["east", "west"] {
         assert_nothing_is_left(&scenario, cluster).await;
     }
+    assert_exports_go_with_their_crd(&scenario).await;
 }

@@ -3,7 +3,7 @@
 use fleet::kind::KindOptions;
 use multicluster_tests::{KindScenario, step};
 
-use crate::support::{EMPTY, FROM_WEST, assert_nothing_is_left, tutorial};
+use crate::support::{EMPTY, FROM_WEST, assert_exports_go_with_their_crd, assert_nothing_is_left, tutorial};
 
 #[tokio::test]
 async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behind() {
@@ -44,4 +44,5 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     for cluster in ["east", "west"] {
         assert_nothing_is_left(&scenario, cluster).await;
     }
+    assert_exports_go_with_their_crd(&scenario).await;
 }

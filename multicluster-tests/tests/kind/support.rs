@@ -59,6 +59,19 @@ pub(crate) async fn assert_nothing_is_left(scenario: &KindScenario, cluster: &st
     assert!(!corefile.contains("clusterset"), "CoreDNS of {cluster} is as it was");
 }
 
+/// Deletes the CRDs of west, and fails if a ServiceExport returns when its CRD is installed again.
+pub(crate) async fn assert_exports_go_with_their_crd(scenario: &KindScenario) {
+    const KIND: &str = "serviceexports.multicluster.x-k8s.io";
+    scenario.sh(&format!("west apply -f - <<END\n{}END", export("old"))).await;
+    scenario.sh(&format!("west get crd {KIND} -o json >$XDG_CONFIG_HOME/crd.json")).await;
+    scenario.sh("hubctl uninstall --context kind-west --crds").await;
+    let left = scenario.sh("west get crds -o name").await;
+    assert!(!["istio.io", "isthmus", KIND].iter().any(|name| left.contains(name)), "{left}");
+    scenario.sh("west create -f $XDG_CONFIG_HOME/crd.json").await;
+    let exports = scenario.until(&format!("west get {KIND} -A -o name && echo listed"), "listed").await;
+    assert!(!exports.contains("/old"), "{exports}");
+}
+
 /// The shell blocks of a section of docs/install/kubernetes.md.
 pub(crate) fn manual(heading: &str) -> Vec<&'static str> {
     shell_blocks(include_str!("../../../docs/install/kubernetes.md"), heading)

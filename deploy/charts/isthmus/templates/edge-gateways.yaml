@@ -20,13 +20,16 @@
 
   {{- /* By padded numbers, which are in the order of the numbers. */}}
   {{- $ports := dict }}
-  {{- range $at, $port := .service.ports }}
+  {{- range $at, $port := $service.spec.ports }}
     {{- $target := int $port.targetPort }}
-    {{- if or (not $target) (has $target (list 15008 15020)) }}
+    {{- $hostPort := get ($gateway.hostPorts | default dict) (toString $target) }}
+    {{- /* 15020 also has debug pages, so health checks go to 15021 instead. */}}
+    {{- if eq $target 15020 }}{{ $target = 15021 }}{{ $_ = set $port "targetPort" $target }}{{ end }}
+    {{- if or (not $target) (eq $target 15008) }}
       {{- fail (printf "edgeGateways[%d].service.ports[%d]: it has no usable targetPort\nhint: write a number such as 8080" $index $at) }}
     {{- end }}
     {{- $port = dict "name" (printf "port-%d" $target) "containerPort" $target "protocol" "TCP" }}
-    {{- with get ($gateway.hostPorts | default dict) (toString $target) }}{{ $_ = set $port "hostPort" . }}{{ end }}
+    {{- with $hostPort }}{{ $_ = set $port "hostPort" . }}{{ end }}
     {{- $_ = set $ports (printf "%05d" $target) $port }}
   {{- end }}
   {{- $sorted := list }}

@@ -228,3 +228,14 @@ fn mistakes_in_values_are_refused_with_their_key() {
     let error = helm(&["template", "release", "--namespace", "default"], "isthmus", "{cluster: a}").unwrap_err();
     assert!(error.contains("hint: --namespace isthmus-system"), "{error}");
 }
+
+#[test]
+#[ignore = "needs helm"]
+fn a_service_port_for_15020_leads_to_the_health_check() {
+    let values = "{cluster: a, crds: false, edgeGateways: [{name: edge, namespace: b, role: ingress, labels: {}, \
+        service: {ports: [{port: 15020, targetPort: 15020}]}}]}";
+    let rendered = helm(&["template", "release"], "isthmus", values).unwrap();
+    let objects: Vec<Value> = serde_saphyr::from_multiple(&rendered).unwrap();
+    let service = objects.iter().find(|it| it["kind"] == "Service" && it["metadata"]["name"] == "edge").unwrap();
+    assert_eq!(service["spec"]["ports"], json!([{"port": 15020, "targetPort": 15021}]));
+}

@@ -15,8 +15,15 @@ use super::{Autoscaling, EdgeGateway};
 
 /// It is part of a label's value and of the name of an account.
 const NAME_LENGTH_MAX: usize = 47;
-/// The gateway's own ports: mutual TLS of the mesh, and debug pages that the world must not see.
-const RESERVED_PORTS: [u16; 2] = [15008, 15020];
+/// The gateway's own port for the mutual TLS of the mesh.
+const MTLS_PORT: u16 = 15008;
+/// Older profiles use it for health checks. Here it also has debug pages, which no Service may expose.
+const ADMIN_PORT: u16 = 15020;
+/// Serves only the health check.
+const STATUS_PORT: u16 = 15021;
+/// The hint for a `targetPort` without effect.
+pub(super) const TARGET_PORT_HINT: &str = "port 15020 serves debug pages, so this Service port leads to the health check \
+     on 15021 instead; scrape metrics from the pods";
 
 /// The gateways that are enabled. What has no effect on them is added to `unused`.
 pub(super) fn read(spec: &mut Fields, unused: &mut Vec<String>) -> Result<Vec<EdgeGateway>> {
@@ -69,7 +76,7 @@ fn gateway(fields: &mut Fields, defaults: &Defaults, unused: &mut Vec<String>) -
     labels.extend(fields.get::<BTreeMap<String, String>>("label")?.unwrap_or_default());
     let pods = fields.pod_options()?;
     let autoscaling = autoscaling(fields, defaults, pods.replicas.is_some())?;
-    let (ports, host_ports) = ports(fields.take("k8s.service.ports"))?;
+    let (ports, host_ports) = ports(fields.take("k8s.service.ports"), unused)?;
     let mut service: ServiceSpec = fields.get("k8s.service")?.unwrap_or_default();
     service.ports = Some(ports);
     service.type_.get_or_insert_with(|| defaults.service_type.clone());
@@ -106,7 +113,7 @@ fn autoscaling(fields: &mut Fields, defaults: &Defaults, has_replicas: bool) -> 
     }))
 }
 
-fn ports(mut listed: Fields) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {
+fn ports(mut listed: Fields, unused: &mut Vec<String>) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {
     if listed.value.is_null() {
         listed.value = json!([{"name": "http2", "port": 80, "targetPort": 8080}, {"name": "https", "port": 443, "targetPort": 8443}]);
     }
@@ -116,8 +123,12 @@ fn ports(mut listed: Fields) -> Result<(Vec<ServicePort>, BTreeMap<u16, u16>)> {
         let number: Option<u16> = fields.get("port")?;
         let number =
             number.ok_or_else(|| fields.refuse("the port number is missing", "add a port, such as port: 80"))?;
-        let target = target.unwrap_or(number);
-        if RESERVED_PORTS.contains(&target) {
+        let mut target = target.unwrap_or(number);
+        if target == ADMIN_PORT {
+            unused.push(format!("{}.targetPort", fields.path));
+            target = STATUS_PORT;
+        }
+        if target == MTLS_PORT {
             return Err(fields.refuse(format!("the gateway itself listens on {target}"), "choose another targetPort"));
         }
         fields.value["port"] = number.into();

@@ -106,6 +106,9 @@ fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {
 }
 
 fn with_hint(path: String) -> (String, String) {
+    if path.contains("gressGateways[") && path.contains(".k8s.service.ports[") {
+        return (path, gateways::TARGET_PORT_HINT.to_owned());
+    }
     let hint = HINTS.iter().find(|(part, _)| path.starts_with(part));
     (path, hint.map_or("docs/install/profiles.md lists the supported fields", |(_, hint)| hint).to_owned())
 }

@@ -94,6 +94,18 @@ fn what_means_nothing_here_is_named() {
 }
 
 #[test]
+fn a_service_port_for_15020_leads_to_the_health_check_and_not_to_the_debug_pages() {
+    for (port, number) in [("{port: 15020}", 15020), ("{port: 81, targetPort: 15020}", 81)] {
+        let spec = "{components: {ingressGateways: [{k8s: {service: {ports: [PORT, {port: 15021}]}}}]}}";
+        let Request { profile, without_effect, .. } = request(&spec.replace("PORT", port), "").unwrap();
+        let ports = json!(profile.edge_gateways[0].service.ports);
+        assert_eq!(json!([ports[0]["port"], ports[0]["targetPort"]]), json!([number, 15021]));
+        let path = "spec.components.ingressGateways[0].k8s.service.ports[0].targetPort";
+        assert_eq!(without_effect, [(path.to_owned(), gateways::TARGET_PORT_HINT.to_owned())]);
+    }
+}
+
+#[test]
 fn mistakes_are_refused_with_their_field_and_a_hint() {
     let gateway = "components.ingressGateways[0]";
     for (spec, settings, expected) in [
@@ -117,7 +129,7 @@ fn mistakes_are_refused_with_their_field_and_a_hint() {
         ("{}", format!("{gateway}.name=A"), "[0].name: the value is missing or invalid"),
         ("{}", format!("{gateway}.namespace=isthmus-hub"), "[0].namespace: isthmus-hub is reserved for Isthmus"),
         ("{}", format!("{gateway}.k8s.service.typ=NodePort"), "[0].k8s.service.typ: unknown field"),
-        ("{}", format!("{gateway}.k8s.service.ports[0].port=15020"), "ports[0]: the gateway itself listens on 15020"),
+        ("{}", format!("{gateway}.k8s.service.ports[0].port=15008"), "ports[0]: the gateway itself listens on 15008"),
         ("{}", format!("{gateway}.k8s.replicaCount=many"), "[0].k8s.replicaCount: invalid type"),
         ("{components: {pilot: {k8s: {tolerations: [{key: 1}]}}}}", String::new(), "tolerations[0].key: invalid type"),
     ] {
