@@ -881,7 +881,7 @@ webhooks:
       operator: NotIn
       values:
       - "false"
-  reinvocationPolicy: Never
+  reinvocationPolicy: IfNeeded
   rules:
   - apiGroups:
     - ""
@@ -929,7 +929,7 @@ webhooks:
       operator: NotIn
       values:
       - "false"
-  reinvocationPolicy: Never
+  reinvocationPolicy: IfNeeded
   rules:
   - apiGroups:
     - ""
@@ -979,7 +979,7 @@ webhooks:
       operator: In
       values:
       - default
-  reinvocationPolicy: Never
+  reinvocationPolicy: IfNeeded
   rules:
   - apiGroups:
     - ""
@@ -1025,7 +1025,7 @@ webhooks:
       operator: NotIn
       values:
       - "false"
-  reinvocationPolicy: Never
+  reinvocationPolicy: IfNeeded
   rules:
   - apiGroups:
     - ""
@@ -1076,7 +1076,7 @@ webhooks:
       - "on"
     - key: istio.io/rev
       operator: DoesNotExist
-  reinvocationPolicy: Never
+  reinvocationPolicy: IfNeeded
   rules:
   - apiGroups:
     - ""

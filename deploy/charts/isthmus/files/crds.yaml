@@ -5,6 +5,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: virtualservices.networking.istio.io
   spec:
     group: networking.istio.io
@@ -644,6 +645,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: destinationrules.networking.istio.io
   spec:
     group: networking.istio.io
@@ -1841,6 +1843,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: gateways.networking.istio.io
   spec:
     group: networking.istio.io
@@ -2053,6 +2056,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: serviceentries.networking.istio.io
   spec:
     group: networking.istio.io
@@ -2215,6 +2219,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: workloadentries.networking.istio.io
   spec:
     group: networking.istio.io
@@ -2318,6 +2323,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: sidecars.networking.istio.io
   spec:
     group: networking.istio.io
@@ -2660,6 +2666,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: peerauthentications.security.istio.io
   spec:
     group: security.istio.io
@@ -2757,6 +2764,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: requestauthentications.security.istio.io
   spec:
     group: security.istio.io
@@ -2947,6 +2955,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: authorizationpolicies.security.istio.io
   spec:
     group: security.istio.io
@@ -3239,6 +3248,7 @@ istio:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: telemetries.telemetry.istio.io
   spec:
     group: telemetry.istio.io
@@ -3532,6 +3542,7 @@ others:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: clustertrafficpolicies.isthmus.dev
   spec:
     group: isthmus.dev
@@ -3743,6 +3754,7 @@ others:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: ratelimitpolicies.isthmus.dev
   spec:
     group: isthmus.dev
@@ -4038,6 +4050,7 @@ others:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
       multicluster.x-k8s.io/crd-schema-revision: "0"
       multicluster.x-k8s.io/release-version: v0.5.2
     name: serviceexports.multicluster.x-k8s.io
@@ -4251,6 +4264,7 @@ others:
   metadata:
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
       multicluster.x-k8s.io/crd-schema-revision: "0"
       multicluster.x-k8s.io/release-version: v0.5.2
     name: serviceimports.multicluster.x-k8s.io
@@ -4666,6 +4680,7 @@ others:
       api-approved.kubernetes.io: https://github.com/kubernetes/enhancements/pull/3084
     labels:
       app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/part-of: isthmus
     name: clusterproperties.about.k8s.io
   spec:
     group: about.k8s.io

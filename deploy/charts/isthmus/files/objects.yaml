@@ -1770,7 +1770,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -1818,7 +1818,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -1868,7 +1868,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: In
         values:
         - default
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -1914,7 +1914,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -1965,7 +1965,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         - "on"
       - key: istio.io/rev
         operator: DoesNotExist
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -2013,7 +2013,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -2061,7 +2061,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -2111,7 +2111,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector:
         operator: In
         values:
         - the-revision
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -2727,7 +2727,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector beside Istio:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
@@ -2775,7 +2775,7 @@ MutatingWebhookConfiguration isthmus-sidecar-injector beside Istio:
         operator: NotIn
         values:
         - "false"
-    reinvocationPolicy: Never
+    reinvocationPolicy: IfNeeded
     rules:
     - apiGroups:
       - ""
