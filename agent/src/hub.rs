@@ -153,7 +153,7 @@ async fn keep_lease(client: HubClient, answers: &watch::Sender<bool>, metrics: M
 /// A call that reached no node has backed off between its attempts: the next follows soon, so that a hub that is back
 /// is found at once.
 fn reset_backoff_if_unreachable(error: &HubError, backoff: &mut Backoff) {
-    if matches!(error, HubError::Unreachable { .. }) {
+    if matches!(error, HubError::Unreachable { .. } | HubError::NotAccepted { .. }) {
         backoff.reset();
     }
 }

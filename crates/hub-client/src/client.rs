@@ -22,7 +22,7 @@ use tonic::transport::Channel;
 use tonic::{Response, Status};
 
 use crate::connection;
-use crate::error::{HubError, is_retriable};
+use crate::error::{HubError, is_certificate_rejected, is_retriable};
 use crate::nodes::{Node, Nodes};
 
 /// A call is retried for this long: longer than an election takes.
@@ -220,6 +220,12 @@ impl HubClient {
         }
     }
 
+    /// Whether the caller is a cluster, rather than an operator or a hub node.
+    fn is_of_cluster(&self) -> bool {
+        let svid = self.inner.credentials.watch_svid().borrow().clone();
+        svid.is_some_and(|svid| *svid.id().trust_domain() != self.inner.hub_trust_domain)
+    }
+
     fn with_nodes<T>(&self, f: impl FnOnce(&mut Nodes) -> T) -> T {
         f(&mut self.inner.nodes.lock().unwrap_or_else(PoisonError::into_inner))
     }
@@ -253,6 +259,8 @@ impl HubClient {
     {
         let end = Instant::now() + self.deadline;
         let mut backoff = BACKOFF;
+        // A rejection is retried too: a node that is behind does not know a cluster that has just joined.
+        let mut rejected_by = None;
         loop {
             let round = self.with_nodes(|nodes| (0..nodes.count()).filter_map(|i| nodes.at(i)).collect::<Vec<_>>());
             let mut last = None;
@@ -270,6 +278,9 @@ impl HubClient {
                         if started.elapsed() >= ATTEMPT_TIMEOUT && node.connected_since.connected_before(started) {
                             self.reconnect(&node);
                         }
+                        if is_certificate_rejected(&status) && self.is_of_cluster() {
+                            rejected_by = Some(node.address.clone());
+                        }
                         last = Some((node.address, status));
                     }
                     Err(status) => return Err(HubError::refused(&status)),
@@ -281,7 +292,10 @@ impl HubClient {
             let (address, status) = last.ok_or(HubError::NoAddress)?;
             let delay = backoff.next_delay(&mut rand::rng());
             if Instant::now() + delay >= end {
-                return Err(HubError::Unreachable { address, within: self.deadline, source: Box::new(status) });
+                return Err(match rejected_by {
+                    Some(address) => HubError::NotAccepted { address },
+                    None => HubError::Unreachable { address, within: self.deadline, source: Box::new(status) },
+                });
             }
             tokio::time::sleep(delay).await;
         }

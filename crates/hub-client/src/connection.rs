@@ -8,6 +8,7 @@ use std::time::Duration;
 use hyper_util::rt::TokioIo;
 use identity::{Credentials, ExpiringStream, PeerPolicy};
 use mesh::model::TrustDomain;
+use tokio::io::AsyncBufReadExt as _;
 use tokio::net::TcpStream;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
@@ -58,13 +59,20 @@ pub(crate) fn channel(
     let config = credentials.client_config(peers, ALPN_H2).map_err(HubError::Tls)?;
     let (target, credentials, since) = (address.to_owned(), credentials.clone(), ConnectedSince::default());
     let connected = since.clone();
+    let mut has_dialled = false;
     let connector = tower::service_fn(move |_: Uri| {
         let (config, target, credentials) = (config.clone(), target.clone(), credentials.clone());
         let since = connected.clone();
         since.set(None);
+        let is_repeated = std::mem::replace(&mut has_dialled, true);
         let dialling = tokio::spawn(async move {
             let tcp = dial(&target).await?;
-            let (tls, peer) = identity::connect_tls(config, tcp, TLS_TIMEOUT).await.map_err(io::Error::other)?;
+            let (mut tls, peer) = identity::connect_tls(config, tcp, TLS_TIMEOUT).await.map_err(io::Error::other)?;
+            // In TLS 1.3, a rejection of the client arrives after the handshake, and HTTP/2 reports it as any broken
+            // connection. Waiting for the hub's first bytes costs a round trip, so the first attempt does not.
+            if is_repeated {
+                tokio::time::timeout(TLS_TIMEOUT, tls.fill_buf()).await??;
+            }
             since.set(Some(Instant::now()));
             Ok::<_, io::Error>(TokioIo::new(ExpiringStream::while_trusted(tls, credentials, peer)))
         });

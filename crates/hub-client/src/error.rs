@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use tokio_rustls::rustls::{self, AlertDescription};
 use tonic::{Code, Status};
 
 /// Why a call to the hub failed.
@@ -32,6 +33,16 @@ pub enum HubError {
         within: Duration,
         /// The error of the last attempt.
         source: Box<Status>,
+    },
+    /// No node answered before the deadline, and at least one rejected the certificate of the calling cluster.
+    #[error(
+        "hub node {address} rejects this cluster's certificate: the cluster is not a member of the mesh, or the hub does \
+         not know its CA\nhint: if the cluster was removed, or the hub was restored from an older backup, join it again \
+         with a token from `hubctl token create`; otherwise compare the clocks"
+    )]
+    NotAccepted {
+        /// The node that rejected the certificate.
+        address: String,
     },
     /// The hub rejected the request.
     #[error("the hub rejected the request: {message}")]
@@ -67,4 +78,12 @@ impl HubError {
 pub(crate) fn is_retriable(status: &Status) -> bool {
     use std::error::Error as _;
     matches!(status.code(), Code::Unavailable | Code::DeadlineExceeded) || status.source().is_some()
+}
+
+/// Whether the node ended the TLS connection because of the client's certificate.
+pub(crate) fn is_certificate_rejected(status: &Status) -> bool {
+    use AlertDescription::{BadCertificate, CertificateUnknown, UnknownCA};
+    let causes = std::iter::successors(std::error::Error::source(status), |cause| cause.source());
+    let mut of_tls = causes.filter_map(|cause| cause.downcast_ref::<std::io::Error>()?.get_ref()?.downcast_ref());
+    of_tls.any(|error| matches!(error, &rustls::Error::AlertReceived(BadCertificate | CertificateUnknown | UnknownCA)))
 }
