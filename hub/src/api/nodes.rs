@@ -35,6 +35,8 @@ impl HubService {
             history_id: self.node.replica().read(State::history_id).map(|id| id.0.to_vec()).unwrap_or_default(),
             heartbeat_interval_ms: millis(self.node.consensus().timing().heartbeat_interval),
             highest_node_id,
+            disk_error: self.node.consensus().disk_full().unwrap_or_default(),
+            disk_free_bytes: u64::try_from(self.node.inner.metrics.disk_free.get()).unwrap_or_default(),
         })
     }
 
@@ -101,6 +103,7 @@ impl HubService {
             let status = answer.status().cloned().unwrap_or_default();
             pb::Member {
                 reachable: true,
+                disk_full: status.disk_full,
                 version: status.version,
                 max_feature_level: answer.max_feature_level().get(),
                 applied_index: status.applied_index,

@@ -125,6 +125,11 @@ impl Consensus {
         self.survey(self.addresses()).await
     }
 
+    /// Why this node writes nothing; `None` if its disk has space.
+    pub(crate) fn disk_full(&self) -> Option<String> {
+        self.environment.disk_full()
+    }
+
     /// Needs nothing of Raft's task, which may be waiting for the disk.
     pub(crate) fn status(&self) -> NodeStatus {
         let participation = self.peers.participation().clone();

@@ -354,6 +354,11 @@ fn full_disks_of_the_hub_refuse_writes_and_recover() {
         })
         .await;
         println!("refused: {}", refused.trim());
+        for command in [&["hub", "status"][..], &["check"]] {
+            let output = scenario.hubctl(command).await;
+            let printed = String::from_utf8_lossy(&output.stdout);
+            assert!(!output.status.success() && printed.matches("the disk of hub node").count() == 3, "{printed}");
+        }
         scenario.ok(&["services"]).await;
         scenario.ok(&["clusters"]).await;
         tokio::time::sleep(12 * SECOND).await;

@@ -25,7 +25,10 @@ const COLUMNS: [(&str, &str); 11] = [
     ("ERROR", "error"),
 ];
 
-/// Queries every node. Exit code 1 if one does not respond.
+/// Free space below which a node gets a warning. The alert `IsthmusHubDiskLow` has the same threshold.
+const LOW_DISK_BYTES: u64 = 128 << 20;
+
+/// Queries every node. Exit code 1 if one does not respond or cannot write.
 pub(super) async fn run(context: &Context) -> Result<u8> {
     let admin = Admin::new(context)?;
     let survey = admin.survey().await;
@@ -40,7 +43,18 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     if let Some(warning) = even_voters(&survey.membership().nodes) {
         note(&warning);
     }
+    rows.iter().filter_map(low_disk).for_each(|warning| note(&warning));
     Ok(u8::from(rows.iter().any(|row| row["error"].is_string())))
+}
+
+fn low_disk(row: &Value) -> Option<String> {
+    let free = row["diskFreeBytes"].as_u64().filter(|free| *free < LOW_DISK_BYTES && row["error"].is_null())?;
+    Some(format!(
+        "warning: the disk of node {} has only {} MiB free\nhint: free some space or enlarge the volume; a node with a \
+         full disk stops writing",
+        row["node"],
+        free >> 20
+    ))
 }
 
 /// One document for each node.
@@ -85,11 +99,18 @@ fn answered(Answer { address, status }: Answer<'_>) -> Value {
         true => "follower",
         false => "learner",
     };
-    json!({
+    let mut row = json!({
         "node": status.node_id, "address": address, "role": role, "term": status.term,
         "appliedIndex": status.applied_index, "revision": status.revision, "stateDigest": short_digest(status),
         "featureLevel": status.feature_level.max(1), "historyId": identity::hex(&status.history_id),
-    })
+    });
+    if status.disk_free_bytes > 0 {
+        row["diskFreeBytes"] = json!(status.disk_free_bytes);
+    }
+    if !status.disk_error.is_empty() {
+        row["error"] = json!(status.disk_error);
+    }
+    row
 }
 
 /// A member that did not answer. Behind a load balancer or a tunnel that is no fault, if the others reach it.
@@ -100,7 +121,12 @@ fn silent(id: u64, node: &Node, survey: &Survey, probed: Option<&Member>, config
         (Some(Err(error)), _) if probed.is_none() || configured.contains(address) => {
             row["error"] = json!(describe_hub_error(error));
         }
-        (_, Some(probed)) => row["appliedIndex"] = json!(probed.applied_index),
+        (_, Some(probed)) => {
+            row["appliedIndex"] = json!(probed.applied_index);
+            if probed.disk_full {
+                row["error"] = json!(format!("the disk of hub node {id} is full; hint: free some space on its volume"));
+            }
+        }
         (_, None) => row["error"] = json!("unreachable: a different node responds at this address"),
     }
     row
@@ -125,4 +151,31 @@ fn table(rows: &[Value]) -> Table {
         }));
     }
     table
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_full_disk_is_an_error_and_a_nearly_full_disk_a_warning() {
+        // An older node reports neither field.
+        for (free_mib, error, warns) in
+            [(0, None, false), (128, None, false), (127, None, true), (7, Some("full"), false)]
+        {
+            let disk_error = error.unwrap_or_default().to_owned();
+            let status = StatusResponse { disk_error, disk_free_bytes: free_mib << 20, ..StatusResponse::default() };
+            let row = answered(Answer { address: "hub:7443", status: &status });
+            assert_eq!((row["error"].as_str(), low_disk(&row).is_some()), (error, warns), "{row}");
+        }
+    }
+
+    #[test]
+    fn a_full_disk_behind_a_load_balancer_is_reported_by_another_node() {
+        let member = Member { id: 2, reachable: true, disk_full: true, ..Member::default() };
+        let status = StatusResponse { node_id: 1, members: vec![member.clone()], ..StatusResponse::default() };
+        let survey = Survey([("hub:7443".to_owned(), Ok(status))].into());
+        let row = silent(2, &survey.membership().nodes[&2], &survey, Some(&member), &[]);
+        assert!(row["error"].as_str().unwrap().starts_with("the disk of hub node 2 is full"));
+    }
 }
