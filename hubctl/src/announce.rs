@@ -12,7 +12,7 @@ use hub_client::{MemberFile, OperatorCredential};
 
 use self::command::{Target, target_of};
 use crate::cli::Command;
-use crate::context::Context;
+use crate::context::{Context, operator_of};
 use crate::installation::recorded;
 use crate::kubernetes::client::current_context;
 use crate::kubernetes::home::{self, Home};
@@ -26,7 +26,7 @@ pub(crate) fn mesh(context: &Context, command: &Command) {
     note(&format!("acting on {description}"));
     let is_chosen = match target {
         Target::Hub => context.operator.is_none(),
-        Target::Clusters => true,
+        Target::Clusters | Target::Cluster(_) => true,
         _ => false,
     };
     if let Some(fleet) = context.default_fleet().filter(|_| is_chosen) {
@@ -53,6 +53,13 @@ fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
             Some(fleet) => Some(of_fleet(&fleet)),
             None => all(context.kubernetes_contexts().ok()?.iter().map(|named| of_context(&named.context)).collect()),
         },
+        Target::Cluster(name) => match context.selected_fleet().ok()? {
+            Some(fleet) => Some(of_fleet(&fleet)),
+            None => {
+                let mut contexts = context.kubernetes_contexts().ok()?.into_iter();
+                Some(of_context(&contexts.find(|it| it.cluster.as_ref().unwrap_or(&it.context) == name)?.context))
+            }
+        },
         Target::Fleet(directory) => Some(of_fleet(&directory.map_or_else(|| context.fleet(), Fleet::open).ok()?)),
         Target::Context(Some(name)) => Some(of_context(name)),
         Target::Context(None) => {
@@ -66,7 +73,13 @@ fn describe(context: &Context, target: &Target<'_>) -> Option<String> {
 }
 
 fn of_fleet(fleet: &Fleet) -> String {
-    format!("mesh {} (fleet {} in {})", fleet.plan().mesh, fleet.plan().name, fleet.layout.root().display())
+    let place = format!("fleet {} in {}", fleet.plan().name, fleet.layout.root().display());
+    let mesh = match fleet.plan().ground {
+        // After `fleet up --no-install`, `install hub` names the mesh, whatever the fleet file says.
+        NetworkMode::Kind => OperatorCredential::load(&operator_of(fleet)).ok().map(|operator| operator.mesh_id),
+        _ => Some(fleet.plan().mesh.clone()),
+    };
+    mesh.map(|mesh| format!("mesh {mesh} ({place})")).unwrap_or(place)
 }
 
 fn of_operator(file: &Path) -> Option<String> {

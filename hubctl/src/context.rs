@@ -177,13 +177,7 @@ impl Context {
             return Ok(path.clone());
         }
         if let Some(fleet) = self.selected_fleet()? {
-            let own = fleet.layout.operator();
-            // After `fleet up --no-install` the operator installs the hub, on any of the clusters.
-            let by_hand =
-                KindCluster::all(&fleet).filter(|_| fleet.plan().ground == NetworkMode::Kind && !own.exists());
-            let homes = by_hand.filter_map(|cluster| home::Home::of_context(&cluster.context).ok());
-            let installed = homes.map(|home| home.operator()).find(|operator| operator.exists());
-            return Ok(installed.unwrap_or(own));
+            return Ok(operator_of(&fleet));
         }
         home::operator()?.ok_or_else(|| {
             let hint = format!(
@@ -197,6 +191,16 @@ impl Context {
     pub(crate) fn hub(&self) -> Result<HubClient> {
         Ok(self.operator()?.client()?)
     }
+}
+
+/// The file of the operator's credential for a fleet's hub.
+pub(crate) fn operator_of(fleet: &Fleet) -> PathBuf {
+    let own = fleet.layout.operator();
+    // After `fleet up --no-install` the operator installs the hub, on any of the clusters.
+    let by_hand = KindCluster::all(fleet).filter(|_| fleet.plan().ground == NetworkMode::Kind && !own.exists());
+    let homes = by_hand.filter_map(|cluster| home::Home::of_context(&cluster.context).ok());
+    let installed = homes.map(|home| home.operator()).find(|operator| operator.exists());
+    installed.unwrap_or(own)
 }
 
 /// The installation that the options select.

@@ -30,9 +30,10 @@ use crate::manifests;
 
 pub(crate) use control::{Controlled, Role};
 pub(crate) use find::Proxy;
+pub(crate) use forward::{ForwardCause, ForwardError};
 pub(crate) use kubernetes::NamedContext;
 pub(crate) use listener::Listener;
-pub(crate) use model::{Cluster, Import, Pod, Sidecar};
+pub(crate) use model::{Cluster, Import, Pod, Process, Sidecar};
 
 /// A mesh that runs.
 #[derive(Debug, Clone)]
@@ -140,10 +141,12 @@ impl Installation {
 
     /// Every import that the exports of the clusters imply.
     pub(crate) async fn imports(&self) -> Vec<Import> {
-        match &self.backend {
-            Backend::Fleet(fleet) => fleet::imports(fleet.plan()),
-            Backend::Kubernetes(_) | Backend::Hosts(_) => kubernetes::imports(&self.clusters).await,
+        if let Backend::Fleet(fleet) = &self.backend
+            && let Some(imports) = fleet::imports(fleet)
+        {
+            return imports;
         }
+        kubernetes::imports(&self.clusters).await
     }
 
     /// What the agents of all clusters read, with `newer` on top of what one of them has, or each.

@@ -47,6 +47,7 @@ export interface Cluster {
   trustDomain: string;
   state: "live" | "stale" | "unreachable" | "dead" | "unknown";
   unreachableFrom: string[];
+  revokedBy?: string[];
   lease?: string | null;
   /** The progress of a drain in words, or "". */
   drain?: string | null;

@@ -14,6 +14,8 @@ pub(super) enum Target<'a> {
     Hub,
     /// Every cluster of the installation.
     Clusters,
+    /// The cluster of the installation with this name.
+    Cluster(&'a str),
     /// A fleet: the one in this directory, else the selected one.
     Fleet(Option<&'a Path>),
     /// The cluster of a context; `None` is the global option, else the current context of the kubeconfig.
@@ -125,7 +127,11 @@ fn of_hub_command(command: &HubCommand) -> Option<Target<'_>> {
 fn of_trust_command(command: &TrustCommand) -> Option<Target<'_>> {
     use {PeerTrustCommand::*, TrustCommand::*};
     fn of_own(own: &OwnCluster) -> Target<'_> {
-        own.context.as_deref().map_or(Target::Agents(own.data.as_slice()), |name| Target::Context(Some(name)))
+        match (&own.context, &own.data) {
+            (Some(name), _) => Target::Context(Some(name)),
+            (None, Some(_)) => Target::Agents(own.data.as_slice()),
+            (None, None) => own.cluster.as_deref().map_or(Target::Clusters, Target::Cluster),
+        }
     }
     fn of_members(data: &[PathBuf]) -> Target<'_> {
         if data.is_empty() { Target::Clusters } else { Target::Agents(data) }
@@ -156,6 +162,7 @@ mod tests {
             ("drain a --data d", Some(Target::Agents(&directory))),
             ("trust revoke west", Some(Target::Clusters)),
             ("trust rotate --context c", Some(Target::Context(Some("c")))),
+            ("trust rotate --cluster west", Some(Target::Cluster("west"))),
             ("hub feature-level", None),
             ("hub feature-level --raise", Some(Target::Hub)),
             ("hub reissue --dir d", Some(Target::HubFiles(&directory[0]))),

@@ -64,6 +64,7 @@ pub(super) const EXAMPLES: &[&str] = &[
     "cluster leave west",
     "trust status --context kind-west",
     "trust rotate --context kind-west",
+    "trust rotate --cluster west",
     "trust fingerprint --context kind-west",
     "trust accept west --fingerprint $FINGERPRINT --context kind-east",
     "trust revoke west/reviews --reason leaked",

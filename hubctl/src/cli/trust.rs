@@ -30,6 +30,9 @@ pub(crate) enum TrustCommand {
 
 #[derive(Debug, Args)]
 pub(crate) struct OwnCluster {
+    /// Name of your cluster, in the fleet or among the clusters joined from this machine
+    #[arg(long, value_name = "NAME", conflicts_with_all = ["context", "data"])]
+    pub(crate) cluster: Option<String>,
     /// Kubeconfig context of your cluster
     #[arg(long, value_name = "NAME")]
     pub(crate) context: Option<String>,

@@ -8,13 +8,14 @@ mod judge;
 mod probe;
 mod requests;
 mod source;
+mod states;
 mod versions;
 
 use anyhow::Result;
 
-use self::probe::{Verdict, run_all};
+use self::probe::{Finding, Verdict, run_all};
 use crate::context::Context;
-use crate::installation::Installation;
+use crate::installation::{Cluster, Installation};
 use crate::output::{self, Table, note};
 
 pub(super) async fn run(context: &Context) -> Result<u8> {
@@ -31,15 +32,25 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
     for finding in &findings {
         let mark = match finding.verdict {
             Verdict::Ok => "ok",
-            Verdict::Warn => "warn",
+            Verdict::Warn | Verdict::NotForwarded => "warn",
             Verdict::Fail => "FAIL",
         };
         table.row([mark.to_owned(), finding.hop.clone(), finding.detail.clone()]);
     }
     output::print(context.output, &table, &findings)?;
+    if findings.iter().any(|finding| finding.verdict == Verdict::NotForwarded) {
+        note(
+            "warning: some hops were not tested, because a port-forward through the API server failed\nhint: check \
+             again, and make sure that `kubectl port-forward` works",
+        );
+    }
+    let untested = installation.clusters.iter().find(|cluster| is_untested(cluster, &findings));
+    if let Some(cluster) = untested {
+        note(&format!("error: {} was not checked: no port-forward reached its agents or gateways", cluster.name));
+    }
     let failed: Vec<_> = findings.iter().filter(|finding| finding.verdict == Verdict::Fail).collect();
     match failed.first() {
-        None => Ok(0),
+        None => Ok(u8::from(untested.is_some())),
         Some(first) => {
             note(&format!("error: {} of {} hops fail; first: {}", failed.len(), findings.len(), first.hop));
             note(
@@ -49,4 +60,11 @@ pub(super) async fn run(context: &Context) -> Result<u8> {
             Ok(1)
         }
     }
+}
+
+/// A check that has learned nothing about a cluster must not pass.
+fn is_untested(cluster: &Cluster, findings: &[Finding]) -> bool {
+    let mut hops = cluster.agents.iter().chain(&cluster.gateways).map(|it| format!("{}: {}", cluster.name, it.name));
+    !cluster.agents.is_empty()
+        && hops.all(|hop| findings.iter().any(|it| it.hop == hop && it.verdict == Verdict::NotForwarded))
 }

@@ -84,7 +84,13 @@ async fn bring_up(options: Up) -> Result<u8> {
     }
     let binaries = handle::find_binaries()?;
     let directory = std::path::absolute(options.dir.unwrap_or_else(|| default_directory(&file.name)))?;
-    note(&format!("acting on mesh {} (new fleet {} in {})", file.mesh, file.name, directory.display()));
+    let place = format!("new fleet {} in {}", file.name, directory.display());
+    // Empty clusters have no mesh until `install hub` names one.
+    note(&if options.no_install {
+        format!("acting on {place}")
+    } else {
+        format!("acting on mesh {} ({place})", file.mesh)
+    });
     let mut request = UpRequest::new(file, &directory, binaries);
     request.keep_on_failure = options.keep_on_failure;
     let Up { node_image, equal_cidrs, no_install, .. } = options;

@@ -1,6 +1,7 @@
 //! `hubctl clusters|services|exports|gateways`: the state of the hub, read linearizably.
 
 pub(super) mod reachability;
+pub(super) mod standing;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -60,12 +61,15 @@ pub(super) async fn lease_is_live(client: Result<HubClient, String>, cluster: &s
 
 /// The names of the member clusters; none if the hub does not respond.
 pub(super) async fn members(client: Result<HubClient, String>) -> Vec<String> {
+    known_members(client).await.unwrap_or_default()
+}
+
+/// Like [`members`], but `None` if the hub does not respond.
+pub(super) async fn known_members(client: Result<HubClient, String>) -> Option<Vec<String>> {
     let request = ReadRequest { kind: Kind::Cluster.into(), cluster: String::new(), stale: false };
-    let Ok(client) = client else { return Vec::new() };
-    let read = client.with_deadline(Duration::from_secs(2)).read(request).await;
-    let resources = read.map(|read| read.resources).unwrap_or_default();
-    let clusters = of_kind::<Cluster>(&resources, Kind::Cluster).unwrap_or_default();
-    clusters.into_iter().map(|(.., cluster)| cluster.name).collect()
+    let read = client.ok()?.with_deadline(Duration::from_secs(2)).read(request).await.ok()?;
+    let clusters = of_kind::<Cluster>(&read.resources, Kind::Cluster).ok()?;
+    Some(clusters.into_iter().map(|(.., cluster)| cluster.name).collect())
 }
 
 /// A member of the mesh.

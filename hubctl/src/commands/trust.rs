@@ -2,6 +2,7 @@
 
 pub(super) mod ca_store;
 mod rotate;
+mod select;
 mod status;
 
 use anyhow::{Context as _, Result};
@@ -14,7 +15,8 @@ use kube::api::{Api, Patch, PatchParams};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use serde_json::json;
 
-use crate::cli::{OwnCluster, TrustCommand};
+use self::select::Place;
+use crate::cli::TrustCommand;
 use crate::context::Context;
 use crate::installation::StateLocation;
 use crate::kubernetes::apply::FIELD_MANAGER;
@@ -38,7 +40,7 @@ pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> 
         TrustCommand::Rotate(options) => return rotate::run(context, options).await,
         TrustCommand::Peers(command) => return super::peer_trust::run(context, command).await,
         TrustCommand::Fingerprint(own) => {
-            let own = member(own).await?;
+            let own = member(select::one(context, &own)?).await?;
             let roots = files::certs_from_pem(&own.root_pem)?;
             let fingerprint = identity::root_hash(roots.first().context("the CA has no root")?);
             if !context.output.is_document() {
@@ -48,7 +50,7 @@ pub(super) async fn run(context: &Context, command: TrustCommand) -> Result<u8> 
         }
         TrustCommand::Accept { name, fingerprint, own } => {
             let (cluster, fingerprint) = (ClusterName::new(name)?, parse_fingerprint(&fingerprint)?);
-            accept(member(own).await?, &cluster, &fingerprint).await?;
+            accept(member(select::one(context, &own)?).await?, &cluster, &fingerprint).await?;
             (cluster, fingerprint)
         }
     };
@@ -68,14 +70,14 @@ fn parse_fingerprint(text: &str) -> Result<String> {
     Err(Hint::error(format!("--fingerprint: invalid value {text:?}: expected sha256:<64 hex digits>"), hint))
 }
 
-async fn member(own: OwnCluster) -> Result<Member> {
-    match (own.data, own.context) {
-        (Some(directory), _) => {
+async fn member(place: Place) -> Result<Member> {
+    match place {
+        Place::Directory(directory) => {
             let name = hub_client::MemberFile::load(&directory).context("--data")?.cluster;
             let root_pem = files::read_text(&directory.join("ca/ca.crt"))?;
             Ok(Member { name, root_pem, place: StateLocation::Directory(directory) })
         }
-        (None, Some(context)) => {
+        Place::Context(context) => {
             let client = connect(&context).await?;
             // Not the Secret `ca`: its key would leave the cluster.
             let maps: Api<ConfigMap> = Api::namespaced(client.clone(), SYSTEM_NAMESPACE);
@@ -93,13 +95,12 @@ async fn member(own: OwnCluster) -> Result<Member> {
                 place: StateLocation::Kubernetes(client),
             })
         }
-        (None, None) => Err(Hint::error("your cluster was not specified", "pass --context or --data")),
     }
 }
 
 async fn accept(own: Member, cluster: &ClusterName, fingerprint: &str) -> Result<()> {
     if own.name == *cluster {
-        let hint = format!("set --context or --data to the cluster that should trust {cluster}");
+        let hint = format!("set --cluster, --context or --data to the cluster that should trust {cluster}");
         return Err(Hint::error(format!("this cluster is {cluster} itself"), hint));
     }
     match own.place {

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use config::analyze::ClusterManifests;
 use federation_crds::Manifest;
-use fleet::file::EdgeRole;
+use fleet::Fleet;
+use fleet::file::{EdgeRole, PortProtocol};
 use fleet::plan::{ClusterPlan, EDGE_NAMESPACE, EdgePlan, Plan, PodPlan, at, port};
-use fleet::{Fleet, converge};
-use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
+use mesh::model::{ClusterName, SYSTEM_NAMESPACE, ServicePort};
 
 use super::listener::Listener;
 use super::model::{Cluster, EdgeGateway, Import, Pod, Process, Sidecar};
@@ -71,15 +71,31 @@ fn pod(plan: &PodPlan) -> Pod {
     }
 }
 
-pub(super) fn imports(plan: &Plan) -> Vec<Import> {
-    let import = |import: converge::Import<'_>| Import {
-        namespace: import.service.namespace.to_string(),
-        name: import.service.name.clone(),
-        from: import.from.name.to_string(),
-        to: import.to.name.to_string(),
-        ports: import.service.ports.iter().map(|port| (port.port, port.protocol)).collect(),
-    };
-    converge::imports(plan).into_iter().map(import).collect()
+/// By the manifests that the clusters have now, because exports may have been applied or deleted since the fleet started.
+/// `None` if a file is invalid: only the agent knows its last valid content.
+pub(super) fn imports(fleet: &Fleet) -> Option<Vec<Import>> {
+    let clusters = manifests::fleet_manifests(fleet, None);
+    if clusters.iter().any(|cluster| !cluster.found.is_empty()) {
+        return None;
+    }
+    let mut imports = Vec::new();
+    for from in &clusters {
+        for to in clusters.iter().map(|to| &to.mesh.cluster).filter(|to| **to != from.mesh.cluster) {
+            imports.extend(from.exported_to(to).map(|(name, service)| Import {
+                namespace: name.namespace().to_string(),
+                name: name.name().to_owned(),
+                from: from.mesh.cluster.to_string(),
+                to: to.to_string(),
+                ports: service.ports.iter().map(probed_port).collect(),
+            }));
+        }
+    }
+    Some(imports)
+}
+
+/// A port of an unknown protocol is only connected to.
+fn probed_port(port: &ServicePort) -> (u16, PortProtocol) {
+    (port.number, PortProtocol::parse(port.protocol.as_str()).unwrap_or(PortProtocol::Tcp))
 }
 
 /// By the EndpointSlices of the cluster's directory, which also has those of Services that were applied later.

@@ -14,6 +14,7 @@ use kube::api::Portforwarder;
 use kube::client::UpgradeConnectionError;
 use kube::{Api, Client};
 use tokio::sync::Semaphore;
+use tokio::time::timeout;
 
 use crate::kubernetes::client;
 
@@ -39,7 +40,43 @@ pub(crate) struct ForwardedPort {
     pub(super) pod: String,
     /// Its address in the cluster's network.
     pub(super) address: SocketAddr,
+    /// Whether the pod passed the kubelet's probes when it was listed.
+    pub(super) is_pod_ready: bool,
 }
+
+/// Why a forwarded port gave no answer.
+#[derive(Debug)]
+pub(crate) struct ForwardError {
+    pub(crate) cause: ForwardCause,
+    is_pod_ready: bool,
+    message: String,
+}
+
+/// How far a forwarded connection got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum ForwardCause {
+    /// The API server or the kubelet did not open it.
+    NotOpened,
+    /// It stalled or broke, on the way or in the pod.
+    NoAnswer,
+    /// Nothing listens on the pod's port.
+    Refused,
+}
+
+impl ForwardError {
+    /// Whether nothing shows that the pod is at fault.
+    pub(crate) fn is_inconclusive(&self) -> bool {
+        self.is_pod_ready && self.cause != ForwardCause::Refused
+    }
+}
+
+impl fmt::Display for ForwardError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.message)
+    }
+}
+
+impl std::error::Error for ForwardError {}
 
 impl Forwarder {
     pub(super) fn new(client: Client) -> Arc<Self> {
@@ -58,16 +95,33 @@ impl ForwardedPort {
         self.address
     }
 
-    /// Uses a new connection to the port; `within` does not count the time that it waits for others.
+    /// Uses a new connection to the port; `within` applies to opening it and again to using it, and does not count the
+    /// time that it waits for others. Fails with a [`ForwardError`].
     pub(crate) async fn with_connection<F, T>(&self, within: Duration, using: impl FnOnce(Connection) -> F) -> Result<T>
     where
         F: Future<Output = Result<T>>,
     {
         let _slot = self.forwarder.slots.acquire().await?;
-        let outcome = tokio::time::timeout(within, self.connect_and_use(using)).await;
-        let outcome = outcome.unwrap_or_else(|_| Err(anyhow!("no response within {} ms", within.as_millis())));
-        // On one line, for tables.
-        outcome.map_err(|error| anyhow!("port {} of {}/{}: {error:#}", self.address.port(), self.namespace, self.pod))
+        let (port, silent) = (self.address.port(), format!("no response within {} ms", within.as_millis()));
+        let mut forwarded = match timeout(within, self.forward(port)).await {
+            Ok(forwarded) => forwarded.map_err(|error| self.error(ForwardCause::NotOpened, &format!("{error:#}")))?,
+            Err(_) => return Err(self.error(ForwardCause::NotOpened, &format!("the API server gave {silent}"))),
+        };
+        let stream = forwarded.take_stream(port).context("the port is not forwarded")?;
+        let reason = forwarded.take_error(port).context("the port is not forwarded")?;
+        let (seen, patience) = match timeout(within, using(Box::new(stream))).await {
+            Ok(Ok(value)) => return Ok(value),
+            Ok(Err(error)) => (format!("{error:#}"), REASON_TIMEOUT),
+            Err(_) => (silent, Duration::ZERO),
+        };
+        // The connection only ended; why, the kubelet says elsewhere, and only in words.
+        Err(match timeout(patience, reason).await {
+            Ok(Some(why)) if why.to_lowercase().contains("connection refused") => {
+                self.error(ForwardCause::Refused, last_cause(&why))
+            }
+            Ok(Some(why)) => self.error(ForwardCause::NoAnswer, last_cause(&why)),
+            _ => self.error(ForwardCause::NoAnswer, &seen),
+        })
     }
 
     /// Opens a connection to another port of the same pod. It may stay open, so it takes no slot: the caller limits how
@@ -94,23 +148,10 @@ impl ForwardedPort {
         })
     }
 
-    async fn connect_and_use<F, T>(&self, using: impl FnOnce(Connection) -> F) -> Result<T>
-    where
-        F: Future<Output = Result<T>>,
-    {
-        let port = self.address.port();
-        let mut forwarded = self.forward(port).await?;
-        let stream = forwarded.take_stream(port).context("the port is not forwarded")?;
-        let refused = forwarded.take_error(port).context("the port is not forwarded")?;
-        let error = match using(Box::new(stream)).await {
-            Ok(value) => return Ok(value),
-            Err(error) => error,
-        };
-        // The connection only ended; why, the API server says elsewhere.
-        match tokio::time::timeout(REASON_TIMEOUT, refused).await {
-            Ok(Some(why)) => Err(anyhow!(last_cause(&why).to_owned())),
-            _ => Err(error),
-        }
+    fn error(&self, cause: ForwardCause, why: &str) -> anyhow::Error {
+        // On one line, for tables.
+        let message = format!("port {} of {}/{}: {why}", self.address.port(), self.namespace, self.pod);
+        ForwardError { cause, is_pod_ready: self.is_pod_ready, message }.into()
     }
 }
 

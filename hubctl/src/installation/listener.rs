@@ -73,10 +73,14 @@ impl Listener {
     {
         match self {
             Self::Socket(address) => {
-                let stream = TcpStream::connect(address).await;
-                let stream = stream.with_context(|| format!("cannot connect to the sidecar {address}"))?;
-                let _ = stream.set_nodelay(true);
-                using(Box::new(stream)).await
+                let exchange = async {
+                    let stream = TcpStream::connect(address).await;
+                    let stream = stream.with_context(|| format!("cannot connect to the sidecar {address}"))?;
+                    let _ = stream.set_nodelay(true);
+                    using(Box::new(stream)).await
+                };
+                let outcome = tokio::time::timeout(within, exchange).await;
+                outcome.unwrap_or_else(|_| bail!("no response in {} s", within.as_secs()))
             }
             Self::Forwarded(port) => port.with_connection(within, using).await,
             Self::Absent(why) => bail!("{why}"),

@@ -95,7 +95,7 @@ impl Cluster {
     }
 
     /// The SPIFFE id of a service account.
-    pub(super) fn identity(&self, namespace: &str, account: &str) -> String {
+    pub(crate) fn identity(&self, namespace: &str, account: &str) -> String {
         format!("spiffe://{}/ns/{namespace}/sa/{account}", self.trust_domain)
     }
 }

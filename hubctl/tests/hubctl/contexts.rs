@@ -2,6 +2,7 @@
 
 mod api_server;
 mod dashboard;
+mod forwards;
 mod live;
 mod proxies;
 
@@ -39,8 +40,12 @@ fn pod(namespace: &str, name: &str, labels: &Value, owner: &str) -> Value {
     })
 }
 
-/// The cluster `east`: two agents, a gateway that does not listen, a DNS shim that cannot start, and a workload.
 async fn east() -> String {
+    server_of_east().await.start().await
+}
+
+/// The cluster `east`: two agents, a gateway that does not listen, a DNS shim that cannot start, and a workload.
+async fn server_of_east() -> ApiServer {
     let system = |name: &str, component: &str| {
         let labels = json!({"app.kubernetes.io/part-of": "isthmus", "app.kubernetes.io/name": component});
         pod("isthmus-system", name, &labels, component)
@@ -69,7 +74,7 @@ async fn east() -> String {
     let clients = json!({"clients": [{"node": "sidecar~default/web-6b7f-x2x", "acked_revision": 7, "kinds": {}}]});
     let second = admin("agent", &[("/debug/snapshot", json!({"revision": 7})), ("/debug/clients", clients)]).await;
     let sidecar = admin("sidecar", &[("/debug/view", json!({"age_ms": null, "view": {"revision": 7}}))]).await;
-    let server = ApiServer {
+    ApiServer {
         objects: [
             (
                 "/api/v1/pods",
@@ -90,8 +95,7 @@ async fn east() -> String {
             (("web-6b7f-x2x".to_owned(), ADMIN), sidecar),
         ]
         .into(),
-    };
-    server.start().await
+    }
 }
 
 /// Runs `hubctl` with a kubeconfig and a home of its own, and no fleets.

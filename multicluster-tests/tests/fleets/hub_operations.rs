@@ -3,5 +3,6 @@
 mod by_hand;
 mod machines;
 mod members;
+mod messages;
 mod restore;
 mod support;

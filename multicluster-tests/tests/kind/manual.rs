@@ -18,6 +18,11 @@ async fn quick_the_commands_of_the_page_join_two_clusters_and_leave_nothing_behi
     // The page also says how a fleet makes the clusters; then hubctl finds that first.
     scenario.sh("export ISTHMUS_FLEET=$XDG_CONFIG_HOME; hubctl token list; hubctl check").await;
 
+    let in_fleet = "export ISTHMUS_FLEET=$XDG_CONFIG_HOME; hubctl";
+    let announced = scenario.sh(&format!("{in_fleet} token create --cluster west 2>&1 >/dev/null")).await;
+    assert!(announced.contains("acting on mesh mesh (fleet "), "{announced}");
+    scenario.until(&format!("{in_fleet} trust status --cluster west"), "west (west.mesh)").await;
+
     step("verify-install, bug-report");
     scenario.sh("hubctl verify-install --context kind-east; hubctl verify-install --context kind-west").await;
     let report = "cd $XDG_CONFIG_HOME; hubctl bug-report --context kind-east; tar -xzOf isthmus-kind-east.tar.gz";

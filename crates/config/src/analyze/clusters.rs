@@ -72,7 +72,8 @@ impl ClusterManifests {
         }
     }
 
-    fn exported_to(&self, cluster: &ClusterName) -> impl Iterator<Item = (&ServiceName, &LocalService)> {
+    /// The services that it offers to another cluster.
+    pub fn exported_to(&self, cluster: &ClusterName) -> impl Iterator<Item = (&ServiceName, &LocalService)> {
         self.local.services.iter().filter(move |(_, service)| {
             service
                 .export

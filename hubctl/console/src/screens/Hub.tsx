@@ -83,7 +83,8 @@ export function Hub() {
 
 function Summary({ nodes, certificates, authorities }: HubDocument) {
   const up = nodes.filter((node) => !node.error);
-  const leader = up.find((node) => node.role === "leader");
+  // A leader with a full disk has an error, and still leads.
+  const leader = nodes.find((node) => node.role === "leader");
   const root = certificates.find((row) => row.kind === "root");
   const rotating = [
     ...(certificates.some((row) => row.kind.endsWith("-root")) ? ["the hub's root"] : []),

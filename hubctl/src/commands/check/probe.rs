@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use serde::Serialize;
 
+use crate::installation::ForwardError;
+
 /// Timeout of one probe.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -16,8 +18,22 @@ pub(crate) enum Verdict {
     Ok,
     /// A problem that does not affect traffic, or a hop that could not be tested.
     Warn,
+    /// A warning that the probe did not get through the API server.
+    #[serde(rename = "warn")]
+    NotForwarded,
     /// The hop is broken.
     Fail,
+}
+
+/// Judges a request that a process should have answered by itself. A port-forward is not a hop of the mesh, so while the
+/// pod answers the kubelet's probes, the process is not blamed.
+pub(super) fn unanswered(error: &anyhow::Error) -> (Verdict, String) {
+    match error.downcast_ref::<ForwardError>() {
+        Some(forward) if forward.is_inconclusive() => {
+            (Verdict::NotForwarded, format!("not tested: the pod is ready, but the port-forward failed: {error}"))
+        }
+        _ => (Verdict::Fail, error.to_string()),
+    }
 }
 
 /// One finished probe.

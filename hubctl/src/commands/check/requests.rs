@@ -10,8 +10,9 @@ use mesh::model::{ClusterName, Host, ServiceName};
 use tokio::io::AsyncReadExt;
 
 use super::judge::{self, Route};
-use super::probe::{Check, PROBE_TIMEOUT, Verdict};
-use crate::installation::{Cluster, Import, Listener, Sidecar};
+use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
+use crate::commands::mesh::reachability::{Observations, revoked_by};
+use crate::installation::{Cluster, ForwardCause, ForwardError, Import, Listener, Sidecar};
 
 /// A server that rejects a connection closes it sooner than this.
 const CLOSE_TIMEOUT: Duration = Duration::from_millis(300);
@@ -26,10 +27,12 @@ struct Probe {
 }
 
 /// The name of an import, and one request for each of its ports.
-pub(super) fn checks(import: &Import, to: &Cluster) -> Vec<Check> {
+pub(super) fn checks(import: &Import, to: &Cluster, observations: &Observations) -> Vec<Check> {
     let host = clusterset_host(import);
     let usable =
         to.meshed().filter(|(_, sidecar)| !sidecar.is_starting && !matches!(sidecar.outbound, Listener::Absent(_)));
+    let usable = usable
+        .filter(|(pod, _)| revoked_by(&to.identity(&pod.namespace, &pod.service_account), observations).is_empty());
     // Policies and Sidecar resources are most likely to allow a client of the service's own namespace.
     let client = usable.min_by_key(|(pod, _)| pod.namespace != import.namespace);
     let probe = |sidecar: &Sidecar, (port, protocol)| Probe {
@@ -66,12 +69,12 @@ fn dns_check(host: &str, to: &Cluster, probe: Option<Probe>) -> Check {
             match shim.resolve(&name, kind, PROBE_TIMEOUT).await {
                 Ok(answer) if answer.addresses.is_empty() => code = answer.code.to_string(),
                 Ok(answer) => return (Verdict::Ok, answer.addresses[0].to_string()),
-                Err(error) => return (Verdict::Fail, error.to_string()),
+                Err(error) => return unanswered(&error),
             }
         }
         // A headless Service has no address until one of its pods is ready.
         let has_no_endpoint = match probe {
-            Some(probe) => matches!(probe.host().await, Err((Verdict::Warn, _))),
+            Some(probe) => matches!(probe.host().await, Err((Verdict::Warn | Verdict::NotForwarded, _))),
             None => false,
         };
         (if has_no_endpoint { Verdict::Warn } else { Verdict::Fail }, format!("no address (response code {code})"))
@@ -80,27 +83,34 @@ fn dns_check(host: &str, to: &Cluster, probe: Option<Probe>) -> Check {
 
 impl Probe {
     async fn run(self) -> (Verdict, String) {
+        let cause = |error: &anyhow::Error| error.downcast_ref::<ForwardError>().map(|forward| forward.cause);
+        let mut outcome = self.attempt().await;
+        // A stalled port-forward looks like a stalled request. Each attempt first shows that forwarding works.
+        if outcome.as_ref().is_err_and(|error| cause(error) == Some(ForwardCause::NoAnswer)) {
+            outcome = self.attempt().await;
+        }
+        outcome.unwrap_or_else(|error| match cause(&error) {
+            Some(ForwardCause::NotOpened) => unanswered(&error),
+            _ => (Verdict::Fail, format!("{error:#}")),
+        })
+    }
+
+    async fn attempt(&self) -> anyhow::Result<(Verdict, String)> {
         let host = match self.host().await {
             Ok(host) => host,
-            Err(settled) => return settled,
+            Err(settled) => return Ok(settled),
         };
         let started = Instant::now();
-        let sent = async {
-            match self.protocol {
-                // An application need not respond to a datagram that it does not understand.
-                PortProtocol::Udp => Ok((Verdict::Ok, "a route exists; no datagram was sent".to_owned())),
-                PortProtocol::Http | PortProtocol::Http2 | PortProtocol::Grpc => self.send_request(&host).await,
-                PortProtocol::Tcp | PortProtocol::TcpServerFirst => self.connect(&host).await,
-            }
+        let judged = match self.protocol {
+            // An application need not respond to a datagram that it does not understand.
+            PortProtocol::Udp => return Ok((Verdict::Ok, "a route exists; no datagram was sent".to_owned())),
+            PortProtocol::Http | PortProtocol::Http2 | PortProtocol::Grpc => self.send_request(&host).await?,
+            PortProtocol::Tcp | PortProtocol::TcpServerFirst => self.connect(&host).await?,
         };
-        match tokio::time::timeout(PROBE_TIMEOUT + CLOSE_TIMEOUT, sent).await {
-            Ok(Ok((Verdict::Ok, seen))) if self.protocol != PortProtocol::Udp => {
-                (Verdict::Ok, format!("{seen}, {:.1} ms", started.elapsed().as_secs_f64() * 1000.0))
-            }
-            Ok(Ok(judged)) => judged,
-            Ok(Err(error)) => (Verdict::Fail, format!("{error:#}")),
-            Err(_) => (Verdict::Fail, format!("no response in {} s", PROBE_TIMEOUT.as_secs())),
-        }
+        Ok(match judged {
+            (Verdict::Ok, seen) => (Verdict::Ok, format!("{seen}, {:.1} ms", started.elapsed().as_secs_f64() * 1000.0)),
+            other => other,
+        })
     }
 
     /// A host that only the exporting cluster can answer for, or the result of the row if there is none.
@@ -124,7 +134,7 @@ impl Probe {
         let udp = self.protocol == PortProtocol::Udp;
         let query = RequestQuery { host: host.to_owned(), port: Some(self.port), udp, ..RequestQuery::default() };
         let answer = self.sidecar.admin.get_document(&Explain(query), PROBE_TIMEOUT).await;
-        let answer = answer.map_err(|error| (Verdict::Fail, error.to_string()))?;
+        let answer = answer.map_err(|error| unanswered(&error))?;
         answer.into_result().map_err(|failure| (Verdict::Fail, failure.error))
     }
 
@@ -154,6 +164,6 @@ impl Probe {
                 Err(_) => (Verdict::Ok, "connected".to_owned()),
             })
         };
-        proxy.with_connection(PROBE_TIMEOUT, probe).await
+        proxy.with_connection(PROBE_TIMEOUT + CLOSE_TIMEOUT, probe).await
     }
 }

@@ -2,7 +2,7 @@
 
 use admin_api::agent::{GetExports, GetSource};
 
-use super::probe::{Check, PROBE_TIMEOUT, Verdict};
+use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
 use crate::installation::{Cluster, Listener};
 
 pub(super) fn checks(cluster: &Cluster) -> [Check; 2] {
@@ -29,14 +29,14 @@ async fn manifests(agents: Vec<Listener>) -> (Verdict, String) {
                     );
                 }
             }
-            Err(error) => found = (Verdict::Warn, error.to_string()),
+            Err(error) => found = (Verdict::Warn, unanswered(&error).1),
         }
     }
     found
 }
 
 async fn exports(agent: Listener) -> Result<String, String> {
-    let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| error.to_string())?;
+    let exports = agent.get_document(&GetExports, PROBE_TIMEOUT).await.map_err(|error| unanswered(&error).1)?;
     let refused = exports.exports.iter().find_map(|export| {
         let ready = export.conditions.iter().find(|it| it.reason == "Refused")?;
         Some(format!("{}: {}", export.service, ready.message.replace('\n', "; ")))

@@ -1,5 +1,6 @@
 //! `hubctl hub restore`. The new history is made here, once, so that all nodes begin from the same bytes.
 
+use std::collections::BTreeSet;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, Result};
@@ -11,6 +12,8 @@ use mesh::model::{SpiffeId, TrustDomain};
 
 use super::{backup, members};
 use crate::cli::{NodeAddress, Restore};
+use crate::commands::mesh::reachability::observe;
+use crate::commands::mesh::standing::{Standing, joined};
 use crate::context::Context;
 use crate::hub_nodes::admin::{Admin, api_addresses, save_addresses};
 use crate::hub_nodes::membership::{Membership, Nodes, voters};
@@ -49,8 +52,25 @@ pub(super) async fn run(context: &Context, options: Restore) -> Result<u8> {
         );
     }
     note(&format!("the clusters of the restored hub: {}", backup::clusters(&restored.state).join(", ")));
-    note("repeat any changes made since the backup: joins, leaves, drains, quotas and token revocations");
+    note("repeat any changes made since the backup: joins, leaves, evictions, drains, quotas and token revocations");
+    Box::pin(warn_about_clusters(context, &restored)).await;
     members::print(context, &nodes)
+}
+
+/// Names the clusters that joined or were revoked after the backup, as far as they can be queried from here.
+async fn warn_about_clusters(context: &Context, restored: &Backup) {
+    let Ok(installation) = context.partial_installation().await else { return };
+    let (mut clusters, mesh_id) = (installation.clusters, restored.metadata.mesh_id.as_str());
+    clusters.retain(|cluster| cluster.mesh_id == mesh_id);
+    let standing = Standing {
+        members: Some(backup::clusters(&restored.state)),
+        joined: joined(&clusters, mesh_id),
+        observations: observe(&clusters).await,
+    };
+    let names: BTreeSet<&String> = standing.members.iter().flatten().chain(&standing.joined).collect();
+    for problem in names.into_iter().filter_map(|name| standing.problem(name)) {
+        note(&format!("warning: {problem}"));
+    }
 }
 
 /// Two hubs with one root would each have a part of the agents.

@@ -1,10 +1,11 @@
-//! Which other clusters the gateways of each cluster reach.
+//! Which other clusters each cluster reaches, and which it has revoked.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
 use ::mesh::model::{ClusterState, cluster_state};
+use admin_api::agent::GetRevocations;
 use admin_api::gateway::{ClusterRow, GetClusters};
 use futures_util::future::join_all;
 use serde::Serialize;
@@ -14,8 +15,17 @@ use crate::installation::Cluster;
 
 const ADMIN_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// By observing cluster: whether each other one can be reached from there.
-pub(in crate::commands) type Observations = BTreeMap<String, BTreeMap<String, bool>>;
+/// By observing cluster.
+pub(in crate::commands) type Observations = BTreeMap<String, Observed>;
+
+/// What one cluster says about the others.
+#[derive(Debug, Clone, Default)]
+pub(in crate::commands) struct Observed {
+    /// Whether its gateways reach each of them.
+    pub(in crate::commands) reachable: BTreeMap<String, bool>,
+    /// The cluster names and SPIFFE IDs on its revocation list, which the hub does not know.
+    pub(in crate::commands) revoked: Vec<String>,
+}
 
 /// The state of a cluster, and who cannot reach it.
 #[derive(Debug, PartialEq, Serialize)]
@@ -23,19 +33,26 @@ pub(in crate::commands) type Observations = BTreeMap<String, BTreeMap<String, bo
 pub(in crate::commands) struct ClusterReachability {
     pub(in crate::commands) state: ClusterState,
     pub(in crate::commands) unreachable_from: Vec<String>,
+    pub(in crate::commands) revoked_by: Vec<String>,
 }
 
-/// `live (unreachable from north)`.
+/// `live (unreachable from north)`, or `revoked by east`.
 impl fmt::Display for ClusterReachability {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self.state.is_used() && !self.unreachable_from.is_empty() {
-            true => write!(f, "{} (unreachable from {})", self.state, self.unreachable_from.join(", ")),
-            false => write!(f, "{}", self.state),
+        let mut parts = Vec::new();
+        if !self.revoked_by.is_empty() {
+            parts.push(format!("revoked by {}", self.revoked_by.join(", ")));
         }
+        if self.state.is_used() && !self.unreachable_from.is_empty() {
+            parts.push(format!("{} (unreachable from {})", self.state, self.unreachable_from.join(", ")));
+        } else if parts.is_empty() || self.state != ClusterState::Live {
+            parts.push(self.state.to_string());
+        }
+        f.write_str(&parts.join("; "))
     }
 }
 
-/// Queries every gateway; where none can be queried, only leases are known.
+/// Queries every gateway and agent; where none can be queried, only leases are known.
 pub(super) async fn observations(context: &Context) -> Observations {
     let Ok(installation) = context.installation().await else { return Observations::new() };
     observe(&installation.clusters).await
@@ -51,7 +68,12 @@ pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
             asked.push(gateway.admin.get_document(&GetClusters, ADMIN_TIMEOUT));
         }
     }
-    let answers = join_all(asked).await;
+    let lists = clusters.iter().map(|cluster| cluster.agent.get_document(&GetRevocations, ADMIN_TIMEOUT));
+    let (answers, lists) = tokio::join!(join_all(asked), join_all(lists));
+    for (cluster, list) in clusters.iter().zip(lists) {
+        let served = list.unwrap_or_default().served.unwrap_or_default();
+        observations.entry(cluster.name.clone()).or_default().revoked = served.subjects;
+    }
     for (name, answer) in names.into_iter().zip(answers) {
         add(observations.entry(name).or_default(), &answer.unwrap_or_default());
     }
@@ -59,10 +81,10 @@ pub(in crate::commands) async fn observe(clusters: &[Cluster]) -> Observations {
 }
 
 /// One gateway that reaches a cluster is enough.
-fn add(clusters: &mut BTreeMap<String, bool>, rows: &[ClusterRow]) {
+fn add(observed: &mut Observed, rows: &[ClusterRow]) {
     for row in rows {
         if let Some(reachable) = row.reachable {
-            *clusters.entry(row.cluster.clone()).or_default() |= reachable;
+            *observed.reachable.entry(row.cluster.clone()).or_default() |= reachable;
         }
     }
 }
@@ -73,14 +95,21 @@ pub(in crate::commands) fn evaluate(
     lease_live: bool,
     observations: &Observations,
 ) -> ClusterReachability {
-    let reports = observations.iter().filter_map(|(from, observed)| Some((from, *observed.get(cluster)?)));
+    let reports = observations.iter().filter_map(|(from, observed)| Some((from, *observed.reachable.get(cluster)?)));
     let (reaching, not): (Vec<_>, Vec<_>) = reports.partition(|(_, reachable)| *reachable);
     let reachable = match (reaching.is_empty(), not.is_empty()) {
         (true, true) => None,
         (empty, _) => Some(!empty),
     };
     let unreachable_from = not.into_iter().map(|(from, _)| from.clone()).collect();
-    ClusterReachability { state: cluster_state(lease_live, reachable), unreachable_from }
+    let revoked_by = revoked_by(cluster, observations);
+    ClusterReachability { state: cluster_state(lease_live, reachable), unreachable_from, revoked_by }
+}
+
+/// The clusters that have revoked a cluster or a SPIFFE ID.
+pub(in crate::commands) fn revoked_by(subject: &str, observations: &Observations) -> Vec<String> {
+    let revoking = observations.iter().filter(|(_, observed)| observed.revoked.iter().any(|it| it == subject));
+    revoking.map(|(cluster, _)| cluster.clone()).collect()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ use kube::api::{Api, Patch, PatchParams};
 use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::json;
 
-use crate::cli::OwnCluster;
+use super::select::Place;
 use crate::installation::StateLocation;
 use crate::kubernetes::apply::FIELD_MANAGER;
 use crate::kubernetes::client::{connect, explain};
@@ -35,11 +35,10 @@ impl From<StateLocation> for CaStore {
 }
 
 impl CaStore {
-    pub(super) async fn open(own: &OwnCluster) -> Result<Self> {
-        match (&own.data, &own.context) {
-            (Some(directory), _) => Ok(Self::Directory(directory.clone())),
-            (None, Some(context)) => Ok(StateLocation::Kubernetes(connect(context).await?).into()),
-            (None, None) => Err(Hint::error("your cluster was not specified", "pass --context or --data")),
+    pub(super) async fn open(place: &Place) -> Result<Self> {
+        match place {
+            Place::Directory(directory) => Ok(Self::Directory(directory.clone())),
+            Place::Context(context) => Ok(StateLocation::Kubernetes(connect(context).await?).into()),
         }
     }
 

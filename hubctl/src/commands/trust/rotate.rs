@@ -9,6 +9,7 @@ use hub_client::ca_rotation::{Options, Phase, Request, Status};
 use identity::ProvidedCa;
 
 use super::ca_store::CaStore;
+use super::select;
 use super::status::{self, CLUSTER_HINT};
 use crate::cli::RotateCa;
 use crate::context::Context;
@@ -19,7 +20,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(45);
 
 pub(super) async fn run(context: &Context, options: RotateCa) -> Result<u8> {
-    let store = CaStore::open(&options.own).await?;
+    let store = CaStore::open(&select::one(context, &options.own)?).await?;
     let before = store.status().await?;
     let request = request(&options, &before);
     if let Some(directory) = &options.ca {

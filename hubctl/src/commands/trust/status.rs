@@ -3,11 +3,14 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use anyhow::Result;
+use futures_util::future::join_all;
 use hub_client::ca_rotation::{Blocker, Phase, Progress, Status};
 
 use super::ca_store::CaStore;
+use super::select;
 use crate::cli::OwnCluster;
 use crate::context::Context;
+use crate::failure::describe as describe_error;
 use crate::output::{self, note};
 
 /// What to do about a cluster that does not acknowledge.
@@ -20,9 +23,34 @@ const WARN_BEFORE: Duration = Duration::from_secs(30 * 24 * 3600);
 const MAX_NAMED: usize = 8;
 
 pub(super) async fn run(context: &Context, own: &OwnCluster) -> Result<u8> {
-    let status = CaStore::open(own).await?.status().await?;
+    if let OwnCluster { cluster: None, context: None, data: None } = own {
+        return of_all(context).await;
+    }
+    let status = CaStore::open(&select::one(context, own)?).await?.status().await?;
     print(context, &status)?;
     Ok(u8::from(status.problem.is_some()))
+}
+
+/// A cluster that cannot be read does not hide the others.
+async fn of_all(context: &Context) -> Result<u8> {
+    let clusters = select::all(context)?;
+    let read = join_all(clusters.iter().map(|(_, place)| async { CaStore::open(place).await?.status().await })).await;
+    let mut statuses = Vec::new();
+    for ((name, _), status) in clusters.iter().zip(read) {
+        match status {
+            Ok(status) => statuses.push(status),
+            Err(error) => note(&describe_error(&error.context(name.clone()))),
+        }
+    }
+    if context.output.is_document() {
+        output::document(context.output, &statuses)?;
+    } else {
+        for (index, status) in statuses.iter().enumerate() {
+            output::text(if index == 0 { "" } else { "\n" })?;
+            print(context, status)?;
+        }
+    }
+    Ok(u8::from(statuses.len() < clusters.len() || statuses.iter().any(|status| status.problem.is_some())))
 }
 
 pub(super) fn print(context: &Context, status: &Status) -> Result<()> {

@@ -167,6 +167,7 @@ fn listener(pod: &Pod, port: u16, forwarder: &Arc<Forwarder>) -> Listener {
             namespace,
             pod: name(pod).to_owned(),
             address: (ip, port).into(),
+            is_pod_ready: is_ready(pod),
         }),
         None => Listener::Absent(format!("pod {namespace}/{} is not running{}", name(pod), why_not(pod))),
     }

@@ -76,7 +76,7 @@ async fn repeat_joins_and_leaves(scenario: &Scenario) {
     assert_eq!(root(), before, "it joins with the CA that the others know");
 }
 
-async fn join(scenario: &Scenario, cluster: &str) {
+pub(super) async fn join(scenario: &Scenario, cluster: &str) {
     let line = scenario.ok(&["token", "create", "--cluster", cluster]).await;
     let line = line.replace("./agent", &scenario.path().join(cluster).display().to_string());
     scenario.ok(&line.split_whitespace().skip(1).collect::<Vec<_>>()).await;

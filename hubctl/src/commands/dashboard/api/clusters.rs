@@ -29,7 +29,7 @@ pub(super) async fn mesh(context: &Context, installation: &Installation) -> Valu
     let known = |name: &str| installation.clusters.iter().find(|cluster| cluster.name == name);
     let mut others: BTreeSet<&str> = installation.clusters.iter().map(|cluster| cluster.name.as_str()).collect();
     if members.is_none() {
-        others.extend(observations.values().flat_map(|observed| observed.keys().map(String::as_str)));
+        others.extend(observations.values().flat_map(|observed| observed.reachable.keys().map(String::as_str)));
         others.extend(installation.unreadable.iter().map(|problem| problem.cluster.as_str()));
     }
     let mut clusters = Vec::new();
@@ -58,6 +58,7 @@ fn without_hub(name: &str, cluster: Option<&Cluster>, observations: &Observation
         "trustDomain": cluster.map(|cluster| cluster.trust_domain.as_str()).unwrap_or_default(),
         "state": if is_unreachable { "unreachable" } else { "unknown" },
         "unreachableFrom": reachability.unreachable_from,
+        "revokedBy": reachability.revoked_by,
         "gateways": cluster.map(|cluster| cluster.gateways.len()),
         "connected": cluster.is_some(),
     })

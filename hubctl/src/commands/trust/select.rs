@@ -1,0 +1,58 @@
+//! Finds the cluster that a `trust` command is about, from local files alone.
+
+use std::path::PathBuf;
+
+use anyhow::Result;
+use fleet::NetworkMode;
+use hint::Hint;
+
+use crate::cli::OwnCluster;
+use crate::context::Context;
+use crate::installation::{NamedContext, kind_contexts};
+
+/// Where a cluster's agent keeps its state.
+#[derive(Debug)]
+pub(super) enum Place {
+    Directory(PathBuf),
+    Context(String),
+}
+
+/// The cluster that the options select, or the only cluster that there is.
+pub(super) fn one(context: &Context, own: &OwnCluster) -> Result<Place> {
+    if let Some(place) = own.data.clone().map(Place::Directory).or_else(|| own.context.clone().map(Place::Context)) {
+        return Ok(place);
+    }
+    let mut clusters = all(context)?;
+    let names = clusters.iter().map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
+    clusters.retain(|(name, _)| own.cluster.as_ref().is_none_or(|wanted| wanted == name));
+    match (<[_; 1]>::try_from(clusters), &own.cluster) {
+        (Ok([(_, place)]), _) => Ok(place),
+        (Err(_), Some(wanted)) => Err(Hint::error(
+            format!("--cluster: there is no cluster {wanted:?}"),
+            format!("available clusters: {names}"),
+        )),
+        (Err(_), None) => {
+            Err(Hint::error("your cluster was not specified", format!("pass --cluster with one of: {names}")))
+        }
+    }
+}
+
+/// The clusters of the fleet, or else those that were joined from here, with their names. Fails if there are none.
+pub(super) fn all(context: &Context) -> Result<Vec<(String, Place)>> {
+    let contexts = match context.selected_fleet()? {
+        Some(fleet) if fleet.plan().ground == NetworkMode::Kind => kind_contexts(&fleet),
+        Some(fleet) => {
+            let names = fleet.plan().clusters.iter().map(|cluster| cluster.name.as_str());
+            return Ok(names.map(|name| (name.to_owned(), Place::Directory(fleet.layout.agent(name)))).collect());
+        }
+        // The file has no data directories.
+        None if context.installation_file.is_some() => Vec::new(),
+        None => context.kubernetes_contexts()?,
+    };
+    if contexts.is_empty() {
+        return Err(Hint::error("your cluster was not found", "pass --context, --data or --fleet"));
+    }
+    let named =
+        |NamedContext { context, cluster }| (cluster.unwrap_or_else(|| context.clone()), Place::Context(context));
+    Ok(contexts.into_iter().map(named).collect())
+}
