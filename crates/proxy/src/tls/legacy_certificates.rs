@@ -61,7 +61,7 @@ pub(super) fn verify_leaf(
     Err(CertificateError::UnknownIssuer.into())
 }
 
-/// Verifies a handshake signature by the key in a certificate of version 1. There is no such check for TLS 1.2.
+/// Verifies a TLS 1.3 handshake signature by the key in a certificate of version 1.
 pub(super) fn verify_handshake(
     message: &[u8],
     certificate: &CertificateDer<'_>,
@@ -71,6 +71,25 @@ pub(super) fn verify_handshake(
     let key = SubjectPublicKeyInfoDer::from(certificate.public_key().raw);
     let algorithms = &identity::provider().signature_verification_algorithms;
     verify_tls13_signature_with_raw_key(message, &key, signed, algorithms)
+}
+
+/// The same for TLS 1.2, where a signature scheme does not determine the curve.
+pub(super) fn verify_tls12_handshake(
+    message: &[u8],
+    certificate: &CertificateDer<'_>,
+    signed: &DigitallySignedStruct,
+) -> Result<HandshakeSignatureValid, Error> {
+    let certificate = read(certificate)?;
+    let key = &certificate.public_key().subject_public_key.data;
+    let schemes = identity::provider().signature_verification_algorithms.mapping.iter();
+    let mut algorithms = schemes.filter(|(scheme, _)| *scheme == signed.scheme).flat_map(|(_, algorithms)| *algorithms);
+    let is_valid = algorithms.any(|algorithm| algorithm.verify_signature(key, message, signed.signature()).is_ok());
+    if is_valid { Ok(HandshakeSignatureValid::assertion()) } else { Err(CertificateError::BadSignature.into()) }
+}
+
+/// Whether an authority may issue only certain names. One that cannot be read counts as constrained.
+pub(super) fn has_name_constraints(authority: &CertificateDer<'_>) -> bool {
+    !read(authority).is_ok_and(|authority| matches!(authority.name_constraints(), Ok(None)))
 }
 
 fn read<'a>(certificate: &'a CertificateDer<'_>) -> Result<X509Certificate<'a>, Error> {

@@ -1,5 +1,6 @@
 //! TLS to servers, as DestinationRules configure it.
 
+mod diagnosis;
 mod verifier;
 
 use std::sync::{Arc, Mutex, PoisonError};
@@ -61,7 +62,7 @@ impl TlsOriginator {
         let handshake = TlsConnector::from(config).connect(server, stream);
         match tokio::time::timeout(CONNECT_TIMEOUT, handshake).await {
             Ok(Ok(stream)) => Ok(stream),
-            Ok(Err(error)) => Err(UpstreamError::connect(format!("TLS with {host}: {error}"))),
+            Ok(Err(error)) => Err(UpstreamError::connect(format!("TLS with {host}: {}", diagnosis::explain(&error)))),
             Err(_) => Err(UpstreamError::connect_timeout(host)),
         }
     }

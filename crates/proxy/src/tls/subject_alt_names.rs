@@ -51,6 +51,17 @@ impl SubjectAltNames {
     }
 }
 
+/// Whether a certificate has no alternative names, and `host` as its common name (RFC 6125 §6.4.4).
+pub(super) fn has_only_common_name(der: &[u8], host: &str) -> bool {
+    let Ok((_, certificate)) = X509Certificate::from_der(der) else { return false };
+    let name = certificate.subject().iter_common_name().last().and_then(|name| name.as_str().ok());
+    let matches = |name: &str| match host.parse::<IpAddr>() {
+        Ok(address) => name.parse() == Ok(address),
+        Err(_) => matches_dns_name(&name.to_ascii_lowercase(), &host.to_ascii_lowercase()),
+    };
+    matches!(certificate.subject_alternative_name(), Ok(None)) && name.is_some_and(matches)
+}
+
 fn ip(bytes: &[u8]) -> Option<IpAddr> {
     match bytes.len() {
         4 => <[u8; 4]>::try_from(bytes).ok().map(IpAddr::from),

@@ -181,6 +181,32 @@ async fn a_server_is_verified_by_its_chain_and_its_name() {
 }
 
 #[tokio::test]
+async fn a_common_name_counts_only_without_alternative_names_and_name_constraints() {
+    let (ca, mut params) = (Ca::new("ca"), CertificateParams::default());
+    params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+    let permitted_subtrees = vec![rcgen::GeneralSubtree::DnsName("else.com".into())];
+    params.name_constraints = Some(rcgen::NameConstraints { permitted_subtrees, excluded_subtrees: Vec::new() });
+    let constrained = Ca(CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap());
+    let host = "shop.example.com";
+    let cases = [
+        ("the name", ca.secret("Shop.example.com", &[]), None, true),
+        ("a wildcard", ca.secret("*.example.com", &[]), None, true),
+        ("another name", ca.secret("else.example.com", &[]), None, false),
+        ("an alternative name", ca.secret(host, &["else.example.com"]), None, false),
+        ("subjectAltNames", ca.secret(host, &[]), Some(host.to_owned()), false),
+        ("a constrained CA", constrained.secret(host, &[]), None, false),
+        ("another CA", Secret { ca: ca.0.pem().into(), ..Ca::new("other").secret(host, &[]) }, None, false),
+    ];
+    for (case, secret, required, expected) in cases {
+        let originate = OriginateTls { subject_alt_names: Vec::from_iter(required), ..client(&secret.name, false) };
+        let (tls, view) = (server(ServerTlsMode::Simple, &[&secret.name]), view([secret]));
+        let result = handshake(&configs(), (&tls, &view), (&originate, &view, host)).await;
+        assert_eq!(result.is_ok(), expected, "{case}: {result:?}");
+        assert!(result.err().is_none_or(|error| error.contains("hint: ")), "{case}");
+    }
+}
+
+#[tokio::test]
 async fn a_self_signed_certificate_is_trusted_when_it_is_the_root() {
     let ca = Ca::new("self");
     let mut params = CertificateParams::new(vec!["self.example.com".to_owned()]).unwrap();

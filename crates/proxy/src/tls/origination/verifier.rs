@@ -1,5 +1,6 @@
 //! Verifies the certificates of servers.
 
+use std::iter;
 use std::sync::Arc;
 
 use rustls::client::WebPkiServerVerifier;
@@ -8,8 +9,9 @@ use rustls::crypto::{verify_tls12_signature, verify_tls13_signature};
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use rustls::{CertificateError, DigitallySignedStruct, Error, SignatureScheme};
 
+use super::diagnosis::diagnose;
 use crate::tls::legacy_certificates;
-use crate::tls::subject_alt_names::SubjectAltNames;
+use crate::tls::subject_alt_names::{SubjectAltNames, has_only_common_name};
 use crate::tls::trust::TrustStore;
 
 /// Verifies the chain by roots and revocation lists, then the name: the server's, or one of a list.
@@ -17,8 +19,9 @@ use crate::tls::trust::TrustStore;
 pub(super) struct ServerVerifier {
     /// `None`: any certificate is accepted.
     chain: Option<Arc<WebPkiServerVerifier>>,
-    /// Certificates that are trusted directly: users configure a server's own certificate as root.
-    pinned: Vec<CertificateDer<'static>>,
+    /// The configured roots, which may include a server's own certificate. Empty with the system's roots.
+    roots: Vec<CertificateDer<'static>>,
+    has_revocations: bool,
     /// Empty: the server's name.
     names: Vec<String>,
 }
@@ -26,17 +29,18 @@ pub(super) struct ServerVerifier {
 impl ServerVerifier {
     /// Accepts any server.
     pub(super) fn accept_any() -> Self {
-        Self { chain: None, pinned: Vec::new(), names: Vec::new() }
+        Self { chain: None, roots: Vec::new(), has_revocations: false, names: Vec::new() }
     }
 
     /// Trusts servers of these roots; with a revocation list, only those that it covers.
     pub(super) fn new(trust: TrustStore, names: Vec<String>) -> Result<Self, String> {
         let mut builder = WebPkiServerVerifier::builder_with_provider(trust.roots, identity::provider());
-        if !trust.crls.is_empty() {
+        let has_revocations = !trust.crls.is_empty();
+        if has_revocations {
             builder = builder.with_crls(trust.crls).only_check_end_entity_revocation().enforce_revocation_expiration();
         }
         let chain = builder.build().map_err(|error| format!("invalid root certificates: {error}"))?;
-        Ok(Self { chain: Some(chain), pinned: trust.certificates, names })
+        Ok(Self { chain: Some(chain), roots: trust.certificates, has_revocations, names })
     }
 
     /// If any certificate is accepted, a signature by its key proves nothing. Checking it would only reject certificates that
@@ -45,13 +49,15 @@ impl ServerVerifier {
         self.chain.is_none()
     }
 
-    fn verify_names(&self, certificate: &CertificateDer<'_>, server: &ServerName<'_>) -> Result<(), Error> {
-        let names = SubjectAltNames::of(certificate);
-        let found = match self.names.is_empty() {
-            true => names.matches(&server.to_str()),
-            false => names.matches_any(&self.names),
-        };
-        if found { Ok(()) } else { Err(CertificateError::NotValidForName.into()) }
+    /// Whether the certificate has an expected name. Public CAs must not issue certificates with only a common name, and
+    /// webpki does not apply name constraints to a common name.
+    fn has_name(&self, leaf: &CertificateDer<'_>, intermediates: &[CertificateDer<'_>], server: &str) -> bool {
+        let names = SubjectAltNames::of(leaf);
+        if !self.names.is_empty() {
+            return names.matches_any(&self.names);
+        }
+        let is_constrained = || intermediates.iter().chain(&self.roots).any(legacy_certificates::has_name_constraints);
+        names.matches(server) || (!self.roots.is_empty() && has_only_common_name(leaf, server) && !is_constrained())
     }
 }
 
@@ -65,23 +71,25 @@ impl ServerCertVerifier for ServerVerifier {
         now: UnixTime,
     ) -> Result<ServerCertVerified, Error> {
         let Some(chain) = &self.chain else { return Ok(ServerCertVerified::assertion()) };
-        if legacy_certificates::is_explicitly_trusted(end_entity, &self.pinned, now)? {
-            self.verify_names(end_entity, server_name)?;
-            return Ok(ServerCertVerified::assertion());
-        }
-        let verified = chain.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now);
-        match verified {
-            Ok(verified) if self.names.is_empty() => Ok(verified),
-            // The name is checked last: the chain is valid.
-            Ok(_)
-            | Err(Error::InvalidCertificate(
-                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. },
-            )) if !self.names.is_empty() => {
-                self.verify_names(end_entity, server_name)?;
-                Ok(ServerCertVerified::assertion())
+        let diagnosed = |error| diagnose(error, end_entity, intermediates.iter().chain(&self.roots));
+        let mismatch = if legacy_certificates::is_explicitly_trusted(end_entity, &self.roots, now)? {
+            CertificateError::NotValidForName
+        } else if legacy_certificates::is_x509_v1(end_entity) && !self.has_revocations {
+            legacy_certificates::verify_leaf(end_entity, &self.roots, now).map_err(diagnosed)?;
+            CertificateError::NotValidForName
+        } else {
+            match chain.verify_server_cert(end_entity, intermediates, server_name, ocsp_response, now) {
+                Ok(verified) if self.names.is_empty() => return Ok(verified),
+                Ok(_) => CertificateError::NotValidForName,
+                // The name is checked last: the chain is valid.
+                Err(Error::InvalidCertificate(
+                    why @ (CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. }),
+                )) => why,
+                Err(error) => return Err(diagnosed(error)),
             }
-            other => other,
-        }
+        };
+        let has_name = self.has_name(end_entity, intermediates, &server_name.to_str());
+        if has_name { Ok(ServerCertVerified::assertion()) } else { Err(mismatch.into()) }
     }
 
     fn verify_tls12_signature(
@@ -93,7 +101,12 @@ impl ServerCertVerifier for ServerVerifier {
         if self.accepts_any() {
             return Ok(HandshakeSignatureValid::assertion());
         }
-        verify_tls12_signature(message, certificate, signed, &identity::provider().signature_verification_algorithms)
+        let algorithms = &identity::provider().signature_verification_algorithms;
+        let verified = match legacy_certificates::is_x509_v1(certificate) {
+            true => legacy_certificates::verify_tls12_handshake(message, certificate, signed),
+            false => verify_tls12_signature(message, certificate, signed, algorithms),
+        };
+        verified.map_err(|error| diagnose(error, certificate, iter::empty()))
     }
 
     fn verify_tls13_signature(
@@ -105,7 +118,12 @@ impl ServerCertVerifier for ServerVerifier {
         if self.accepts_any() {
             return Ok(HandshakeSignatureValid::assertion());
         }
-        verify_tls13_signature(message, certificate, signed, &identity::provider().signature_verification_algorithms)
+        let algorithms = &identity::provider().signature_verification_algorithms;
+        let verified = match legacy_certificates::is_x509_v1(certificate) {
+            true => legacy_certificates::verify_handshake(message, certificate, signed),
+            false => verify_tls13_signature(message, certificate, signed, algorithms),
+        };
+        verified.map_err(|error| diagnose(error, certificate, iter::empty()))
     }
 
     fn supported_verify_schemes(&self) -> Vec<SignatureScheme> {
