@@ -6,8 +6,10 @@
 mod address_family;
 mod authorize;
 mod balance;
+mod blame;
 mod check_format;
 mod facts;
+mod failure;
 mod format;
 mod hash;
 mod head;
@@ -37,8 +39,10 @@ pub use authorize::{
     authorize_inbound_udp, authorize_locally, policy_for_peer, reauthorize_inbound, select_authorizers,
 };
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
+pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};
 pub use facts::{Claims, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
+pub use failure::{Failure, ResponseStatus, http_of_grpc};
 pub use format::{FormatFacts, render_format, unsupported_operators};
 pub use hash::{HashMember, HashRing};
 pub use head::{
@@ -64,10 +68,7 @@ pub use resolve::{
     ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind,
     WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve,
 };
-pub use retry::{
-    Attempt, FailedAttempt, Failure, RETRY_BODY_MAX, ResponseStatus, RetryDecision, counts_as_attempt, is_unreachable,
-    retry,
-};
+pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
     LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie,

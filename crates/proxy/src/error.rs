@@ -1,8 +1,8 @@
-//! Why an attempt failed: who caused it, and what that means for a retry.
+//! Failed attempts as clients and access logs see them: the status, the response flag and the message.
 
 use http::{HeaderMap, StatusCode};
 use mesh::model::Denial;
-use mesh::request::{Failure, HEAD_MAX, HEADERS_MAX};
+use mesh::request::{Blame, Failure, FailureFacts, HEAD_MAX, HEADERS_MAX, UploadFailure};
 
 use crate::http::body::chain;
 use crate::http::headers::DENIAL;
@@ -53,6 +53,7 @@ pub mod flag {
             UPSTREAM_OVERFLOW => "overflow",
             FAULT_INJECTED => "fault_filter_abort",
             DOWNSTREAM_CONNECTION_TERMINATION => "downstream_remote_disconnect",
+            DOWNSTREAM_PROTOCOL_ERROR => "malformed-request",
             UNAUTHORIZED_EXTERNAL_SERVICE => "ext_authz_denied",
             RATE_LIMITED => "local_rate_limited",
             UPSTREAM_CONNECTION_FAILURE | UPSTREAM_CONNECTION_TERMINATION | UPSTREAM_REMOTE_RESET if local_reply => {
@@ -68,6 +69,7 @@ pub mod flag {
         match flag {
             FAULT_INJECTED => "DI,FI",
             DOWNSTREAM_CONNECTION_TERMINATION => "DI,DC",
+            DOWNSTREAM_PROTOCOL_ERROR => "DI,DPE",
             UPSTREAM_RETRY_LIMIT_EXCEEDED => "DI,URX",
             UNAUTHORIZED_EXTERNAL_SERVICE => "DI,UAEX",
             RATE_LIMITED => "DI,RL",
@@ -128,26 +130,50 @@ impl UpstreamError {
             Denial::ConfigUnavailable => flag::NO_CLUSTER_FOUND,
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
-        // A denial that is not retriable is permanent, which for the retry rule is a timeout.
-        let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Timeout };
+        let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Rejected };
         Self { failure, flag, message: message.into(), denial: Some(denial) }
     }
 
     /// The host is not in the registry and nothing else may be reached (Istio: BlackHoleCluster).
     pub fn black_hole(message: String) -> Self {
-        Self { failure: Failure::Timeout, flag: flag::NONE, message, denial: None }
+        Self { failure: Failure::Rejected, flag: flag::NONE, message, denial: None }
     }
 
     /// A limit of the destination was reached; as in Envoy that is permanent.
     pub fn overflow(what: impl std::fmt::Display) -> Self {
         let message = format!("upstream overflow: {what}");
-        Self { failure: Failure::Timeout, flag: flag::UPSTREAM_OVERFLOW, message, denial: None }
+        Self { failure: Failure::Rejected, flag: flag::UPSTREAM_OVERFLOW, message, denial: None }
     }
 
     /// The request's body is larger than a policy allows.
     pub fn too_large() -> Self {
         let (denial, message) = (Denial::PayloadTooLarge, "the request's body exceeds the size limit");
-        Self { failure: Failure::Timeout, flag: flag::NONE, message: message.into(), denial: Some(denial) }
+        Self { failure: Failure::Rejected, flag: flag::NONE, message: message.into(), denial: Some(denial) }
+    }
+
+    /// The client did not deliver the request's body.
+    pub(crate) fn of_upload(why: UploadFailure) -> Self {
+        let (flag, message) = match why {
+            UploadFailure::TooLarge => return Self::too_large(),
+            UploadFailure::Aborted => {
+                (flag::DOWNSTREAM_CONNECTION_TERMINATION, "the client aborted the request's body")
+            }
+            UploadFailure::Malformed => (
+                flag::DOWNSTREAM_PROTOCOL_ERROR,
+                "the request's body is malformed; hint: check its chunks, its encoding and the size of its trailers",
+            ),
+        };
+        Self { failure: Failure::Cancelled, flag, message: message.into(), denial: None }
+    }
+
+    /// What [`mesh::request::blame`] needs to know of this error.
+    pub(crate) fn facts(&self) -> FailureFacts {
+        FailureFacts { denial: self.denial, ..self.failure.into() }
+    }
+
+    /// The error to report: the client's failed upload if that caused this error.
+    pub(crate) fn cause(self, blame: &Blame) -> Self {
+        blame.upload.map_or(self, Self::of_upload)
     }
 
     /// The request timed out.
@@ -196,7 +222,8 @@ impl UpstreamError {
 
     /// An error of an HTTP/2 stream before its response. `unsent` when the stream could not be opened.
     pub fn from_h2(error: &h2::Error, unsent: bool, peer: impl std::fmt::Display) -> Self {
-        let failure = if unsent || is_unprocessed(error) { Failure::Refused } else { Failure::Broken };
+        let after_sending = if error.is_reset() { Failure::Reset } else { Failure::Broken };
+        let failure = if unsent || is_unprocessed(error) { Failure::Refused } else { after_sending };
         let flag = if error.is_reset() { flag::UPSTREAM_REMOTE_RESET } else { flag::UPSTREAM_CONNECTION_TERMINATION };
         Self { failure, flag, message: format!("{peer} failed: {}", chain(error)), denial: None }
     }
@@ -221,6 +248,7 @@ impl UpstreamError {
     pub fn redacted_message(&self) -> &'static str {
         match self.denial {
             Some(Denial::PayloadTooLarge) => "Payload Too Large",
+            _ if self.failure == Failure::Cancelled => "Bad Request",
             _ if self.status() == StatusCode::FORBIDDEN => "RBAC: access denied",
             _ => match self.flag {
                 flag::NONE | flag::NO_ROUTE => "",
@@ -243,6 +271,7 @@ impl UpstreamError {
             }
             Some(Denial::NoRoute) => StatusCode::NOT_FOUND,
             Some(Denial::PayloadTooLarge) => StatusCode::PAYLOAD_TOO_LARGE,
+            _ if self.failure == Failure::Cancelled => StatusCode::BAD_REQUEST,
             _ if self.flag == flag::NONE => StatusCode::BAD_GATEWAY,
             _ if self.flag == flag::UPSTREAM_REQUEST_TIMEOUT => StatusCode::GATEWAY_TIMEOUT,
             _ => StatusCode::SERVICE_UNAVAILABLE,

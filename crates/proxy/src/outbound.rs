@@ -19,6 +19,7 @@ mod forward;
 mod http;
 mod inspect;
 mod mirror;
+mod outcome;
 mod paths;
 mod probe;
 mod proxy_requests;

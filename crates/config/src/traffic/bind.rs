@@ -122,6 +122,7 @@ fn entry_of(host: &str, bound: &[&BoundRoutes], mesh: &MeshRoutes<'_>) -> Option
         external: true,
         networks: Vec::new(),
         hosts: Vec::new(),
+        target_ports: Default::default(),
         subject_alt_names: Vec::new(),
     };
     let config = ServiceConfig { routes: mesh.of_host(host), entry: Some(entry), ..ServiceConfig::default() };

@@ -134,11 +134,18 @@ fn entry_service(
         external: spec.location == crd::Location::MeshExternal,
         networks,
         hosts: found.hosts,
+        target_ports: if resolution == Resolution::None { target_ports(entry) } else { BTreeMap::new() },
         subject_alt_names: spec.subject_alt_names.clone(),
     };
     let name = ServiceName::of_service_entry(object.namespace.clone(), host);
     let service = service(name, ServiceConfig { entry: Some(config), ..ServiceConfig::default() });
     Service { ports: ports.to_vec(), endpoints: found.endpoints, cluster_addresses: addresses, ..service }
+}
+
+/// The ports whose `targetPort` is another number.
+fn target_ports(entry: &ServiceEntry) -> BTreeMap<u16, u16> {
+    let translated = entry.spec.ports.iter().filter(|port| port.target_port > 0 && port.target_port != port.number);
+    translated.filter_map(|port| Some((port.number.try_into().ok()?, port.target_port.try_into().ok()?))).collect()
 }
 
 /// A ServiceEntry without ports and endpoints.
@@ -169,6 +176,7 @@ fn merge(first: &mut Service, other: Service, notes: &mut Notes<'_>) {
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
     let known: BTreeSet<u16> = first.ports.iter().map(|port| port.number).collect();
+    own.target_ports.extend(new.target_ports.iter().filter(|(number, _)| !known.contains(number)));
     first.ports.extend(other.ports.into_iter().filter(|port| !known.contains(&port.number)));
     first.ports.sort_by_key(|port| port.number);
     for endpoint in other.endpoints {

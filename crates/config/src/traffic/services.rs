@@ -44,6 +44,7 @@ fn entry(name: &ServiceName, host: &str) -> ServiceEntryConfig {
         external: true,
         networks: Vec::new(),
         hosts: vec![host],
+        target_ports: Default::default(),
         subject_alt_names: Vec::new(),
     }
 }

@@ -36,7 +36,7 @@ mod telemetry;
 mod template;
 mod tracing;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -189,6 +189,9 @@ pub struct ServiceEntryConfig {
     /// Endpoints that are host names; those that are addresses are in `Service::endpoints`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub hosts: Vec<HostnameEndpoint>,
+    /// With [`Resolution::None`]: service port → the port to dial, where they differ. Endpoints have their own ports.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub target_ports: BTreeMap<u16, u16>,
     /// The server's certificate must have one of these names.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub subject_alt_names: Vec<String>,

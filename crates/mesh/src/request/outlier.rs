@@ -25,7 +25,7 @@ const REMEMBERED_MAX: usize = 4096;
 pub enum Outcome {
     /// A connection was established, and nothing else is known (a TCP flow).
     Connected,
-    /// The endpoint responded with this status; gRPC statuses are mapped by the shell.
+    /// The endpoint responded with this status; gRPC statuses count as the HTTP statuses that they map to.
     Answered(u16),
     /// No connection, or it broke: a failure that the proxy saw itself.
     Failed,

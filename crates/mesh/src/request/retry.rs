@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use serde::{Serialize, Serializer};
 
+use super::blame::{Blame, Culprit};
+use super::failure::{Failure, ResponseStatus};
 use crate::model::{Balancer, RetryCondition, RetryPolicy};
 
 mod count;
-pub use count::{FailedAttempt, counts_as_attempt, is_unreachable};
+pub use count::{FailedAttempt, counts_as_attempt};
 
 /// The largest request body, in bytes, that is kept for a retry. The limit bounds the memory that one request holds.
 pub const RETRY_BODY_MAX: usize = 64 * 1024;
@@ -55,9 +57,11 @@ impl RetryPolicy {
             Failure::Connect => any(&[ConnectFailure, FiveXx, GatewayError, Reset, ResetBeforeRequest]),
             // An intermediate proxy that could not connect reports it in place of the connection.
             Failure::Refused => any(&[RefusedStream, ConnectFailure, FiveXx, GatewayError, Reset, ResetBeforeRequest]),
-            Failure::Broken | Failure::PathDown | Failure::PerTryTimeout => any(&[FiveXx, GatewayError, Reset]),
+            Failure::Broken | Failure::Reset | Failure::PathDown | Failure::PerTryTimeout => {
+                any(&[FiveXx, GatewayError, Reset])
+            }
             Failure::ErrorResponse(answer) => self.retries_on_response(answer),
-            Failure::Timeout => false,
+            Failure::Timeout | Failure::Rejected | Failure::Cancelled => false,
         }
     }
 
@@ -91,44 +95,11 @@ impl RetryPolicy {
     }
 }
 
-/// The head of a response, as far as it matters to a retry.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-pub struct ResponseStatus {
-    /// The HTTP status.
-    pub status: u16,
-    /// `grpc-status` of a response without a body.
-    pub grpc: Option<u8>,
-    /// Whether the response has the `x-envoy-ratelimited` header.
-    pub rate_limited: bool,
-}
-
-/// How an attempt failed.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Failure {
-    /// No connection: nothing was sent.
-    Connect,
-    /// The peer reported that it has not processed the request (HTTP/2 REFUSED_STREAM, GOAWAY, a retriable denial).
-    Refused,
-    /// The connection broke after request bytes were sent.
-    Broken,
-    /// The path to the peer was declared dead before the response arrived.
-    PathDown,
-    /// The per-try timeout expired.
-    #[serde(rename = "tried-too-long")]
-    PerTryTimeout,
-    /// The server responded with an error.
-    #[serde(rename = "answer")]
-    ErrorResponse(ResponseStatus),
-    /// A timeout of the whole request, or a rejection that holds for all targets: never retried.
-    Timeout,
-}
-
 /// The facts of a failed attempt.
 #[derive(Debug, Clone, Copy)]
 pub struct Attempt {
-    /// How it failed.
-    pub failure: Failure,
+    /// How it failed, and because of whom.
+    pub blame: Blame,
     /// Attempts made so far that count ([`counts_as_attempt`]), this one included.
     pub attempts_made: u32,
     /// The method has no effect when repeated (RFC 9110 §9.2.2).
@@ -157,37 +128,40 @@ pub enum RetryDecision {
     },
 }
 
-/// Decides on a retry. Without a configured policy only idempotent requests are retried once request bytes were sent; a
-/// configured one applies whatever the method, as in Envoy.
+/// Decides on a retry. The policy's conditions apply whatever the method, as in Envoy. The default policy also repeats an
+/// idempotent request that got no response.
 pub fn retry(policy: &RetryPolicy, attempt: &Attempt) -> RetryDecision {
     let no = |why| RetryDecision::No { why };
+    let Blame { failure, culprit, may_be_processed, .. } = attempt.blame;
     if attempt.response_started {
         return no("the response has already started");
     }
-    if attempt.failure == Failure::Timeout {
+    if matches!(failure, Failure::Timeout | Failure::Rejected) {
         return no("the request timed out, or the rejection is final");
+    }
+    if culprit == Culprit::Client {
+        return no("the client caused the failure");
     }
     if !attempt.replayable {
         return no("the request body cannot be sent again");
     }
-    let named = policy.retries_on(&attempt.failure);
+    let named = policy.retries_on(&failure);
     if policy.configured && !named {
         return no("the retry policy does not cover this failure");
     }
-    let unprocessed = matches!(attempt.failure, Failure::Connect | Failure::Refused);
-    if !policy.configured && !unprocessed && !attempt.idempotent {
+    if !named && may_be_processed && !attempt.idempotent {
         return no("the method is not idempotent");
     }
-    if !policy.configured && !named && matches!(attempt.failure, Failure::ErrorResponse(_)) {
+    if !named && matches!(failure, Failure::ErrorResponse(_)) {
         return no("the server itself responded");
     }
     if attempt.attempts_made > policy.attempts {
         return no("all attempts have been used");
     }
     // A failure that shows that the target is gone is retried elsewhere at once.
-    let pause = match attempt.failure {
+    let pause = match failure {
         Failure::ErrorResponse(_) | Failure::PerTryTimeout => policy.max_backoff(attempt.attempts_made),
-        Failure::Broken if policy.configured => policy.max_backoff(attempt.attempts_made),
+        Failure::Broken | Failure::Reset if policy.configured => policy.max_backoff(attempt.attempts_made),
         _ => Duration::ZERO,
     };
     RetryDecision::Again { pause }
@@ -198,6 +172,10 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+
+    fn local(failure: Failure) -> Blame {
+        crate::request::blame(&failure.into())
+    }
 
     fn answered(status: u16) -> Failure {
         Failure::ErrorResponse(ResponseStatus { status, grpc: None, rate_limited: false })
@@ -211,7 +189,7 @@ mod tests {
     fn a_configured_policy_repeats_what_its_conditions_name_whatever_the_method() {
         use RetryCondition::*;
         let limited = Failure::ErrorResponse(ResponseStatus { status: 429, grpc: None, rate_limited: true });
-        let broken = [Failure::Broken, Failure::PathDown, Failure::PerTryTimeout];
+        let broken = [Failure::Broken, Failure::Reset, Failure::PathDown, Failure::PerTryTimeout];
         let gone = [Failure::Connect, Failure::Refused];
         type Case<'a> = (RetryCondition, Vec<Failure>, Vec<Failure>);
         let cases: Vec<Case<'_>> = vec![
@@ -241,7 +219,7 @@ mod tests {
             };
             for (failure, expected) in yes.iter().map(|f| (f, true)).chain(no.iter().map(|f| (f, false))) {
                 let attempt = Attempt {
-                    failure: *failure,
+                    blame: local(*failure),
                     attempts_made: 1,
                     idempotent: false,
                     replayable: true,
@@ -257,7 +235,7 @@ mod tests {
     fn listed_statuses_are_repeated_and_zero_attempts_are_none() {
         let policy = RetryPolicy { configured: true, statuses: BTreeSet::from([418]), ..RetryPolicy::default() };
         let attempt = Attempt {
-            failure: answered(418),
+            blame: local(answered(418)),
             attempts_made: 1,
             idempotent: false,
             replayable: true,
@@ -292,7 +270,7 @@ mod tests {
     #[test]
     fn only_what_does_no_harm_is_repeated() {
         let base = Attempt {
-            failure: Failure::Connect,
+            blame: local(Failure::Connect),
             attempts_made: 1,
             idempotent: false,
             replayable: true,
@@ -300,17 +278,21 @@ mod tests {
         };
         let cases = [
             ("a POST that never left", base, true),
-            ("a POST whose connection broke", Attempt { failure: Failure::Broken, ..base }, false),
-            ("a GET whose connection broke", Attempt { failure: Failure::Broken, idempotent: true, ..base }, true),
-            ("a GET on a dead path", Attempt { failure: Failure::PathDown, idempotent: true, ..base }, true),
+            ("a POST whose connection broke", Attempt { blame: local(Failure::Broken), ..base }, false),
+            ("a GET whose connection broke", Attempt { blame: local(Failure::Broken), idempotent: true, ..base }, true),
+            ("a GET on a dead path", Attempt { blame: local(Failure::PathDown), idempotent: true, ..base }, true),
             ("a body that is gone", Attempt { replayable: false, ..base }, false),
             ("a response under way", Attempt { response_started: true, idempotent: true, ..base }, false),
             ("the last attempt", Attempt { attempts_made: 3, ..base }, false),
             ("the second retry", Attempt { attempts_made: 2, ..base }, true),
-            ("a timeout", Attempt { failure: Failure::Timeout, idempotent: true, ..base }, false),
-            ("a POST answered 503", Attempt { failure: answered(503), ..base }, false),
-            ("a GET answered 503", Attempt { failure: answered(503), idempotent: true, ..base }, false),
-            ("a GET answered 500", Attempt { failure: answered(500), idempotent: true, ..base }, false),
+            ("a timeout", Attempt { blame: local(Failure::Timeout), idempotent: true, ..base }, false),
+            ("a call answered unavailable", Attempt { blame: local(grpc(14)), ..base }, true),
+            ("a call answered cancelled", Attempt { blame: local(grpc(1)), ..base }, true),
+            ("a call answered internal", Attempt { blame: local(grpc(13)), ..base }, false),
+            ("a GET whose client left", Attempt { blame: local(Failure::Cancelled), idempotent: true, ..base }, false),
+            ("a POST answered 503", Attempt { blame: local(answered(503)), ..base }, false),
+            ("a GET answered 503", Attempt { blame: local(answered(503)), idempotent: true, ..base }, false),
+            ("a GET answered 500", Attempt { blame: local(answered(500)), idempotent: true, ..base }, false),
         ];
         for (name, attempt, again) in cases {
             let decision = retry(&RetryPolicy::default(), &attempt);
@@ -321,7 +303,7 @@ mod tests {
     #[test]
     fn another_target_is_tried_at_once_when_the_first_is_gone() {
         let attempt = Attempt {
-            failure: Failure::Connect,
+            blame: local(Failure::Connect),
             attempts_made: 1,
             idempotent: true,
             replayable: true,

@@ -95,11 +95,10 @@ pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
     decision
 }
 
-/// Decides where a request to a destination may go, whatever rules its host has: for mirrors, and for an egress
-/// proxy.
+/// Decides where a request to a destination may go, whatever rules its host has: for mirrors.
 pub fn route_to(view: &View, destination: &Destination, request: &RouteRequest<'_>) -> RouteDecision {
     let context = Context::new(view, request);
-    let mut decision = RouteDecision::undecided(view, request);
+    let mut decision = RouteDecision::undecided_without_client(view, request);
     destination::decide(&context, destination, None, &mut decision);
     decision
 }

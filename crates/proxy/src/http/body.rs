@@ -6,6 +6,7 @@
 mod coalesced;
 mod limited;
 mod replay;
+mod upload;
 
 use std::future::Future;
 use std::pin::Pin;
@@ -16,12 +17,14 @@ use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::combinators::UnsyncBoxBody;
 use http_body_util::{BodyExt, Empty, Full};
 use hyper::body::Incoming;
+use mesh::request::Failure;
 
 use crate::http::headers;
 
 pub(crate) use coalesced::CoalescingBody;
 pub use limited::{LimitedBody, Oversize};
 pub use replay::{REPLAY_MAX, Replay};
+pub(crate) use upload::UploadWatch;
 
 /// Why a body broke off.
 #[derive(Debug, thiserror::Error)]
@@ -44,9 +47,20 @@ pub enum BodyError {
     /// It is not in the encoding that its head names.
     #[error("the body is not valid base64")]
     Base64,
-    /// The request is being sent again, so this copy of its body is void.
+    /// The request is being sent again or has failed, so this copy of its body is void.
     #[error("the attempt was superseded")]
     Superseded,
+}
+
+impl BodyError {
+    /// How an attempt has failed whose response ends with this error.
+    fn failure(&self) -> Failure {
+        match self {
+            Self::Timeout => Failure::Timeout,
+            Self::H2(error) if error.is_reset() => Failure::Reset,
+            _ => Failure::Broken,
+        }
+    }
 }
 
 /// The body of every request and response that the engine passes on.
@@ -131,8 +145,8 @@ pub struct BodyEnd {
 pub enum BodyOutcome {
     /// The whole body was forwarded.
     Complete,
-    /// The sender broke it off.
-    Broken(String),
+    /// It broke off in this way, with this message.
+    Broken(Failure, String),
     /// The receiver went away.
     Abandoned,
 }
@@ -185,7 +199,7 @@ impl<F: FnOnce(BodyEnd)> HttpBody for TrackedBody<F> {
                     self.grpc_status = grpc_status(trailers);
                 }
             }
-            Some(Err(error)) => self.end(BodyOutcome::Broken(chain(error))),
+            Some(Err(error)) => self.end(BodyOutcome::Broken(error.failure(), chain(error))),
             None => self.end(BodyOutcome::Complete),
         }
         Poll::Ready(polled)

@@ -1,6 +1,6 @@
 //! One HTTP/1.1 connection to a server.
 
-mod interim_scanner;
+mod head_scanner;
 
 use std::future::poll_fn;
 use std::io;
@@ -20,7 +20,7 @@ use crate::http::body::{Body, chain};
 use crate::http::interim;
 use crate::io::delegate::delegate_async_write;
 use crate::io::stream::BoxedIo;
-use interim_scanner::InterimScanner;
+use head_scanner::HeadScanner;
 
 /// Sends requests on one connection, one at a time.
 pub(crate) struct Http1Client {
@@ -86,7 +86,7 @@ struct Interims(Arc<Mutex<InterimState>>);
 
 #[derive(Default)]
 struct InterimState {
-    scanner: InterimScanner,
+    scanner: HeadScanner,
     heads: Vec<Response<()>>,
     waiting: Option<Waker>,
 }
@@ -103,7 +103,7 @@ impl Interims {
         std::mem::take(&mut state.heads)
     }
 
-    fn scan(&self, input: &[u8]) {
+    fn scan(&self, input: &mut [u8]) -> usize {
         let InterimState { scanner, heads, waiting } = &mut *self.lock();
         scanner.scan(input, |head| {
             if heads.len() <= interim::INTERIM_MAX {
@@ -112,12 +112,12 @@ impl Interims {
             if let Some(waiting) = waiting.take() {
                 waiting.wake();
             }
-        });
+        })
     }
 }
 
-/// Shows the scanner what the parser reads. hyper's own callback for interim responses costs three allocations for every
-/// request.
+/// Passes what the parser reads through the scanner. hyper's own callback for interim responses costs three allocations
+/// for every request.
 struct ScannedStream<T> {
     inner: T,
     interims: Interims,
@@ -126,9 +126,16 @@ struct ScannedStream<T> {
 impl<T: AsyncRead + Unpin> AsyncRead for ScannedStream<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         let before = buf.filled().len();
-        ready!(Pin::new(&mut self.inner).poll_read(cx, buf))?;
-        self.interims.scan(&buf.filled()[before..]);
-        Poll::Ready(Ok(()))
+        loop {
+            ready!(Pin::new(&mut self.inner).poll_read(cx, buf))?;
+            let has_ended = buf.filled().len() == before;
+            let length = self.interims.scan(&mut buf.filled_mut()[before..]);
+            buf.set_filled(before + length);
+            // The parser would take an empty read for the end of the stream.
+            if length > 0 || has_ended {
+                return Poll::Ready(Ok(()));
+            }
+        }
     }
 }
 

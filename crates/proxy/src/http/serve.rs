@@ -7,6 +7,7 @@ mod http1;
 mod http2;
 mod outbox;
 mod parse_error;
+mod request_body;
 
 use std::io;
 use std::pin::pin;

@@ -9,7 +9,7 @@ use http::header::{CONNECTION, HeaderValue, UPGRADE};
 use http::uri::Authority;
 use http::{Method, Request, Response, StatusCode, Version};
 use hyper_util::rt::TokioIo;
-use mesh::request::{HeadRefusal, is_tunnel_response};
+use mesh::request::{Failure, HeadRefusal, is_tunnel_response};
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
@@ -19,7 +19,7 @@ use crate::http::headers;
 use crate::http::serve::upgraded_stream;
 use crate::http::unpooled;
 use crate::io::abort::abortable;
-use crate::io::copy::copy_reporting;
+use crate::io::copy::{Side, copy_reporting};
 use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::policy::open_flow::{TunnelWatch, UntilDenied};
 use crate::records::access::OpenRecord;
@@ -165,12 +165,11 @@ async fn join(
     record: OpenRecord,
     denied: UntilDenied,
 ) {
-    let server = async { server.await.map_err(|error| chain(&error)) };
+    let client = async { client.await.map_err(|error| BodyOutcome::Broken(Failure::Cancelled, error)) };
+    let server = async { server.await.map_err(|error| BodyOutcome::Broken(Failure::Broken, chain(&error))) };
     let (mut client, server) = match tokio::try_join!(client, server) {
         Ok(both) => both,
-        Err(error) => {
-            return record.finish(&BodyEnd { bytes: 0, outcome: BodyOutcome::Broken(error), grpc_status: None });
-        }
+        Err(outcome) => return record.finish(&BodyEnd { bytes: 0, outcome, grpc_status: None }),
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
     let mut server = TokioIo::new(server);
@@ -186,7 +185,8 @@ async fn join(
     if let Some(denied) = denied {
         record.update(|record| denied.record(record));
     }
-    let outcome = error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(error.to_string()));
+    let failure = if copied.closed_by == Side::A { Failure::Cancelled } else { Failure::Broken };
+    let outcome = error.map_or(BodyOutcome::Complete, |error| BodyOutcome::Broken(failure, error.to_string()));
     record.finish(&BodyEnd { bytes: copied.b_to_a, outcome, grpc_status: None });
 }
 

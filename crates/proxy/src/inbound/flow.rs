@@ -230,7 +230,8 @@ impl Engine {
     async fn serve_http(self: Arc<Self>, io: BoxedStream, connection: InboundConnection) {
         let InboundConnection { caller, admitted, view, mut record } = connection;
         let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Requests);
-        let (engine, number, client) = (self.clone(), admitted.port.number, caller.clone());
+        // Each request is authorized as the flow was: an export covers the service port, not the port of the pod.
+        let (engine, number, client) = (self.clone(), admitted.requested, caller.clone());
         let handle = move |request| engine.serve_request(request, &client, Some(number));
         let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
         // New requests are denied meanwhile.

@@ -9,7 +9,7 @@ use http::uri::Authority;
 use http::{Request, Response, StatusCode, Version};
 use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
-use mesh::request::{Failure, HeadRules};
+use mesh::request::{Blame, Culprit, HeadRules};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{UpstreamError, flag};
@@ -126,6 +126,7 @@ impl Engine {
             }
             Err(refusal) => return refusal.respond(record),
         };
+        request = request.map(|body| record.watch_upload(body));
         if let Some(switch) = switch {
             let upgrade = Upgrade { request, switch, authority: authority.clone(), record, hold: Box::new(permit) };
             let mut response = Box::pin(self.upgrade(admitted, upgrade, grpc)).await;
@@ -241,25 +242,23 @@ fn overflow_refusal(reasons: Vec<Reason>, audit: bool, grpc: bool) -> Refusal {
     Refusal { response, denial, flag: flag::UPSTREAM_OVERFLOW, details: "overflow".into(), reasons, audit }
 }
 
-fn denied_response(denial: Denial, mut record: OpenRecord, grpc: bool) -> Response<Body> {
+fn denied_response(denial: Denial, record: OpenRecord, grpc: bool) -> Response<Body> {
     let error = UpstreamError::denied(denial, format!("the server's sidecar denied it: {denial}"));
-    record.update(|record| record.retriable = denial.is_retriable());
-    error_response(&error, record, grpc)
+    error_response(&error, &record.blame(error.facts()), record, grpc)
 }
 
-/// The application could not be connected to, or closed. In the first case the peer is told that it may retry elsewhere.
-fn upstream_error_response(error: &UpstreamError, mut record: OpenRecord, grpc: bool) -> Response<Body> {
-    let unreached = matches!(error.failure, Failure::Connect | Failure::Refused);
-    record.update(|record| record.retriable = unreached);
-    if error.denial == Some(Denial::PayloadTooLarge) {
-        return error_response(error, record, grpc);
-    }
-    let denial = unreached.then_some(Denial::EndpointUnreachable);
-    let flag = if unreached { flag::UPSTREAM_CONNECTION_FAILURE } else { flag::UPSTREAM_CONNECTION_TERMINATION };
-    error_response(&UpstreamError { flag, denial, ..error.clone() }, record, grpc)
+/// The application did not respond. If it cannot have seen the request, the peer is told that it may retry elsewhere.
+fn upstream_error_response(error: &UpstreamError, record: OpenRecord, grpc: bool) -> Response<Body> {
+    let (blame, error) = (record.blame(error.facts()), error.clone());
+    let error = match blame.culprit {
+        Culprit::Client => error.cause(&blame),
+        _ if blame.may_be_processed => UpstreamError { flag: flag::UPSTREAM_CONNECTION_TERMINATION, ..error },
+        _ => UpstreamError::denied(Denial::EndpointUnreachable, error.message),
+    };
+    error_response(&error, &blame, record, grpc)
 }
 
-fn error_response(error: &UpstreamError, mut record: OpenRecord, grpc: bool) -> Response<Body> {
+fn error_response(error: &UpstreamError, blame: &Blame, mut record: OpenRecord, grpc: bool) -> Response<Body> {
     record.update(|record| {
         record.flags = error.flag;
         if let Some(denial) = error.denial {
@@ -267,5 +266,5 @@ fn error_response(error: &UpstreamError, mut record: OpenRecord, grpc: bool) -> 
         }
         record.error = Some(error.message.clone());
     });
-    record.local_reply(reply::for_error_redacted(error, grpc))
+    record.failure_reply(reply::for_error_redacted(error, grpc), blame)
 }

@@ -28,9 +28,9 @@ const LAST_BYTES_TIMEOUT: Duration = Duration::from_secs(1);
 /// Who ended a copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Side {
-    /// The first stream ended or failed first.
+    /// The first stream failed, or ended first.
     A,
-    /// The second stream ended or failed first.
+    /// The second stream failed, or ended first.
     B,
     /// We did, because no byte moved for the idle time.
     Us,
@@ -137,7 +137,7 @@ pub fn abort_tcp(stream: &TcpStream) {
 struct BidirectionalCopy {
     forward: Direction,
     backward: Direction,
-    /// The side that ended or failed first.
+    /// The side that failed, or else the side that ended first.
     closed_by: Option<Side>,
     failure: Option<Failure>,
 }
@@ -178,7 +178,8 @@ impl BidirectionalCopy {
     ) -> Poll<Option<io::Error>> {
         if self.failure.is_none() {
             let Some((side, error)) = ready!(self.poll_both(cx, a, b)) else { return Poll::Ready(None) };
-            self.closed_by.get_or_insert(side);
+            // A side that has only finished sending is not to blame for a later reset by the other side.
+            self.closed_by = Some(side);
             let is_of_a = side == Side::A;
             if is_of_a { &mut self.forward } else { &mut self.backward }.note_failure(&error);
             let (CopyError::Read(error) | CopyError::Write(error)) = error;

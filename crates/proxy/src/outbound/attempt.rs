@@ -2,19 +2,22 @@
 
 use std::sync::Arc;
 
+use http::Response;
 use mesh::model::Denial;
 use mesh::request::{
-    Attempt, FailedAttempt, Failure, Load, NoHealthyUpstream, Outcome, RetryDecision, RouteDecision, RouteOutcome,
-    Target, TieBreak, Tier, UpstreamWait,
+    Attempt, Blame, FailedAttempt, Failure, Load, NoHealthyUpstream, Outcome, RetryDecision, RouteDecision,
+    RouteOutcome, Target, TieBreak, Tier, UpstreamWait,
 };
 use tokio::time::Instant;
 
 use super::destinations::{Destination, OutlierContext};
+use super::outcome::{ClientWatch, DeferredOutcome, awaits_grpc_trailers, status_of};
 use super::spillover::{HealthView, InFlightGuard};
 use super::{Engine, TargetKey};
 use crate::error::{UpstreamError, flag};
+use crate::http::body::{Body, UploadWatch};
 use crate::policy::circuit_breaker::Permit;
-use crate::records::metrics::{MetricEvent, Metrics};
+use crate::records::metrics::MetricEvent;
 use crate::transport::balance::LoadGuard;
 
 /// The attempts at one request or connection.
@@ -22,6 +25,7 @@ pub(super) struct Attempts<'a> {
     engine: &'a Engine,
     pub(super) decision: &'a RouteDecision,
     pub(super) destination: Arc<Destination>,
+    client: ClientWatch,
     tried: Vec<TargetKey>,
     /// How many tiers, from the first, are tried after the others.
     deprioritized_tiers: usize,
@@ -70,23 +74,8 @@ pub(super) struct NoRetry {
     pub(super) flag: Option<&'static str>,
 }
 
-/// Reports the outcome of a response at its end.
-pub(super) struct DeferredOutcome {
-    destination: Arc<Destination>,
-    observed: OutlierContext,
-    key: TargetKey,
-    metrics: Arc<Metrics>,
-}
-
-impl DeferredOutcome {
-    /// The response ended with this outcome.
-    pub(super) fn observe(self, outcome: Outcome) {
-        self.destination.observe(&self.observed, &self.key, outcome, &self.metrics);
-    }
-}
-
 impl<'a> Attempts<'a> {
-    pub(super) fn new(engine: &'a Engine, decision: &'a RouteDecision) -> Self {
+    pub(super) fn new(engine: &'a Engine, decision: &'a RouteDecision, upload: UploadWatch) -> Self {
         let destination = engine.destinations.of(decision);
         let keys = targets(decision).filter_map(|target| TargetKey::of(decision, target));
         destination.track_new_endpoints(decision, keys);
@@ -102,6 +91,7 @@ impl<'a> Attempts<'a> {
             engine,
             decision,
             destination,
+            client: ClientWatch::new(decision, upload),
             tried: Vec::new(),
             deprioritized_tiers,
             capped: false,
@@ -182,39 +172,42 @@ impl<'a> Attempts<'a> {
         tokio::time::timeout_at(until, connecting).await.unwrap_or_else(|_| Err(over()))
     }
 
-    /// Records that the target responded, with this outcome.
-    pub(super) fn record_success(&self, chosen: &SelectedTarget, outcome: Outcome) {
-        self.mark_reachable(chosen);
-        self.observe(chosen, outcome);
-    }
-
-    /// The target is reachable; the outcome is not known yet.
-    pub(super) fn mark_reachable(&self, chosen: &SelectedTarget) {
+    /// Records that the target accepted a connection.
+    pub(super) fn record_connected(&self, chosen: &SelectedTarget) {
         self.engine.backoff.record_success(&chosen.key);
+        self.observe(chosen, Some(Outcome::Connected));
     }
 
-    /// Takes an outcome that is known only at the end of the response; `None` without outlier detection.
-    pub(super) fn deferred_outcome(
+    /// Records that the target responded. `Some`: outlier detection needs the end of the response.
+    pub(super) fn record_response(
         &self,
         chosen: &SelectedTarget,
-        decision: &RouteDecision,
+        response: &Response<Body>,
     ) -> Option<DeferredOutcome> {
-        let observed = Some(OutlierContext::of(decision)).filter(OutlierContext::is_enabled)?;
-        let metrics = self.engine.config.recorder.metrics.clone();
-        Some(DeferredOutcome { destination: Arc::clone(&self.destination), observed, key: chosen.key.clone(), metrics })
+        self.engine.backoff.record_success(&chosen.key);
+        let observed = OutlierContext::of(self.decision);
+        if !(observed.is_enabled() && awaits_grpc_trailers(response)) {
+            self.observe(chosen, self.client.outcome_of(&chosen.key, status_of(response)));
+            return None;
+        }
+        let (destination, metrics) = (Arc::clone(&self.destination), self.engine.config.recorder.metrics.clone());
+        Some(DeferredOutcome { destination, observed, key: chosen.key.clone(), metrics, client: self.client.clone() })
     }
 
-    /// Reports the failure of a target to outlier detection.
-    pub(super) fn record_failure(&self, chosen: &SelectedTarget, error: &UpstreamError) {
-        let outcome = match error.denial {
-            Some(denial) if !denial.is_retriable() => Outcome::Answered(error.status().as_u16()),
-            _ if error.flag == flag::UPSTREAM_REQUEST_TIMEOUT => Outcome::TimedOut,
-            _ => Outcome::Failed,
-        };
-        self.observe(chosen, outcome);
+    /// Attributes the failure of an attempt.
+    pub(super) fn blame(&self, chosen: &SelectedTarget, error: &UpstreamError) -> Blame {
+        self.client.blame(&chosen.key, error.facts())
     }
 
-    fn observe(&self, chosen: &SelectedTarget, outcome: Outcome) {
+    /// Attributes the failure of an attempt without a response, and reports it to outlier detection.
+    pub(super) fn record_failure(&self, chosen: &SelectedTarget, error: &UpstreamError) -> Blame {
+        let blame = self.blame(chosen, error);
+        self.observe(chosen, blame.outcome);
+        blame
+    }
+
+    fn observe(&self, chosen: &SelectedTarget, outcome: Option<Outcome>) {
+        let Some(outcome) = outcome else { return };
         let observed = OutlierContext::of(self.decision);
         self.destination.observe(&observed, &chosen.key, outcome, &self.engine.config.recorder.metrics);
     }
@@ -224,12 +217,13 @@ impl<'a> Attempts<'a> {
         &mut self,
         chosen: SelectedTarget,
         error: &UpstreamError,
+        blame: Blame,
         repeatable: RetrySafety,
     ) -> Result<(), NoRetry> {
         let SelectedTarget { key, load, tier, .. } = chosen;
         drop(load);
         let policy = &self.decision.retry;
-        let unreachable = mesh::request::is_unreachable(error.failure, error.denial);
+        let unreachable = blame.is_unreachable;
         if unreachable {
             self.engine.backoff.record_failure(key.clone());
         }
@@ -269,7 +263,7 @@ impl<'a> Attempts<'a> {
             self.counted += 1;
         }
         let attempt = Attempt {
-            failure: error.failure,
+            blame,
             attempts_made: self.counted.max(1),
             idempotent: repeatable.idempotent,
             replayable: repeatable.replayable,
@@ -348,5 +342,5 @@ pub(super) fn refusal_error(decision: &RouteDecision) -> UpstreamError {
         denial => UpstreamError::denied(denial.unwrap_or(Denial::NoEndpoint), message),
     };
     // Nothing was tried, so there is nothing to retry.
-    UpstreamError { failure: Failure::Timeout, ..error }
+    UpstreamError { failure: Failure::Rejected, ..error }
 }

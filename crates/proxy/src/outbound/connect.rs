@@ -1,17 +1,18 @@
 //! Connections for opaque flows: to sidecars, through gateways, to servers without either.
 
 use std::any::Any;
+use std::net::SocketAddr;
 
 use bytes::Bytes;
 use mesh::model::{Endpoint, Protocol, View};
-use mesh::request::{Outcome, RouteDecision, RouteOutcome, Target};
+use mesh::request::{RouteDecision, RouteOutcome, Target};
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
 use super::exchange::{Origin, server_party, unmeshed_server_label};
 use super::{Engine, remote_key};
 use crate::error::UpstreamError;
-use crate::http::body::chain;
+use crate::http::body::{UploadWatch, chain};
 use crate::io::stream::BoxedStream;
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{INTRODUCTION, Party, Server};
@@ -84,13 +85,24 @@ impl Engine {
                     .circuit_breaker
                     .admit_connection(&decision.policy.pool)
                     .map_err(UpstreamError::overflow)?;
-                let addresses = self.dns_cache.addresses(&*self.config.resolver, host, decision.port, false).await?;
+                let addresses = self.passthrough_addresses(decision, host, ingress).await?;
                 let origin = Origin { host, addresses, party: Party::default() };
                 let connected = self.connect_origin((view, decision), origin, ingress).await?;
                 Ok(Established { connected, chosen: None, permit: Some(permit), attempts: 1 })
             }
             RouteOutcome::Forward { .. } => self.connect((view, decision), host, ingress, early).await,
         }
+    }
+
+    /// Where traffic goes that is passed through: to what the client dialled, or else to the host that it named.
+    pub(super) async fn passthrough_addresses(
+        &self,
+        decision: &RouteDecision,
+        named: &str,
+        ingress: &IngressKind,
+    ) -> Result<Vec<SocketAddr>, UpstreamError> {
+        let host = ingress.original_destination().map_or(named, |dialled| &dialled.host);
+        self.dns_cache.addresses(&*self.config.resolver, host, decision.passthrough_port(), false).await
     }
 
     /// Connects to the first address of a server without a sidecar that accepts.
@@ -137,7 +149,7 @@ impl Engine {
         ingress: &IngressKind,
         early: &mut EarlyData<'_>,
     ) -> Result<Established, UpstreamError> {
-        let mut attempts = Attempts::new(self, decision);
+        let mut attempts = Attempts::new(self, decision, UploadWatch::default());
         let permit =
             attempts.destination.circuit_breaker.admit_connection(&decision.policy.pool).map_err(|overflow| {
                 attempts.count(MetricEvent::Overflow);
@@ -148,15 +160,15 @@ impl Engine {
             let connecting = Box::pin(self.connect_to((view, decision), &chosen.target, host, ingress, early));
             match attempts.within_upstream_wait(connecting).await {
                 Ok(connected) => {
-                    attempts.record_success(&chosen, Outcome::Connected);
+                    attempts.record_connected(&chosen);
                     let (chosen, permit) = (Some(chosen), Some(permit));
                     return Ok(Established { connected, chosen, permit, attempts: attempts.made });
                 }
                 Err(error) => {
                     tracing::debug!(%error, attempt = attempts.made, "an attempt to connect failed");
-                    attempts.record_failure(&chosen, &error);
+                    let blame = attempts.record_failure(&chosen, &error);
                     let repeatable = RetrySafety { idempotent: true, replayable: !early.is_in_doubt };
-                    if attempts.retry(chosen, &error, repeatable).await.is_err() {
+                    if attempts.retry(chosen, &error, blame, repeatable).await.is_err() {
                         return Err(error);
                     }
                 }

@@ -154,6 +154,13 @@ impl IngressKind {
         }
     }
 
+    /// The name of a request's server, for TLS that the proxy originates. A captured client has resolved the name itself, so
+    /// only its request has it (Istio's `auto_sni`).
+    pub(super) fn server_name<'a>(&'a self, authority: &'a Authority) -> &'a str {
+        let dialled = self.original_destination().map(|dialled| dialled.host.as_str());
+        dialled.filter(|host| host.parse::<IpAddr>().is_err()).unwrap_or(authority.host())
+    }
+
     /// The host of a flow: its original destination, or at a gateway the SNI or the address.
     pub(super) fn host(&self) -> String {
         match self {

@@ -7,11 +7,10 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use http::uri::{Authority, PathAndQuery};
 use http::{HeaderMap, HeaderName, HeaderValue, Response, StatusCode, header, request};
 use mesh::model::{AbortStatus, HeaderEdits, HttpAction};
-use mesh::request::{CorsDecision, FormatFacts, HttpRequest, RouteDecision, RouteOutcome};
+use mesh::request::{CorsDecision, FormatFacts, HttpRequest, RouteDecision, RouteOutcome, http_of_grpc};
 
 use super::context::IngressKind;
 use super::decide::facts;
-use super::forward::http_of_grpc;
 use crate::http::body::{self, Body};
 use crate::http::reply;
 
@@ -124,13 +123,6 @@ impl<'d> ResponseEdits<'d> {
         Some(response)
     }
 
-    /// Sets the CORS headers, which every response gets, also an injected abort.
-    pub(super) fn apply_cors(&self, headers: &mut HeaderMap) {
-        for (name, value) in &self.cors {
-            headers.insert(name.clone(), value.clone());
-        }
-    }
-
     /// Changes a response of a server, or a local reply.
     pub(super) fn apply<B>(&self, response: &mut Response<B>) {
         let status = response.status().as_u16();
@@ -145,7 +137,9 @@ impl<'d> ResponseEdits<'d> {
         if let Some(cookie) = &self.cookie {
             headers.append(header::SET_COOKIE, cookie.clone());
         }
-        self.apply_cors(headers);
+        for (name, value) in &self.cors {
+            headers.insert(name.clone(), value.clone());
+        }
     }
 }
 

@@ -15,7 +15,7 @@ use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
 use super::{Engine, TargetKey};
 use crate::error::UpstreamError;
-use crate::http::body::{Body, Replay};
+use crate::http::body::{Body, Replay, UploadWatch};
 use crate::http::head_size;
 use crate::http::headers;
 use crate::http::reply;
@@ -54,6 +54,7 @@ pub(super) struct OutgoingRequest<'a> {
     pub(super) head: &'a request::Parts,
     pub(super) authority: &'a Authority,
     pub(super) body: &'a Replay,
+    pub(super) upload: &'a UploadWatch,
     pub(super) idempotent: bool,
     /// How it entered.
     pub(super) ingress: &'a IngressKind,

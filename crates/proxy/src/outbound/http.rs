@@ -8,15 +8,15 @@ use std::time::Instant;
 
 use http::uri::Authority;
 use http::{Method, Request, Response, request};
-use mesh::model::{Denial, View};
-use mesh::request::{Failure, HeadRefusal, HeadRules, InjectedFault, RouteDecision};
+use mesh::model::View;
+use mesh::request::{HeadRefusal, HeadRules, InjectedFault, RouteDecision};
 
 use super::Outbound;
 use super::connect::{EarlyData, Established};
 use super::context::{IngressKind, RequestContext};
 use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
-use super::forward::{ForwardError, ForwardedResponse, outcome_at_end, route_timeout};
+use super::forward::{ForwardError, ForwardedResponse};
 use super::stream::authority_of;
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, Replay, TimeoutBody, TrackedBody};
@@ -136,7 +136,7 @@ impl Outbound {
             && let Some(mut response) =
                 Box::pin(self.inject_faults(&decision, &mut record, reply::is_grpc(&head.headers))).await
         {
-            answers.apply_cors(response.headers_mut());
+            answers.apply(&mut response);
             return local_reply(response, record, flag::FAULT_INJECTED);
         }
         if let Some(mut response) = edits::redirect_or_direct_response(&decision, reply::is_grpc(&head.headers)) {
@@ -148,6 +148,7 @@ impl Outbound {
         if !head_size::may_send_request(&head, authority.as_str()) {
             return refuse_edited_head(&head, record);
         }
+        let body = record.watch_upload(body);
         if let Some(switch) = switch {
             // The request goes over an opaque flow, on which this header would not be trusted.
             head.headers.remove(headers::XFCC);
@@ -176,22 +177,29 @@ impl Outbound {
         self.mirror(decision, head, authority, &body);
         let idempotent = is_idempotent(&head.method);
         let (attempt, attempted, span) = (AtomicU32::new(1), record.attempted(), record.span());
-        let outgoing =
-            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, attempted, span };
+        let outgoing = OutgoingRequest {
+            view,
+            head,
+            authority,
+            body: &body,
+            upload: record.upload(),
+            idempotent,
+            ingress,
+            attempt,
+            attempted,
+            span,
+        };
         let sent = Instant::now();
+        let expired = decision.timeout.map(|timeout| body.timeout(Some(timeout)));
         let outcome = self.0.dispatch(decision, &outgoing).await;
         body.mark_response_started();
         match outcome {
-            Ok(answered) => {
-                let response = forward_response(answered, record, sent);
-                match decision.timeout {
-                    // The time since the request was sent counts.
-                    Some(timeout) => {
-                        let left = timeout.saturating_sub(sent.elapsed()).max(std::time::Duration::from_millis(1));
-                        response.map(|rest| TimeoutBody::wrap(rest, route_timeout(Some(left), &body)))
-                    }
-                    None => response,
+            Ok(mut answered) => {
+                if let Some(expired) = expired {
+                    let rest = answered.exchange.response.body_mut();
+                    *rest = TimeoutBody::wrap(std::mem::take(rest), expired);
                 }
+                forward_response(answered, record, sent)
             }
             Err(ForwardError { error, attempts, why }) => {
                 record.blame_attempted_server();
@@ -230,7 +238,7 @@ impl Outbound {
         ingress: &IngressKind,
         mut upgrade: Upgrade,
     ) -> Response<Body> {
-        let host = ingress.original_destination().map_or(upgrade.authority.host(), |dialled| &dialled.host).to_owned();
+        let host = ingress.server_name(&upgrade.authority).to_owned();
         let Established { connected, chosen, permit, attempts } =
             match self.0.establish(routed, &host, ingress, &mut EarlyData::default()).await {
                 Ok(established) => established,
@@ -272,8 +280,8 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sen
         }
     });
     let body = TrackedBody::wrap(record.count_response_messages(body), move |ending| {
-        if let (Some(late), Some(outcome)) = (deferred_outcome, outcome_at_end(&ending)) {
-            late.observe(outcome);
+        if let Some(deferred_outcome) = deferred_outcome {
+            deferred_outcome.observe(&ending);
         }
         record.finish(&ending);
         drop(hold);
@@ -283,6 +291,8 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sen
 
 /// The local reply for an upstream error. The local workload gets the full message; clients of a gateway do not.
 fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressKind, grpc: bool) -> Response<Body> {
+    let blame = record.blame(error.facts());
+    let error = &error.clone().cause(&blame);
     let mut response = match ingress {
         IngressKind::Gateway(_) => reply::for_error_redacted(error, grpc),
         _ => reply::for_error(error, grpc),
@@ -292,10 +302,11 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
     }
     record.update(|record| {
         record.error.get_or_insert_with(|| error.message.clone());
-        record.retriable = matches!(error.failure, Failure::Connect | Failure::Refused)
-            || error.denial.is_some_and(Denial::is_retriable);
+        if error.flag != flag::NONE {
+            record.set_response_flag(error.flag);
+        }
     });
-    local_reply(response, record, error.flag)
+    record.failure_reply(response, &blame)
 }
 
 /// The local reply to a request whose head was within the limit until rules edited it.

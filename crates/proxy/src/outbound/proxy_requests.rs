@@ -16,7 +16,7 @@ use super::exchange::OutgoingRequest;
 use super::{Engine, Outbound, OutboundConfig};
 use crate::calls::{CallClient, CallTransport, within};
 use crate::error::UpstreamError;
-use crate::http::body::{Body, Replay, TrackedBody};
+use crate::http::body::{Body, Replay, TrackedBody, UploadWatch};
 use crate::http::{head_size, headers, interim};
 use crate::io::stream::BoxFuture;
 
@@ -107,8 +107,18 @@ impl Engine {
         let body = Replay::new(body);
         let idempotent = super::http::is_idempotent(&head.method);
         let (ingress, attempt, attempted) = (INGRESS, AtomicU32::new(1), &Default::default());
-        let outgoing =
-            OutgoingRequest { view, head, authority, body: &body, idempotent, ingress, attempt, attempted, span: None };
+        let outgoing = OutgoingRequest {
+            view,
+            head,
+            authority,
+            body: &body,
+            upload: &UploadWatch::default(),
+            idempotent,
+            ingress,
+            attempt,
+            attempted,
+            span: None,
+        };
         let answered = self.dispatch(decision, &outgoing).await.map_err(|failed| failed.error)?;
         body.mark_response_started();
         let (response, hold) = answered.into_parts();

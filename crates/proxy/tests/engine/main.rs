@@ -3,11 +3,15 @@
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
 #[cfg(test)]
+mod blame;
+#[cfg(test)]
 mod callers;
 #[cfg(test)]
 mod destinations;
 #[cfg(test)]
 mod early_data;
+#[cfg(test)]
+mod early_responses;
 #[cfg(test)]
 mod envoy;
 #[cfg(test)]

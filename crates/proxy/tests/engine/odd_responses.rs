@@ -10,7 +10,7 @@ use crate::wire::*;
 use crate::world::*;
 
 #[tokio::test]
-async fn obsolete_field_syntax_is_accepted_and_corrected() {
+async fn extra_spaces_and_obsolete_field_syntax_are_accepted_and_corrected() {
     let topology = Topology::start(Protocol::Http).await;
     let cases = [("x-old: a;\r\n  b\r\n\tc", "x-old: a; b c\r\n"), ("x-old : a", "x-old: a\r\n")];
     for at in topology.entries {
@@ -18,7 +18,7 @@ async fn obsolete_field_syntax_is_accepted_and_corrected() {
         for target in ["/", "/<"] {
             for (field, expected) in cases {
                 let mut client = send(at, format!("POST {target} HTTP/1.1\r\nhost: a\r\n\r\n")).await;
-                let response = format!("HTTP/1.1 200 OK\r\n{field}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
+                let response = format!("HTTP/1.1  200 OK\r\n{field}\r\nconnection: close\r\ncontent-length: 0\r\n\r\n");
                 topology.accept().await.0.write_all(response.as_bytes()).await.unwrap();
                 let head = read_head(&mut client).await;
                 assert!(head.starts_with("HTTP/1.1 200") && head.contains(expected), "{head}");

@@ -217,3 +217,31 @@ async fn a_server_may_end_tls_without_close_notify() {
         assert_eq!(response.body().len(), content.len(), "{protocol:?}");
     }
 }
+
+#[tokio::test]
+async fn tls_to_a_wildcard_host_goes_to_the_target_port_under_the_name_in_the_request() {
+    let app = TlsApp::start("api.partner.example", &[]).await;
+    let mut view = behind_tls(&app, Protocol::Http);
+    let mut entry = Arc::unwrap_or_clone(view.0.services.remove(&service("reviews")).unwrap());
+    entry.name =
+        ServiceName::of_service_entry(Namespace::new("default").unwrap(), &"*.partner.example".parse().unwrap());
+    entry.endpoints.clear();
+    let config = Arc::make_mut(&mut entry.config);
+    let rules = Arc::make_mut(&mut config.destinations[0]);
+    let tls = OriginateTls { material: TlsMaterial::Secret("default/ca".into()), ..OriginateTls::default() };
+    Arc::make_mut(&mut rules.policy.any).tls = ClientTls::Originate(Box::new(tls));
+    let document = serde_json::json!({
+        "origin": rules.origin, "resolution": "none", "external": true, "target_ports": {PORT.to_string(): app.at.port()},
+    });
+    config.entry = Some(serde_json::from_value(document).unwrap());
+    view.0.service_entries.insert(entry.name.clone(), Arc::new(entry));
+    let client = Client::start(&World::new(), view);
+    let at = client.capture_to(app.at.ip().to_string()).await;
+    for (host, status) in [("api.partner.example", " 200 "), ("other.partner.example", " 503 ")] {
+        for upgrade in ["", "connection: upgrade\r\nupgrade: websocket\r\n"] {
+            let mut stream = crate::wire::send(at, format!("GET / HTTP/1.1\r\nhost: {host}\r\n{upgrade}\r\n")).await;
+            let head = crate::wire::read_head(&mut stream).await;
+            assert!(head.contains(status), "{host} {upgrade}: {head}");
+        }
+    }
+}

@@ -12,7 +12,7 @@ use mesh::model::*;
 use proxy::calls::KeyFetch;
 use proxy::http::body::{self, Body};
 use proxy::outbound::ExplainRequest;
-use tokio::io::AsyncReadExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, mpsc};
 
@@ -194,6 +194,25 @@ async fn a_body_that_takes_too_long_is_reset() {
     let response = http1(client.capture("reviews").await, get("/")).await;
     assert_eq!(response.status(), StatusCode::OK);
     assert!(response.into_body().collect().await.is_err());
+    assert_eq!(crate::blame::next_record(&client.records).await.flags, "UT");
+}
+
+#[tokio::test]
+async fn the_time_of_an_upload_is_not_taken_from_the_response() {
+    const TIMEOUT: Duration = Duration::from_millis(200);
+    let app = app_with(|request| async {
+        request.into_body().collect().await.unwrap();
+        Response::new(body::full("begun").with_trailers(std::future::pending()).map_frame(|it| it).boxed_unsync())
+    })
+    .await;
+    let client = Client::start(&World::new(), routed(unmeshed(&[app]), HttpRule { timeout: Some(TIMEOUT), ..rule() }));
+    let head = "POST / HTTP/1.1\r\nhost: a\r\nconnection: close\r\ncontent-length: 1\r\n\r\n";
+    let mut upload = crate::wire::send(client.capture("reviews").await, head).await;
+    tokio::time::sleep(2 * TIMEOUT).await;
+    let uploaded = std::time::Instant::now();
+    upload.write_all(b"a").await.unwrap();
+    upload.read_to_end(&mut Vec::new()).await.unwrap();
+    assert!(uploaded.elapsed() >= TIMEOUT, "cut off after {:?}", uploaded.elapsed());
 }
 
 #[tokio::test]

@@ -16,7 +16,11 @@ use crate::policy::with_policy;
 use crate::world::*;
 
 /// A server in `west`, a gateway in `east` that routes to it, and a view of both.
-async fn west(world: &World, protocol: Protocol, app: std::net::SocketAddr) -> (Server, Gateway, ViewBuilder) {
+pub(crate) async fn west(
+    world: &World,
+    protocol: Protocol,
+    app: std::net::SocketAddr,
+) -> (Server, Gateway, ViewBuilder) {
     let server = Server::start_meshed(world, "west", "reviews", protocol, app).await;
     let gateway = Gateway::start(world, "gateway-1", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
     let view = ViewBuilder::cluster("east").import("reviews", protocol).gateway("gateway-1", gateway.address);
@@ -372,4 +376,15 @@ async fn a_tunnel_that_is_about_to_end_gets_no_new_requests() {
         assert_eq!(client.http1("reviews", get("/")).await.status(), 200);
         assert_eq!(flows() == before, is_kept, "usable for {millis} ms");
     }
+}
+
+#[tokio::test]
+async fn requests_inside_a_flow_reach_a_pod_whose_port_is_not_the_exported_one() {
+    let world = World::new();
+    let (server, _gateway, view) = west(&world, Protocol::Tcp, http_app("west").await).await;
+    server.view.send_modify(|view| {
+        let port = &mut Arc::make_mut(Arc::make_mut(view).workload.as_mut().unwrap()).ports[0];
+        (port.number, port.protocol) = (TARGET_PORT, Protocol::Http);
+    });
+    assert_eq!(json(&Client::start(&world, view).http1("reviews", get("/")).await)["app"], "west");
 }

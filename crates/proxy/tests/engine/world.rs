@@ -30,6 +30,8 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{broadcast, mpsc, watch};
 
 pub(crate) const PORT: u16 = 9080;
+/// A second port of every application, for views in which a pod's port differs from its service's port.
+pub(crate) const TARGET_PORT: u16 = 19080;
 
 /// An address of 127/8 that is unique in this process, and hardly ever used in another.
 pub(crate) fn address() -> IpAddr {
@@ -288,8 +290,8 @@ impl Server {
             life: life.clone(),
             limits,
             application: None,
-            ports: [Protocol::Auto, Protocol::Udp]
-                .map(|protocol| AppPort { number: PORT, app: Some(app), protocol })
+            ports: [(PORT, Protocol::Auto), (PORT, Protocol::Udp), (TARGET_PORT, Protocol::Auto)]
+                .map(|(number, protocol)| AppPort { number, app: Some(app), protocol })
                 .to_vec(),
         };
         let inbound = Inbound::start(config);

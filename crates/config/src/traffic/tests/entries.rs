@@ -41,6 +41,16 @@ fn wildcards_and_hosts_without_resolution_get_no_address() {
 }
 
 #[test]
+fn hosts_without_resolution_keep_the_target_port_of_the_entry_that_defines_each_port() {
+    let spec = |ports| format!("{{hosts: ['*.example.com'], resolution: NONE, ports: [{ports}]}}");
+    let first = entry("{name: a}", &spec("{number: 80, name: a, targetPort: 443}, {number: 81, name: b}"));
+    let second =
+        entry("{name: b}", &spec("{number: 81, name: b, targetPort: 1}, {number: 82, name: c, targetPort: 2}"));
+    let compiled = compiled(&(first + &second));
+    assert_eq!(only(&compiled).config.entry.as_ref().unwrap().target_ports, [(80, 443), (82, 2)].into());
+}
+
+#[test]
 fn given_addresses_are_addresses_or_networks() {
     let compiled = compiled(&entry(
         "{name: a}",

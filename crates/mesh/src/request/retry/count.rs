@@ -1,7 +1,7 @@
 //! `counts_as_attempt()`: which failed attempts use up the retry policy's attempts.
 
-use super::Failure;
 use crate::model::Denial;
+use crate::request::failure::{Failure, is_unreachable};
 
 /// From this number on every attempt counts, however many targets refuse connections.
 const ATTEMPTS_MAX: u32 = 12;
@@ -17,12 +17,6 @@ pub struct FailedAttempt {
     pub has_untried_target: bool,
     /// All attempts made so far, this one included, whether they count or not.
     pub attempts_made: u32,
-}
-
-/// Whether an attempt, or an intermediate proxy, could not connect to the target: nothing reached an application, and
-/// another target may succeed.
-pub fn is_unreachable(failure: Failure, denial: Option<Denial>) -> bool {
-    failure == Failure::Connect || denial.is_some_and(Denial::is_retriable)
 }
 
 /// Whether a failed attempt counts against [`RetryPolicy::attempts`](super::RetryPolicy::attempts).

@@ -60,7 +60,7 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
         Some(CallTarget::Service(_) | CallTarget::Outside) => (call.name, None),
         None => (call.name, owner),
     };
-    let mut decision = RouteDecision::undecided(view, request);
+    let mut decision = RouteDecision::undecided_without_client(view, request);
     if call.target.is_none() && call.purpose == CallPurpose::Provider {
         // An older agent does not say which ServiceEntry is meant, and the provider must work during an upgrade.
         let to = Destination { host: request.host.clone(), subset: None, port: Some(request.port) };
@@ -75,7 +75,12 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
     }
     // To pass through is to dial the request's authority, which in the check of an authorizer is the client's choice.
     if decision.outcome == RouteOutcome::Passthrough {
-        let target = Target::Hostname { host: name.to_owned(), port: decision.port, weight: 1, one_address: false };
+        let target = Target::Hostname {
+            host: name.to_owned(),
+            port: decision.passthrough_port(),
+            weight: 1,
+            one_address: false,
+        };
         decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets: vec![target] }].into() };
     }
     decision

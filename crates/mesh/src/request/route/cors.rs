@@ -2,8 +2,8 @@
 
 use http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
-    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_METHOD,
-    ORIGIN,
+    ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS,
+    ACCESS_CONTROL_REQUEST_METHOD, ORIGIN,
 };
 use http::{HeaderMap, HeaderName, HeaderValue};
 
@@ -30,7 +30,7 @@ pub fn cors(policy: &CorsPolicy, request: &HttpRequest<'_>) -> CorsDecision {
     let asks = request.headers.get(ACCESS_CONTROL_REQUEST_METHOD).is_some_and(|method| !method.is_empty());
     let preflight = request.method == "OPTIONS" && asks;
     match (is_allowed(policy, origin), preflight) {
-        (true, true) => CorsDecision::Preflight(preflight_headers(policy, origin)),
+        (true, true) => CorsDecision::Preflight(preflight_headers(policy, origin, request.headers)),
         (true, false) => CorsDecision::Headers(actual_headers(policy, origin)),
         (false, true) if policy.answer_unmatched_preflights => CorsDecision::Preflight(HeaderMap::new()),
         (false, _) => CorsDecision::Nothing,
@@ -44,29 +44,33 @@ fn is_allowed(policy: &CorsPolicy, origin: &HeaderValue) -> bool {
     policy.allow_origins.iter().any(allows)
 }
 
-fn preflight_headers(policy: &CorsPolicy, origin: &HeaderValue) -> HeaderMap {
-    let mut headers = common_headers(policy, origin);
-    list(&mut headers, ACCESS_CONTROL_ALLOW_METHODS, &policy.allow_methods);
-    list(&mut headers, ACCESS_CONTROL_ALLOW_HEADERS, &policy.allow_headers);
+fn preflight_headers(policy: &CorsPolicy, origin: &HeaderValue, request: &HeaderMap) -> HeaderMap {
+    let mut headers = actual_headers(policy, origin);
+    for (name, allowed, asked) in [
+        (ACCESS_CONTROL_ALLOW_METHODS, &policy.allow_methods, ACCESS_CONTROL_REQUEST_METHOD),
+        (ACCESS_CONTROL_ALLOW_HEADERS, &policy.allow_headers, ACCESS_CONTROL_REQUEST_HEADERS),
+    ] {
+        // For browsers, a `*` covers neither `Authorization` nor a request with credentials.
+        if *allowed == ["*"] {
+            headers.extend(request.get(asked).map(|asked| (name, asked.clone())));
+        } else {
+            list(&mut headers, name, allowed);
+        }
+    }
     if let Some(max_age) = policy.max_age {
         headers.insert(ACCESS_CONTROL_MAX_AGE, HeaderValue::from(max_age.as_secs()));
     }
     headers
 }
 
-fn actual_headers(policy: &CorsPolicy, origin: &HeaderValue) -> HeaderMap {
-    let mut headers = common_headers(policy, origin);
-    list(&mut headers, ACCESS_CONTROL_EXPOSE_HEADERS, &policy.expose_headers);
-    headers
-}
-
 /// The origin is repeated, never `*`: credentials are not sent to a wildcard.
-fn common_headers(policy: &CorsPolicy, origin: &HeaderValue) -> HeaderMap {
+fn actual_headers(policy: &CorsPolicy, origin: &HeaderValue) -> HeaderMap {
     let mut headers = HeaderMap::new();
     headers.insert(ACCESS_CONTROL_ALLOW_ORIGIN, origin.clone());
     if policy.allow_credentials == Some(true) {
         headers.insert(ACCESS_CONTROL_ALLOW_CREDENTIALS, HeaderValue::from_static("true"));
     }
+    list(&mut headers, ACCESS_CONTROL_EXPOSE_HEADERS, &policy.expose_headers);
     headers
 }
 

@@ -12,7 +12,7 @@ use crate::model::{
     AbortStatus, ClusterName, ClusterTraffic, Denial, Destination, GroupKey, HttpRule, ObjectRef, Protocol, Reason,
     ServiceName, SpiffeId, TrafficPolicy, View,
 };
-use crate::model::{CONNECT_TIMEOUT, RetryPolicy};
+use crate::model::{CONNECT_TIMEOUT, RetryCondition, RetryPolicy};
 
 /// Where a request may go. The proxy acts on it, the access log records it, `hubctl explain` prints it.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -23,6 +23,9 @@ pub struct RouteDecision {
     pub service: Option<ServiceName>,
     /// The service port.
     pub port: u16,
+    /// The `targetPort` of a ServiceEntry without resolution; see [`Self::passthrough_port`].
+    #[serde(skip)]
+    pub target_port: Option<u16>,
     /// The protocol of the port.
     pub protocol: Protocol,
     /// The subset that a rule chose.
@@ -50,6 +53,9 @@ pub struct RouteDecision {
     /// Timeout of the whole request, including retries.
     #[serde(with = "crate::model::optional_millis", skip_serializing_if = "Option::is_none")]
     pub timeout: Option<Duration>,
+    /// The client's `grpc-timeout`, if it is shorter than the rule's timeout. Any client can make it as short as it likes.
+    #[serde(skip)]
+    pub client_deadline: Option<Duration>,
     /// The retry policy.
     pub retry: Arc<RetryPolicy>,
     /// Faults to inject into this request.
@@ -131,6 +137,7 @@ impl RouteDecision {
             revision: view.revision,
             service: request.host.service().cloned(),
             port: request.port,
+            target_port: None,
             protocol: if request.connection.udp { Protocol::Udp } else { Protocol::Auto },
             subset: None,
             outcome: RouteOutcome::Refuse,
@@ -141,6 +148,7 @@ impl RouteDecision {
             policy_origin: None,
             connect_timeout: CONNECT_TIMEOUT,
             timeout: None,
+            client_deadline: None,
             retry: Arc::clone(&DEFAULT_RETRY),
             fault: InjectedFault::default(),
             mirrors: Vec::new(),
@@ -149,6 +157,20 @@ impl RouteDecision {
             missing_service: None,
             reasons: Vec::new(),
         }
+    }
+
+    /// The initial decision for a request that no client sent. As in Envoy, no response to it is retried.
+    pub(super) fn undecided_without_client(view: &View, request: &RouteRequest<'_>) -> Self {
+        static RETRY: LazyLock<Arc<RetryPolicy>> = LazyLock::new(|| {
+            let on = [RetryCondition::ConnectFailure, RetryCondition::RefusedStream].into();
+            Arc::new(RetryPolicy { on, ..RetryPolicy::default() })
+        });
+        Self { retry: Arc::clone(&RETRY), ..Self::undecided(view, request) }
+    }
+
+    /// The port to dial if the outcome is [`RouteOutcome::Passthrough`].
+    pub fn passthrough_port(&self) -> u16 {
+        self.target_port.unwrap_or(self.port)
     }
 
     /// Rejects the request for this reason.

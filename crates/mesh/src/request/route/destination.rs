@@ -235,7 +235,11 @@ fn select_endpoints(
     (labels, cacheable): (&Labels, bool),
     decision: &mut RouteDecision,
 ) {
-    if resolved.entry().is_some_and(|entry| entry.resolution == Resolution::None) {
+    if let Some(entry) = resolved.entry().filter(|entry| entry.resolution == Resolution::None) {
+        decision.target_port = entry.target_ports.get(&decision.port).copied();
+        if let Some(port) = decision.target_port {
+            decision.reasons.push(Reason::Note { text: format!("{} sets targetPort {port}", entry.origin) });
+        }
         decision.outcome = RouteOutcome::Passthrough;
         return;
     }

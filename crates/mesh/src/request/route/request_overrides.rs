@@ -38,6 +38,7 @@ pub(super) fn apply_request_overrides(http: &HttpRequest<'_>, entry_point: Entry
         return;
     }
     if let Some(wanted) = grpc_timeout(http) {
+        decision.client_deadline = decision.timeout.is_none_or(|most| wanted < most).then_some(wanted);
         // Istio makes the rule's timeout the maximum for gRPC clients (`max_grpc_timeout`); none is no limit.
         decision.timeout = Some(decision.timeout.map_or(wanted, |most| most.min(wanted)));
         note("grpc-timeout", decision);

@@ -1,15 +1,18 @@
 //! A request body that can be sent more than once.
 
 use std::collections::VecDeque;
+use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
+use std::time::Duration;
 
 use bytes::{Bytes, BytesMut};
 use http::HeaderMap;
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
 use tokio::sync::oneshot;
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::{Body, BodyError};
@@ -52,12 +55,18 @@ struct ReplayState {
     broken: bool,
     /// Bytes taken from the source.
     bytes: u64,
+    /// The length that the client declared.
+    declared: Option<u64>,
+    /// An attempt has polled the source, which wakes only one reader.
+    has_reader: bool,
     /// The attempt that may read; older ones are void.
     attempt: u64,
     /// Receivers of a copy of the whole body.
     copies: Vec<oneshot::Sender<Option<Bytes>>>,
-    /// Cancelled when the whole body was read, or can no longer be; made when somebody asks.
+    /// Cancelled when the whole body was read, or can no longer be; made when a timeout waits for that.
     fully_read: Option<CancellationToken>,
+    /// When `fully_read` was cancelled.
+    fully_read_at: Option<Instant>,
 }
 
 /// The body of one request across its attempts. Bodies longer than [`REPLAY_MAX`] pass, but only once.
@@ -66,7 +75,7 @@ pub struct Replay(Arc<Mutex<ReplayState>>);
 impl Replay {
     /// Takes over the body of a request.
     pub fn new(source: Body) -> Self {
-        let ended = source.is_end_stream();
+        let (ended, declared) = (source.is_end_stream(), source.size_hint().exact());
         Self(Arc::new(Mutex::new(ReplayState {
             source,
             kept: VecDeque::new(),
@@ -77,9 +86,12 @@ impl Replay {
             ended,
             broken: false,
             bytes: 0,
+            declared,
+            has_reader: false,
             attempt: 0,
             copies: Vec::new(),
             fully_read: None,
+            fully_read_at: None,
         })))
     }
 
@@ -94,14 +106,32 @@ impl Replay {
         receiver
     }
 
-    /// Cancelled when the whole body was read: a timeout of the request counts from then on.
-    pub fn fully_read(&self) -> CancellationToken {
-        let mut shared = lock(&self.0);
-        let token = shared.fully_read.get_or_insert_default().clone();
-        if shared.ended || shared.broken {
-            token.cancel();
+    /// Resolves when a timeout expires that starts now or, as in Envoy, when the client has sent the whole body. Never
+    /// resolves without a timeout.
+    pub fn timeout(&self, timeout: Option<Duration>) -> impl Future<Output = ()> + Send + use<> {
+        // Boxed: most routes have none.
+        let expiry = timeout.filter(|timeout| !timeout.is_zero()).map(|timeout| Box::pin(self.expiry(timeout)));
+        async move {
+            match expiry {
+                Some(expiry) => expiry.await,
+                None => std::future::pending().await,
+            }
         }
-        token
+    }
+
+    fn expiry(&self, timeout: Duration) -> impl Future<Output = ()> + Send + use<> {
+        let (shared, started) = (Arc::clone(&self.0), Instant::now());
+        let mut state = lock(&self.0);
+        let upload = (!state.is_fully_read()).then(|| state.fully_read.get_or_insert_default().clone());
+        async move {
+            let mut since = started;
+            if let Some(fully_read) = upload {
+                fully_read.run_until_cancelled(poll_fn(|cx| lock(&shared).poll_read_ahead(cx))).await;
+                fully_read.cancelled().await;
+                since = lock(&shared).fully_read_at.unwrap_or(started);
+            }
+            tokio::time::sleep(timeout.saturating_sub(since.elapsed())).await;
+        }
     }
 
     /// The body from its first byte, for the next attempt; `None` when bytes were released already. Earlier bodies end with
@@ -167,11 +197,43 @@ impl ReplayState {
         }
     }
 
-    /// The body was read, or can no longer be.
-    fn finish(&mut self) {
-        self.ended = true;
-        self.fully_read.iter().for_each(CancellationToken::cancel);
-        self.send_copies();
+    /// A writer that has the declared bytes does not poll for the end of the stream.
+    fn is_fully_read(&self) -> bool {
+        self.ended || self.broken || self.declared == Some(self.bytes)
+    }
+
+    /// Reads what fits into the buffer while no attempt has a connection. Otherwise the timeout of a request with a body
+    /// would not cover the wait for a connection.
+    fn poll_read_ahead(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        while !self.has_reader && self.keep && !self.ended && !self.broken {
+            // The attempt finds `broken` set, and the failure is reported as that of the upload.
+            let _failed = ready!(self.poll_source(cx));
+        }
+        Poll::Ready(())
+    }
+
+    /// Moves the next frame of the source, if there is one, to `kept`.
+    fn poll_source(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), BodyError>> {
+        let read = ready!(Pin::new(&mut self.source).poll_frame(cx)).transpose().map(|frame| {
+            // A body may not be polled again after its last byte or its trailers.
+            self.ended = frame.as_ref().is_none_or(Frame::is_trailers) || self.source.is_end_stream();
+            if let Some(frame) = frame {
+                self.store(frame);
+            }
+        });
+        if read.is_err() {
+            (self.lost, self.broken) = (true, true);
+        }
+        if self.ended || self.broken || !self.keep {
+            self.send_copies();
+        }
+        if self.is_fully_read()
+            && let Some(fully_read) = self.fully_read.take()
+        {
+            self.fully_read_at = Some(Instant::now());
+            fully_read.cancel();
+        }
+        Poll::Ready(read)
     }
 
     fn send_copies(&mut self) {
@@ -194,28 +256,18 @@ impl ReplayState {
         }
     }
 
-    fn store(&mut self, frame: &Frame<Bytes>) {
-        let part = match (frame.data_ref(), frame.trailers_ref()) {
-            (Some(data), _) => Part::Data(data.clone()),
-            (None, Some(trailers)) => Part::Trailers(trailers.clone()),
-            (None, None) => return,
-        };
+    fn store(&mut self, frame: Frame<Bytes>) {
+        let part = frame.into_data().map(Part::Data).or_else(|frame| frame.into_trailers().map(Part::Trailers));
+        let Ok(part) = part else { return };
         let length = if let Part::Data(data) = &part { data.len() } else { 0 };
         self.bytes += length as u64;
         // Parts cost more than their bytes, and a client can make them as small and as many as it likes.
         let cost = if matches!(part, Part::Data(_)) { length.max(PART_COST) } else { 0 };
-        if self.kept_bytes + cost > REPLAY_MAX {
-            self.keep = false;
-            self.send_copies();
-        }
+        self.keep &= self.kept_bytes + cost <= REPLAY_MAX;
         if self.keep {
             self.kept_bytes += cost;
-            self.kept.push_back(part);
-            self.cursor += 1;
-        } else {
-            self.lost = true;
-            self.release_sent_parts();
         }
+        self.kept.push_back(part);
     }
 }
 
@@ -231,114 +283,38 @@ impl HttpBody for AttemptBody {
 
     fn poll_frame(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
         let mut shared = lock(&self.shared);
-        if shared.attempt != self.attempt {
+        // A source that has failed reports a regular end next.
+        if shared.attempt != self.attempt || shared.broken {
             return Poll::Ready(Some(Err(BodyError::Superseded)));
         }
-        if let Some(part) = shared.kept.get(shared.cursor).cloned() {
-            shared.cursor += 1;
-            shared.release_sent_parts();
-            return Poll::Ready(Some(Ok(part.into_frame())));
-        }
-        if shared.ended {
-            return Poll::Ready(None);
-        }
-        let polled = std::task::ready!(Pin::new(&mut shared.source).poll_frame(cx));
-        match &polled {
-            Some(Ok(frame)) => {
-                shared.store(frame);
-                // A body of known length ends with its last byte; it may not be polled again.
-                if shared.source.is_end_stream() {
-                    shared.finish();
-                }
+        loop {
+            if let Some(part) = shared.kept.get(shared.cursor).cloned() {
+                shared.cursor += 1;
+                shared.release_sent_parts();
+                return Poll::Ready(Some(Ok(part.into_frame())));
             }
-            Some(Err(_)) => {
-                (shared.lost, shared.broken) = (true, true);
-                shared.fully_read.iter().for_each(CancellationToken::cancel);
-                shared.send_copies();
+            if shared.ended {
+                return Poll::Ready(None);
             }
-            None => shared.finish(),
+            shared.has_reader = true;
+            ready!(shared.poll_source(cx))?;
         }
-        Poll::Ready(polled)
     }
 
     fn is_end_stream(&self) -> bool {
         let shared = lock(&self.shared);
         shared.attempt == self.attempt
+            && !shared.broken
             && shared.cursor == shared.kept.len()
             && (shared.ended || shared.source.is_end_stream())
     }
 
     fn size_hint(&self) -> SizeHint {
         let shared = lock(&self.shared);
-        if shared.bytes == 0 { shared.source.size_hint() } else { SizeHint::default() }
+        let is_unsent = shared.cursor == 0 && !shared.lost;
+        shared.declared.filter(|_| is_unsent).map_or_else(SizeHint::default, SizeHint::with_exact)
     }
 }
 
 #[cfg(test)]
-mod tests {
-    use http_body_util::BodyExt;
-
-    use super::super::full;
-    use super::*;
-
-    #[tokio::test]
-    async fn a_small_body_is_sent_again_and_the_first_copy_is_void() {
-        let replay = Replay::new(full("hello"));
-        let mut first = replay.attempt().unwrap();
-        assert_eq!(first.frame().await.unwrap().unwrap().into_data().unwrap(), "hello");
-        let second = replay.attempt().unwrap();
-        assert!(matches!(first.frame().await, Some(Err(BodyError::Superseded))));
-        assert_eq!(second.collect().await.unwrap().to_bytes(), "hello");
-        assert!(replay.is_replayable());
-        replay.mark_response_started();
-        assert!(replay.attempt().is_none());
-    }
-
-    #[tokio::test]
-    async fn a_copy_is_the_whole_body_even_of_an_answered_request_or_nothing() {
-        for (length, expected) in [(0, Some(0)), (5, Some(5)), (REPLAY_MAX + 1, None)] {
-            let replay = Replay::new(full(vec![7; length]));
-            let copy = replay.copy();
-            let body = replay.attempt().unwrap();
-            replay.mark_response_started();
-            body.collect().await.unwrap();
-            assert_eq!(copy.await.unwrap().map(|bytes| bytes.len()), expected, "{length} bytes");
-            assert!(replay.fully_read().is_cancelled());
-        }
-    }
-
-    #[tokio::test]
-    async fn a_large_body_passes_once_and_is_not_kept() {
-        let replay = Replay::new(full(vec![7; REPLAY_MAX + 1]));
-        let body = replay.attempt().unwrap();
-        assert!(replay.is_replayable());
-        assert_eq!(body.collect().await.unwrap().to_bytes().len(), REPLAY_MAX + 1);
-        assert!(!replay.is_replayable());
-        assert!(lock(&replay.0).kept.is_empty());
-    }
-
-    #[tokio::test]
-    async fn frames_without_bytes_are_not_kept_without_end() {
-        let frames = vec![Bytes::new(); 2 * REPLAY_MAX / PART_COST];
-        let frames = frames.into_iter().map(|data| Ok::<_, BodyError>(Frame::data(data)));
-        let replay = Replay::new(http_body_util::StreamBody::new(tokio_stream::iter(frames)).boxed_unsync());
-        let mut body = replay.attempt().unwrap();
-        let mut most = 0;
-        while body.frame().await.is_some() {
-            most = most.max(lock(&replay.0).kept.len());
-        }
-        assert!(most <= REPLAY_MAX / PART_COST && !replay.is_replayable(), "{most}");
-    }
-
-    #[tokio::test]
-    async fn what_was_kept_is_freed_as_it_passes_once_the_request_is_answered() {
-        let replay = Replay::new(full("hello"));
-        let mut first = replay.attempt().unwrap();
-        first.frame().await;
-        let mut second = replay.attempt().unwrap();
-        replay.mark_response_started();
-        assert_eq!(second.frame().await.unwrap().unwrap().into_data().unwrap(), "hello");
-        assert!(lock(&replay.0).kept.is_empty());
-        assert!(second.frame().await.is_none());
-    }
-}
+mod tests;

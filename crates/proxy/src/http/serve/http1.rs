@@ -3,15 +3,11 @@
 use std::convert::Infallible;
 use std::future::poll_fn;
 use std::pin::{Pin, pin};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::task::{Context, Poll, ready};
 
 use bytes::Bytes;
-use http::header::{CONNECTION, HeaderValue};
 use http::{Request, Response, StatusCode, Version};
 use http_body::{Body as HttpBody, Frame, SizeHint};
-use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use hyper::server::conn::http1::Builder;
 use hyper::service::service_fn;
@@ -21,6 +17,7 @@ use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
 use super::handler::Handler;
 use super::outbox::Outbox;
+use super::request_body::RequestBody;
 use crate::http::body::{self, Body, BodyError};
 use crate::http::interim::InterimRelay;
 use crate::io::detect::Rewind;
@@ -68,7 +65,7 @@ fn respond(
     outbox: Outbox,
 ) -> impl Future<Output = Result<Response<ResponseBody>, Infallible>> + use<> {
     let mut relay = InterimRelay::of(&request);
-    let has_body_begun = relay.awaits_continue().then(|| watch_first_frame(request.body_mut()));
+    let request_body = RequestBody::share(&mut request);
     let mut handler = handle(request);
     async move {
         if relay.awaits_continue() {
@@ -79,28 +76,14 @@ fn respond(
         }
         let mut response = poll_fn(|cx| relay.poll_response(cx, handler.as_mut(), |head| outbox.push(&head))).await;
         poll_fn(|_| outbox.poll_flushed()).await;
-        let is_body_withheld = relay.awaits_continue() && has_body_begun.is_some_and(|it| !it.load(Ordering::Relaxed));
-        if is_body_withheld && response.status() != StatusCode::SWITCHING_PROTOCOLS {
-            // The client's next bytes could be the body or another request (RFC 9110 §10.1.1).
-            response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
+        if let Some(body) = request_body.filter(|_| response.status() != StatusCode::SWITCHING_PROTOCOLS) {
+            body.settle(response.headers_mut(), relay.awaits_continue());
         }
         // The server's version is of its hop. From this one hyper derives the framing and keep-alive for any client.
         *response.version_mut() = Version::HTTP_11;
         active.mark_answered();
         Ok(response.map(|inner| ResponseBody { inner, failure: None, outbox, _active: active }))
     }
-}
-
-/// Returns a flag that is set when the first frame of the body has been read.
-fn watch_first_frame(body: &mut Body) -> Arc<AtomicBool> {
-    let has_begun = Arc::new(AtomicBool::new(false));
-    let noted = Arc::clone(&has_begun);
-    let note = move |frame| {
-        noted.store(true, Ordering::Relaxed);
-        frame
-    };
-    *body = std::mem::take(body).map_frame(note).boxed_unsync();
-    has_begun
 }
 
 /// Holds back the failure of a body until what came before it has been written. On a failure hyper closes the connection

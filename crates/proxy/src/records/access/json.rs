@@ -44,6 +44,7 @@ pub(super) fn write(record: &Record, line: &mut Vec<u8>) -> serde_json::Result<(
         reasons,
         audit,
         closed_by,
+        has_failed_upload: _,
         retriable,
         error,
         gateway: _,

@@ -2,14 +2,16 @@
 
 use std::sync::Arc;
 
-use http::{HeaderMap, Response, Version};
+use http::header::CONTENT_LENGTH;
+use http::{HeaderMap, Method, Response, Version};
+use http_body::Body as _;
 use mesh::model::View;
-use mesh::request::HeadRefusal;
+use mesh::request::{Blame, Culprit, Failure, FailureFacts, HeadRefusal, UploadFailure};
 
 use super::grpc_messages::MessageCount;
 use super::{AttemptedServer, ClosedBy, Record, Recorder};
-use crate::error::flag;
-use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody};
+use crate::error::{UpstreamError, flag};
+use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, UploadWatch};
 use crate::http::reply;
 use crate::records::trace::OpenSpan;
 
@@ -22,6 +24,7 @@ pub struct OpenRecord {
     recorder: Recorder,
     received: Option<Received>,
     attempted: AttemptedServer,
+    upload: UploadWatch,
     /// Of a gRPC request and its response, until their series are known.
     messages: Option<[MessageCount; 2]>,
 }
@@ -29,7 +32,8 @@ pub struct OpenRecord {
 impl OpenRecord {
     pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
-        Self { record: Some(record), recorder, messages, received: None, attempted: AttemptedServer::default() }
+        let (attempted, upload) = Default::default();
+        Self { record: Some(record), recorder, messages, received: None, attempted, upload }
     }
 
     /// Changes the record.
@@ -54,6 +58,22 @@ impl OpenRecord {
     /// Where each attempt notes its server.
     pub(crate) fn attempted(&self) -> &AttemptedServer {
         &self.attempted
+    }
+
+    /// Watches the request's body as it is forwarded, after all checks and translations.
+    pub(crate) fn watch_upload(&mut self, body: Body) -> Body {
+        let (body, upload) = UploadWatch::wrap(body);
+        self.upload = upload;
+        body
+    }
+
+    pub(crate) fn upload(&self) -> &UploadWatch {
+        &self.upload
+    }
+
+    /// Attributes a failure, given the current state of the request's body.
+    pub(crate) fn blame(&self, facts: FailureFacts) -> Blame {
+        mesh::request::blame(&FailureFacts { upload: self.upload.state(), ..facts })
     }
 
     /// Names the server of the latest attempt, unless a server has responded.
@@ -97,7 +117,13 @@ impl OpenRecord {
     }
 
     /// Records a response that this proxy made itself. The record is finished when the response has been sent.
-    pub fn local_reply(mut self, response: Response<Body>) -> Response<Body> {
+    pub fn local_reply(mut self, mut response: Response<Body>) -> Response<Body> {
+        // HTTP/2 would send the body, and HTTP/1 would drop it as if the client had left.
+        if self.record.as_ref().is_some_and(|record| record.method == Some(Method::HEAD))
+            && let Some(length @ 1..) = std::mem::take(response.body_mut()).size_hint().exact()
+        {
+            response.headers_mut().insert(CONTENT_LENGTH, length.into());
+        }
         self.update(|record| {
             record.status = response.status().as_u16();
             record.keep_response_headers(response.headers());
@@ -105,6 +131,15 @@ impl OpenRecord {
             record.closed_by = ClosedBy::Us;
         });
         response.map(|body| TrackedBody::wrap(body, move |ending| self.finish(&ending)))
+    }
+
+    /// Records the local reply to a failure. A client that has left is recorded without a status, as in Envoy.
+    pub(crate) fn failure_reply(mut self, response: Response<Body>, blame: &Blame) -> Response<Body> {
+        if blame.upload == Some(UploadFailure::Aborted) {
+            return response;
+        }
+        self.update(|record| record.retriable = !blame.may_be_processed && blame.failure != Failure::Rejected);
+        self.local_reply(response)
     }
 
     /// Responds to a request whose head is rejected, and records the reason.
@@ -118,20 +153,31 @@ impl OpenRecord {
         self.update(|record| {
             record.bytes_sent = ending.bytes;
             record.grpc_status = ending.grpc_status.clone().or(record.grpc_status.take());
-            match &ending.outcome {
-                BodyOutcome::Complete => {}
-                BodyOutcome::Broken(error) => {
-                    record.set_response_flag(flag::UPSTREAM_CONNECTION_TERMINATION);
-                    record.error = Some(error.clone());
-                    record.closed_by = ClosedBy::Upstream;
-                }
-                BodyOutcome::Abandoned => {
-                    record.set_response_flag(flag::DOWNSTREAM_CONNECTION_TERMINATION);
-                    record.closed_by = ClosedBy::Downstream;
-                }
-            }
         });
+        match &ending.outcome {
+            BodyOutcome::Complete => {}
+            BodyOutcome::Broken(failure, error) => self.set_incomplete(*failure, Some(error)),
+            BodyOutcome::Abandoned => self.set_incomplete(Failure::Cancelled, None),
+        }
         self.submit();
+    }
+
+    /// Records why the client did not get a whole response.
+    fn set_incomplete(&mut self, failure: Failure, error: Option<&str>) {
+        let blame = self.blame(failure.into());
+        let cause = blame.upload.map(UpstreamError::of_upload);
+        let (flag, closed_by) = match (&cause, blame.culprit) {
+            (Some(cause), _) => (cause.flag, ClosedBy::Downstream),
+            (None, Culprit::Client) => (flag::DOWNSTREAM_CONNECTION_TERMINATION, ClosedBy::Downstream),
+            (None, _) if failure == Failure::Timeout => (flag::UPSTREAM_REQUEST_TIMEOUT, ClosedBy::Us),
+            (None, _) => (flag::UPSTREAM_CONNECTION_TERMINATION, ClosedBy::Upstream),
+        };
+        self.update(|record| {
+            record.set_response_flag(flag);
+            record.closed_by = closed_by;
+            record.has_failed_upload = cause.is_some();
+            record.error = cause.map(|cause| cause.message).or(error.map(str::to_owned)).or(record.error.take());
+        });
     }
 
     fn submit(&mut self) {
@@ -148,11 +194,10 @@ impl OpenRecord {
 
 impl Drop for OpenRecord {
     fn drop(&mut self) {
-        self.blame_attempted_server();
-        self.update(|record| {
-            record.set_response_flag(flag::DOWNSTREAM_CONNECTION_TERMINATION);
-            record.closed_by = ClosedBy::Downstream;
-        });
-        self.submit();
+        if self.record.is_some() {
+            self.blame_attempted_server();
+            self.set_incomplete(Failure::Cancelled, None);
+            self.submit();
+        }
     }
 }

@@ -202,6 +202,9 @@ pub struct Record {
     pub audit: bool,
     /// The side that closed the request or connection.
     pub closed_by: ClosedBy,
+    /// The response is missing or incomplete because the client did not deliver the request's body.
+    #[serde(skip)]
+    pub has_failed_upload: bool,
     /// Whether a client can safely retry a failed request.
     pub retriable: bool,
     /// The error message.
@@ -315,6 +318,7 @@ impl Record {
             reasons: Vec::new(),
             audit: false,
             closed_by: ClosedBy::Upstream,
+            has_failed_upload: false,
             retriable: false,
             error: None,
             gateway: None,

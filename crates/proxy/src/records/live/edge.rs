@@ -75,11 +75,14 @@ fn outside_host(record: &Record) -> &str {
     host.get(..HOST_MAX).unwrap_or(host)
 }
 
-/// A server error, a response that the server broke off, or none at all: clients of a hung server give up.
+/// A server error, a response that the server broke off, or none at all: clients of a hung server give up. A client
+/// that gives up during its own upload says nothing about the server.
 pub(super) fn request_failed(record: &Record) -> bool {
     // UNKNOWN, DEADLINE_EXCEEDED, UNIMPLEMENTED, INTERNAL, UNAVAILABLE and DATA_LOSS, as in OpenTelemetry's conventions.
     let is_grpc_error = matches!(record.grpc_status.as_deref(), Some("2" | "4" | "12" | "13" | "14" | "15"));
-    !(1..500).contains(&record.status) || is_grpc_error || record.flags == flag::UPSTREAM_CONNECTION_TERMINATION
+    let is_cut_off = matches!(record.flags, flag::UPSTREAM_CONNECTION_TERMINATION | flag::UPSTREAM_REQUEST_TIMEOUT);
+    let is_unanswered = record.status == 0 && !record.has_failed_upload;
+    record.status >= 500 || is_grpc_error || is_cut_off || is_unanswered
 }
 
 /// Of a connection that has just been recorded as opened: it could not be established.

@@ -32,9 +32,12 @@ fn pods_of_a_workload_are_one_edge_and_each_request_is_reported_once() {
     for (pod, status) in [("reviews-0", 200), ("reviews-1", 404), ("reviews-1", 503), ("reviews-1", 0)] {
         live.request_finished(&request(pod, "/", status), MILLISECOND);
     }
+    let mut abandoned_upload = request("reviews-1", "/", 0);
+    abandoned_upload.has_failed_upload = true;
+    live.request_finished(&abandoned_upload, MILLISECOND);
     let [EdgeCounts { edge, counts }] = &live.take()[..] else { panic!("not one edge") };
     assert_eq!((&*edge.destination.workload, &*edge.service), ("reviews", "default/reviews"));
-    assert_eq!((counts.requests, counts.failures, counts.latency.buckets().len()), (4, 2, 1));
+    assert_eq!((counts.requests, counts.failures, counts.latency.buckets().len()), (5, 2, 1));
     assert_eq!(live.take(), []);
 }
 

@@ -219,7 +219,7 @@ async fn wait_for_identity(credentials: &Credentials) -> Result<(), UpstreamErro
     }
     tokio::time::timeout(IDENTITY_TIMEOUT, credentials.ready()).await.map_err(|_| UpstreamError {
         // No other target would do better.
-        failure: Failure::Timeout,
+        failure: Failure::Rejected,
         ..UpstreamError::connect("this sidecar has no certificate yet: its agent has not responded")
     })
 }

@@ -111,6 +111,7 @@ fn preflights_of_allowed_origins_are_answered() {
         ("access-control-allow-methods", "GET,PUT"),
         ("access-control-allow-headers", "x-a"),
         ("access-control-max-age", "600"),
+        ("access-control-expose-headers", "x-b,x-c"),
     ]);
     let answer = decide(&policy(), "OPTIONS", &[("origin", "https://b.example"), ASKS]);
     assert_eq!(answer, CorsDecision::Preflight(expected));

@@ -208,6 +208,7 @@ impl Builder {
             external: true,
             networks: Vec::new(),
             hosts: vec![host],
+            target_ports: Default::default(),
             subject_alt_names: Vec::new(),
         };
         self.configure(name, |config| {
@@ -239,6 +240,7 @@ impl Builder {
             external: true,
             networks: words.list("net").iter().map(|net| net.parse().unwrap()).collect(),
             hosts: words.list("hosts").iter().map(host).collect(),
+            target_ports: Default::default(),
             subject_alt_names: words.list("san").iter().map(ToString::to_string).collect(),
         };
         let ports = if words.has("portless") { Vec::new() } else { ports(words) };

@@ -1,0 +1,91 @@
+//! Watches the body of a request, so that a failure of its client is not taken for a failure of the server.
+
+use std::error::Error as _;
+use std::io;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::task::{Context, Poll};
+
+use bytes::Bytes;
+use http_body::{Body as HttpBody, Frame, SizeHint};
+use http_body_util::BodyExt;
+use mesh::request::{Upload, UploadFailure};
+use tokio::time::Instant;
+
+use super::{Body, BodyError};
+
+/// Reports the state of one request's body. The default is for a request without a body.
+#[derive(Clone, Default)]
+pub(crate) struct UploadWatch(Option<Arc<Mutex<State>>>);
+
+#[derive(Default)]
+struct State {
+    awaited_since: Option<Instant>,
+    failure: Option<UploadFailure>,
+}
+
+impl UploadWatch {
+    /// Wraps a body. The watch knows of a failure before the reader of the body does.
+    pub(crate) fn wrap(inner: Body) -> (Body, Self) {
+        if inner.is_end_stream() {
+            return (inner, Self(None));
+        }
+        let state = Arc::default();
+        (WatchedBody { inner, state: Arc::clone(&state) }.boxed_unsync(), Self(Some(state)))
+    }
+
+    pub(crate) fn state(&self) -> Upload {
+        let Some(state) = self.0.as_deref().map(lock) else { return Upload::NotAwaited };
+        match (state.failure, state.awaited_since) {
+            (Some(why), _) => Upload::Failed(why),
+            (None, Some(since)) => Upload::Awaited(since.elapsed()),
+            (None, None) => Upload::NotAwaited,
+        }
+    }
+}
+
+fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
+    state.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+struct WatchedBody {
+    inner: Body,
+    state: Arc<Mutex<State>>,
+}
+
+impl HttpBody for WatchedBody {
+    type Data = Bytes;
+    type Error = BodyError;
+
+    fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
+        let polled = Pin::new(&mut self.inner).poll_frame(cx);
+        let mut state = lock(&self.state);
+        match &polled {
+            Poll::Pending => _ = state.awaited_since.get_or_insert_with(Instant::now),
+            Poll::Ready(Some(Err(error))) => state.failure = Some(failure_of(error)),
+            Poll::Ready(_) => state.awaited_since = None,
+        }
+        polled
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.inner.is_end_stream()
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        self.inner.size_hint()
+    }
+}
+
+fn failure_of(error: &BodyError) -> UploadFailure {
+    let is_bad_chunk = |error: &hyper::Error| {
+        let kind = error.source().and_then(|cause| cause.downcast_ref()).map(io::Error::kind);
+        matches!(kind, Some(io::ErrorKind::InvalidData | io::ErrorKind::InvalidInput))
+    };
+    match error {
+        BodyError::TooLarge => UploadFailure::TooLarge,
+        BodyError::TrailersTooLarge | BodyError::Base64 => UploadFailure::Malformed,
+        BodyError::Hyper(error) if is_bad_chunk(error) => UploadFailure::Malformed,
+        _ => UploadFailure::Aborted,
+    }
+}

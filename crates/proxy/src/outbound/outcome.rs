@@ -1,0 +1,90 @@
+//! Gathers the facts by which failures are attributed, and tells outlier detection how responses end.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use http::{HeaderName, Response};
+use mesh::request::{Blame, Failure, FailureFacts, Outcome, ResponseStatus, RouteDecision};
+use tokio::time::Instant;
+
+use super::TargetKey;
+use super::destinations::{Destination, OutlierContext};
+use crate::http::body::{self, Body, BodyEnd, BodyOutcome, UploadWatch};
+use crate::http::reply;
+use crate::records::metrics::Metrics;
+
+static RATE_LIMITED: HeaderName = HeaderName::from_static("x-envoy-ratelimited");
+
+/// Decisions round a deadline up to whole milliseconds, so the server's deadline can be this much earlier.
+const DEADLINE_ROUNDING: Duration = Duration::from_millis(1);
+
+/// The ways in which the client of one request can make its attempts fail.
+#[derive(Clone)]
+pub(super) struct ClientWatch {
+    upload: UploadWatch,
+    deadline: Option<Instant>,
+}
+
+impl ClientWatch {
+    pub(super) fn new(decision: &RouteDecision, upload: UploadWatch) -> Self {
+        let from_now = |time: Duration| Instant::now().checked_add(time.saturating_sub(DEADLINE_ROUNDING));
+        Self { upload, deadline: decision.client_deadline.and_then(from_now) }
+    }
+
+    /// Attributes a failure that has just happened at a target.
+    pub(super) fn blame(&self, target: &TargetKey, facts: FailureFacts) -> Blame {
+        mesh::request::blame(&FailureFacts {
+            upload: self.upload.state(),
+            is_past_deadline: self.deadline.is_some_and(|deadline| deadline <= Instant::now()),
+            is_remote: matches!(target, TargetKey::Remote(_)),
+            ..facts
+        })
+    }
+
+    /// What outlier detection counts for a response.
+    pub(super) fn outcome_of(&self, target: &TargetKey, response: ResponseStatus) -> Option<Outcome> {
+        match response.effective() {
+            status @ ..400 => Some(Outcome::Answered(status)),
+            _ => self.blame(target, Failure::ErrorResponse(response).into()).outcome,
+        }
+    }
+}
+
+/// Reports the outcome of a gRPC response at its end.
+pub(super) struct DeferredOutcome {
+    pub(super) destination: Arc<Destination>,
+    pub(super) observed: OutlierContext,
+    pub(super) key: TargetKey,
+    pub(super) metrics: Arc<Metrics>,
+    pub(super) client: ClientWatch,
+}
+
+impl DeferredOutcome {
+    pub(super) fn observe(self, ending: &BodyEnd) {
+        let Self { destination, observed, key, metrics, client } = self;
+        let grpc = ending.grpc_status.as_ref().and_then(|status| status.parse().ok());
+        let outcome = match (&ending.outcome, grpc) {
+            (BodyOutcome::Broken(failure, _), None) => client.blame(&key, (*failure).into()).outcome,
+            (BodyOutcome::Abandoned, None) => client.blame(&key, Failure::Cancelled.into()).outcome,
+            _ => client.outcome_of(&key, ResponseStatus { status: 200, grpc, rate_limited: false }),
+        };
+        if let Some(outcome) = outcome {
+            destination.observe(&observed, &key, outcome, &metrics);
+        }
+    }
+}
+
+/// Whether a gRPC response is successful so far: its status follows in the trailers. (Envoy checks the head only.)
+pub(super) fn awaits_grpc_trailers(response: &Response<Body>) -> bool {
+    response.status() == http::StatusCode::OK
+        && reply::is_grpc(response.headers())
+        && body::grpc_status(response.headers()).is_none()
+}
+
+pub(super) fn status_of(response: &Response<Body>) -> ResponseStatus {
+    ResponseStatus {
+        status: response.status().as_u16(),
+        grpc: body::grpc_status(response.headers()).and_then(|status| status.parse().ok()),
+        rate_limited: response.headers().contains_key(&RATE_LIMITED),
+    }
+}
