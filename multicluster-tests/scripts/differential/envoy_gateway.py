@@ -3,7 +3,7 @@
 import envoy_routes
 import envoy_security
 from envoy_fields import http_filter, typed
-from services import GRPC, PORTS
+from services import FRAGILE, GRPC, PORTS
 
 
 def socket(address, port):
@@ -18,8 +18,10 @@ def cluster(name, address):
     protocol = "http2_protocol_options" if name in GRPC else "http_protocol_options"
     options = typed("upstreams.http.v3.HttpProtocolOptions", {"explicit_http_config": {protocol: {}}})
     endpoints = [{"lb_endpoints": [{"endpoint": {"address": address}}]}]
-    return {
+    outliers = {"outlier_detection": {"consecutive_5xx": 1, "max_ejection_percent": 100}} if name == FRAGILE else {}
+    return outliers | {
         "name": f"{name}.test",
+        "common_lb_config": {"healthy_panic_threshold": {"value": 0}},
         "load_assignment": {"cluster_name": f"{name}.test", "endpoints": endpoints},
         "typed_extension_protocol_options": {"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": options},
     }
@@ -29,16 +31,19 @@ def listeners(scenario, address, certificates, fetch_keys):
     """Ports 8080 and 8443 of the scenario's address, where the Gateway has ports 80 and 443."""
     routes = envoy_routes.routes(scenario["http"])
     hosts = [{"name": "*", "domains": ["*"], "routes": routes, "include_request_attempt_count": True}]
+    of_routes = [http_filter(*names, {}) for names in [("fault", "HTTPFault"), ("cors", "Cors"), ("router", "Router")]]
     manager = {
         "stat_prefix": "gateway",
         "use_remote_address": True,
         "xff_num_trusted_hops": scenario["numTrustedProxies"],
+        # By default, a client on a busy machine has only one second to read an early response.
+        "delayed_close_timeout": "60s",
         "normalize_path": True,
         "forward_client_cert_details": "SANITIZE_SET",
         "set_current_client_cert_details": {"subject": True, "cert": True, "uri": True, "dns": True},
         "upgrade_configs": [{"upgrade_type": "websocket"}],
         "route_config": {"virtual_hosts": hosts},
-        "http_filters": [*envoy_security.filters(scenario, fetch_keys), http_filter("router", "Router", {})],
+        "http_filters": [*envoy_security.filters(scenario, fetch_keys), *of_routes],
     }
     manager = typed("filters.network.http_connection_manager.v3.HttpConnectionManager", manager)
     chain = {"filters": [{"name": "http", "typed_config": manager}]}

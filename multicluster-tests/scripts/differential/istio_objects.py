@@ -2,7 +2,7 @@
 
 import json
 
-from services import GRPC, PORTS
+from services import FRAGILE, GRPC, PORTS
 
 GATEWAY = {"istio": "ingressgateway"}
 NETWORKING, SECURITY = "networking.istio.io/v1", "security.istio.io/v1"
@@ -21,7 +21,7 @@ def text(manifests):
 
 
 def shared(address):
-    """The Gateway, and a ServiceEntry for each server."""
+    """The Gateway, a ServiceEntry for each server, and one DestinationRule."""
     tls = {"mode": "MUTUAL", "credentialName": "shop"}
     servers = [
         {"port": {"number": 80, "name": "http", "protocol": "HTTP"}, "hosts": ["*"]},
@@ -32,7 +32,9 @@ def shared(address):
         port = {"number": number, "name": "port", "protocol": "GRPC" if name in GRPC else "HTTP"}
         spec = {"hosts": [f"{name}.test"], "ports": [port], "resolution": "STATIC", "endpoints": [{"address": address}]}
         manifests.append(manifest(NETWORKING, "ServiceEntry", name, spec=spec))
-    return text(manifests)
+    outliers = {"consecutive5xxErrors": 1, "maxEjectionPercent": 100}
+    spec = {"host": f"{FRAGILE}.test", "trafficPolicy": {"outlierDetection": outliers}}
+    return text([*manifests, manifest(NETWORKING, "DestinationRule", FRAGILE, spec=spec)])
 
 
 def of_scenario(scenario):

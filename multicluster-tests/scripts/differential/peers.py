@@ -10,12 +10,13 @@ import pathlib
 import socket
 import sys
 import threading
+import time
 from concurrent import futures
 
 import grpc
 from envoy.service.auth.v3 import external_auth_pb2, external_auth_pb2_grpc
 from google.protobuf import json_format
-from services import PORTS
+from services import FRAGILE, PORTS
 
 address, directory = sys.argv[1], pathlib.Path(sys.argv[2])
 
@@ -25,8 +26,10 @@ def record(role, seen):
         file.write(json.dumps({f"{role}.{name}": value for name, value in seen.items()}) + "\n")
 
 
-def response_of(role):
-    return json.loads((directory / "responses.json").read_text()).get(role) or {}
+def response_of(role, attempt=1):
+    """A list has the response to each attempt."""
+    response = json.loads((directory / "responses.json").read_text()).get(role) or {}
+    return response[int(attempt) - 1] if isinstance(response, list) else response
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -49,12 +52,25 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Recorder(Handler):
     def serve(self):
-        body = self.rfile.read(int(self.headers.get("content-length", 0)))
-        seen = {"service": self.server.name, "method": self.command, "path": self.path, "body": body.decode("latin-1")}
+        length = int(self.headers.get("content-length", 0))
+        body = self.rfile.read(length)
+        if len(body) < length:
+            return
+        # self.path has leading slashes merged.
+        path = self.requestline.split()[1]
+        seen = {"service": self.server.name, "method": self.command, "path": path, "body": body.decode("latin-1")}
         seen |= {f"header.{name.lower()}": " | ".join(self.headers.get_all(name)) for name in self.headers}
         record(self.server.role, seen)
-        response = response_of(self.server.role)
+        response = response_of(self.server.role, self.headers.get("x-envoy-attempt-count", 1))
+        if "raw" in response:
+            return self.write_and_close(response["raw"])
         self.respond(response.get("status", 200), response.get("headers", []), response.get("body", "").encode())
+
+    def write_and_close(self, parts):
+        self.close_connection = True
+        for index, part in enumerate(parts):
+            time.sleep(0.05 * bool(index))
+            self.wfile.write(part.encode())
 
     do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = do_OPTIONS = serve
 
@@ -81,21 +97,33 @@ class GrpcAuthorizer(external_auth_pb2_grpc.AuthorizationServicer):
         return json_format.ParseDict(response, external_auth_pb2.CheckResponse())
 
 
+def grpc_application(request, context):
+    attempt = dict(context.invocation_metadata())["x-envoy-attempt-count"]
+    record("application", {"attempt": attempt, "message": request.hex()})
+    if error := response_of("application", attempt).get("error"):
+        context.abort(grpc.StatusCode[error], "as the table says")
+    return request
+
+
 def http_server(name, handler, role=None):
     server = http.server.ThreadingHTTPServer((address, PORTS[name]), handler)
     server.name, server.role = name, role
     threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
-authorizer = grpc.server(futures.ThreadPoolExecutor(max_workers=2))
-external_auth_pb2_grpc.add_AuthorizationServicer_to_server(GrpcAuthorizer(), authorizer)
-authorizer.add_insecure_port(f"{address}:{PORTS['grpc-authorizer']}")
-authorizer.start()
+grpc_server = grpc.server(futures.ThreadPoolExecutor(max_workers=2))
+external_auth_pb2_grpc.add_AuthorizationServicer_to_server(GrpcAuthorizer(), grpc_server)
+grpc_server.add_insecure_port(f"{address}:{PORTS['grpc-authorizer']}")
+methods = {"Get": grpc.unary_unary_rpc_method_handler(grpc_application)}
+grpc_server.add_generic_rpc_handlers([grpc.method_handlers_generic_handler("shop.Cart", methods)])
+grpc_server.add_insecure_port(f"{address}:{PORTS['grpc-app']}")
+grpc_server.start()
 # The kernel completes connections to this socket, and nothing ever reads them.
 silent = socket.create_server((address, PORTS["silent"]))
 http_server("keys", KeyServer)
 http_server("http-authorizer", Recorder, "authorizer")
 http_server("other", Recorder, "application")
+http_server(FRAGILE, Recorder, "application")
 # The test waits for this port, so it opens last.
 http_server("app", Recorder, "application")
-authorizer.wait_for_termination()
+grpc_server.wait_for_termination()

@@ -20,7 +20,8 @@ address, directory, certificates = sys.argv[1], pathlib.Path(sys.argv[2]), sys.a
 KEY_SERVER = f"http://keys.test:{PORTS['keys']}"
 DEFAULTS = {"jwtRules": [], "policies": [], "numTrustedProxies": 0}
 DEFAULTS |= {"http": [{"route": [{"destination": {"host": "app.test"}}]}]}
-REQUEST = ["method", "path", "headers", "body", "http2", "tls"]
+REQUEST = ["method", "path", "headers", "body", "http2", "tls", "connection", "pauseMs"]
+CONNECTIONS = ["slow", "aborted", "reused"]
 
 
 def substitute(value, lookup):
@@ -32,6 +33,18 @@ def substitute(value, lookup):
     if isinstance(value, dict):
         return {name: substitute(member, lookup) for name, member in value.items()}
     return value
+
+
+def variants(request):
+    """The requests that an entry of the table stands for."""
+    if request.pop("grpc", False):
+        call = {"method": "POST", "path": "/shop.Cart/Get", "http2": True, "body": f"@{directory}/message"}
+        headers = ["content-type: application/grpc", "te: trailers", *request.get("headers", [])]
+        return [call | request | {"headers": headers}]
+    if request.get("connection") != "all":
+        return [request]
+    request = {"method": "POST", "body": "an upload"} | request | {"connection": None}
+    return [request, *(request | {"name": f"{request['name']}, {kind}", "connection": kind} for kind in CONNECTIONS)]
 
 
 def with_tokens(request):
@@ -47,6 +60,7 @@ def fetch_keys(uri, issuer):
     return credentials.key_set(name) if server == KEY_SERVER else None
 
 
+(directory / "message").write_bytes(b"\0\0\0\0\2hi")
 (directory / "keys").mkdir()
 for name in credentials.KEY_SETS:
     (directory / "keys" / name).write_text(credentials.key_set(name))
@@ -56,7 +70,7 @@ configuration = {"issuer": KEY_SERVER, "jwks_uri": f"{KEY_SERVER}/rsa"}
 scenarios, listeners = [], []
 for index, scenario in enumerate(json.loads((directory / "table.json").read_text()), start=1):
     only(scenario, "name", "requests", "provider", *DEFAULTS)
-    requests = [with_tokens(request) for request in scenario.pop("requests")]
+    requests = [with_tokens(request) for entry in scenario.pop("requests") for request in variants(entry)]
     scenario = substitute(DEFAULTS | scenario, lambda name: credentials.key_set(name.removeprefix("keys.")))
     for provider in scenario.get("provider", {}).values():
         provider["port"] = PORTS[provider["service"].removesuffix(".test")]

@@ -12,5 +12,9 @@ PORTS = {
     # Nothing listens.
     "closed-http": 8006,
     "closed-grpc": 8007,
+    "grpc-app": 8008,
+    "fragile": 8009,
 }
-GRPC = ["grpc-authorizer", "silent-grpc", "closed-grpc"]
+GRPC = ["grpc-authorizer", "silent-grpc", "closed-grpc", "grpc-app"]
+# Outlier detection ejects this service at its first failure.
+FRAGILE = "fragile"

@@ -17,14 +17,17 @@
 //! |---|---|
 //! | `method`, `path`, `headers`, `body` | The request, by default `GET /` |
 //! | `http2`, `tls` | Use HTTP/2, or TLS with a client certificate |
+//! | `grpc` | Make a unary gRPC call |
+//! | `connection`, `pauseMs` | `slow`, `aborted` or `reused` (see `connections.rs`), or `all` for a POST in each way |
 //! | `token`, `otherToken` | The arguments of `token` in `credentials.py`, for `${token}` and `${otherToken}` |
-//! | `authorizer`, `application` | Their responses: `status`, `headers` and `body`, or a CheckResponse |
+//! | `authorizer`, `application` | Their responses: `status`, `headers` and `body`, a gRPC `error`, a CheckResponse, or `raw` parts before a close. A list has a response for each attempt |
 //! | `differs` | An intended difference: `{<topic>: {<observation>: [<Envoy's value>, <Isthmus's value>]}}` |
 //!
 //! The scripts in `scripts/differential` translate a scenario for both proxies, and fail for a field that they do not
 //! know. To compare another field of a VirtualService, translate it in `envoy_routes.py`.
 
 mod bench;
+mod connections;
 mod differences;
 mod observe;
 mod table;

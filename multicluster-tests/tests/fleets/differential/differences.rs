@@ -10,8 +10,8 @@ use super::observe::Observations;
 use super::table;
 
 const MANUAL: &str = include_str!("../../../../docs/migrate/differences.md");
-/// The section of the manual whose table lists the intended differences.
-const SECTION: &str = "\n## Tokens and external authorizers\n";
+/// The sections of the manual whose tables list the intended differences.
+const SECTIONS: [&str; 2] = ["\n## Tokens and external authorizers\n", "\n## Routing\n"];
 
 /// How far an observation is compared.
 #[derive(Clone, Copy)]
@@ -22,14 +22,17 @@ enum Tolerance {
     AnyValue,
     /// Only if Envoy has a value.
     OnlyIsthmus,
+    /// The text of a proxy's own error may omit the details at the end of Envoy's text.
+    ShorterError,
 }
 
 /// The differences that most requests show: the topic, a pattern of observations, and how they are compared.
-const GENERAL: [(&str, &str, Tolerance); 7] = [
+const GENERAL: [(&str, &str, Tolerance); 8] = [
+    ("Texts of errors", r"^client\.(body|header\.grpc-message)$", Tolerance::ShorterError),
     ("Headers that the proxy adds", r"^client\.header\.(server|date|connection|content-length)$", Tolerance::Ignored),
     (
         "Headers that the proxy adds",
-        r"\.header\.x-envoy-(internal|external-address|upstream-service-time|expected-rq-timeout-ms)$",
+        r"\.header\.x-envoy-(internal|external-address|original-host|upstream-service-time|expected-rq-timeout-ms)$",
         Tolerance::Ignored,
     ),
     ("Headers that the proxy adds", r"\.header\.(x-request-id|x-forwarded-for)$", Tolerance::AnyValue),
@@ -73,15 +76,21 @@ fn differs(name: &str, envoy: Option<&String>, isthmus: Option<&String>) -> bool
         Tolerance::Ignored => true,
         Tolerance::AnyValue => envoy.is_some() == isthmus.is_some(),
         Tolerance::OnlyIsthmus => envoy.is_none_or(String::is_empty),
+        Tolerance::ShorterError => envoy.zip(isthmus).is_some_and(|(envoy, isthmus)| {
+            (isthmus.contains("upstream") || isthmus.starts_with("fault filter"))
+                && envoy.starts_with(isthmus.trim_end())
+        }),
     };
     envoy != isthmus && !PATTERNS.iter().any(|(pattern, tolerance)| pattern.is_match(name) && tolerates(*tolerance))
 }
 
 #[test]
 fn the_manual_lists_exactly_the_intended_differences() {
-    let section = MANUAL.split_once(SECTION).expect("the section exists").1.split("\n## ").next().unwrap();
-    let rows = section.lines().filter_map(|line| line.strip_prefix("| ")?.split(" | ").next());
-    let listed: BTreeSet<&str> = rows.skip(1).collect();
+    let topics = |heading: &str| {
+        let section = MANUAL.split_once(heading).expect("the section exists").1.split("\n## ").next().unwrap();
+        section.lines().filter_map(|line| line.strip_prefix("| ")?.split(" | ").next()).skip(1)
+    };
+    let listed: BTreeSet<&str> = SECTIONS.into_iter().flat_map(topics).collect();
     let scenarios = table::scenarios();
     let requests = scenarios.iter().flat_map(|scenario| table::list(scenario, "requests"));
     let of_requests = requests.filter_map(|request| request["differs"].as_object()).flat_map(|topics| topics.keys());

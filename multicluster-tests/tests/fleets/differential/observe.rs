@@ -3,12 +3,13 @@
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 use std::path::Path;
+use std::time::Duration;
 
 use multicluster_tests::Certificates;
 use serde_json::{Value, json};
 use tokio::process::Command;
 
-use super::table;
+use super::{connections, table};
 
 /// By names such as `client.status`, `authorizer.header.cookie` and `application.path`. The values of a repeated header
 /// are separated by ` | `. A server that got no request has no entries.
@@ -19,14 +20,26 @@ pub(super) async fn send(proxy: Ipv4Addr, request: &Value, files: &Path, certifi
     let responses = json!({"authorizer": request["authorizer"], "application": request["application"]});
     std::fs::write(files.join("responses.json"), responses.to_string()).unwrap();
     std::fs::write(files.join("seen.jsonl"), "").unwrap();
-    let output = curl(proxy, request, certificates).output().await.expect("curl runs");
-    assert!(output.status.success(), "{request} at {proxy}: {}", String::from_utf8_lossy(&output.stderr));
-    let mut seen = parse_response(&String::from_utf8_lossy(&output.stdout));
+    let response = exchange(proxy, request, certificates).await;
+    let mut seen = response.map_or_else(
+        |error| Observations::from([("client.status".into(), "none".into()), ("client.body".into(), error)]),
+        |response| parse_response(&response),
+    );
     for line in std::fs::read_to_string(files.join("seen.jsonl")).unwrap().lines() {
         let of_server: Observations = serde_json::from_str(line).unwrap();
         of_server.into_iter().for_each(|(name, value)| add(&mut seen, name, &value));
     }
     seen
+}
+
+async fn exchange(proxy: Ipv4Addr, request: &Value, certificates: &Certificates) -> Result<String, String> {
+    if request["connection"].is_string() {
+        let sent = tokio::time::timeout(Duration::from_secs(60), connections::send((proxy, 8080).into(), request));
+        return sent.await.unwrap_or_else(|late| Err(late.into())).map_err(|error| error.to_string());
+    }
+    let output = curl(proxy, request, certificates).output().await.expect("curl runs");
+    let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
+    if output.status.success() { Ok(text(&output.stdout)) } else { Err(text(&output.stderr)) }
 }
 
 fn curl(proxy: Ipv4Addr, request: &Value, certificates: &Certificates) -> Command {
