@@ -217,3 +217,11 @@ async fn a_reset_of_a_websocket_or_half_closed_connection_is_recorded_for_the_si
         }
     }
 }
+
+#[tokio::test]
+async fn a_request_for_a_service_without_endpoints_is_recorded_as_retriable() {
+    let client = Client::start(&World::new(), ViewBuilder::cluster("east").local("reviews", Protocol::Http, &[]));
+    client.http1("reviews", get("/")).await;
+    let record = next_record(&client.records).await;
+    assert_eq!((record.flags, record.retriable), ("UH", true));
+}

@@ -138,7 +138,8 @@ impl OpenRecord {
         if blame.upload == Some(UploadFailure::Aborted) {
             return response;
         }
-        self.update(|record| record.retriable = !blame.may_be_processed && blame.failure != Failure::Rejected);
+        let is_refused = blame.failure == Failure::Refused && !blame.may_be_processed;
+        self.update(|record| record.retriable = blame.is_unreachable || is_refused);
         self.local_reply(response)
     }
 
