@@ -167,6 +167,7 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let client_config =
         ClientConfig { role: Role::Edge, credential, cache_dir: config.cache_dir, dialer: dial::Dialer::unmarked() };
     let client = Client::start(client_config, shutdown.ended(), &registry)?;
+    client.report_expiry(&readiness);
     let access = AccessLog::stdout(&registry).map_err(RunError::AccessLog)?;
     let metrics = Metrics::default();
     metrics.register(&registry);

@@ -280,6 +280,7 @@ async fn run_east_west(
         dialer: dial::Dialer::unmarked(),
     };
     let client = Client::start(client_config, shutdown.ended(), &registry)?;
+    client.report_expiry(&readiness);
     let admin_listener = bind(config.admin).await?;
     let _own_listeners = crate::own_listeners::protect(config.admin, &[listen_config.hbone, listen_config.quic]);
     let running = start(GatewayComponents {

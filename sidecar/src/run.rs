@@ -167,6 +167,7 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
         policy_enforcer: PolicyEnforcer::new(outbound.own_calls()),
         dialer,
     });
+    client.report_expiry(&readiness);
     let scope = config.capture.map_or(PortScope::Declared, |_| PortScope::All);
     let admin = control.announce_on(admin_api(&client, (&inbound, &outbound), scope, registry.clone(), readiness));
     let admin = app_metrics::serve_on(admin, scraped, &registry, dialer);

@@ -6,6 +6,7 @@ mod cache;
 mod connect;
 mod issue;
 mod metrics;
+mod readiness;
 mod reports;
 pub(crate) mod resource_name;
 pub(crate) mod session;
@@ -193,6 +194,11 @@ impl Client {
         let mut known = self.state.clone();
         // An error means that the client was shut down: whoever waits is about to end as well.
         let _ended = known.wait_for(|known| known.view.mesh.is_some()).await;
+    }
+
+    /// Blocks `readiness` whenever the proxy's certificate has expired, until the client is shut down.
+    pub fn report_expiry(&self, readiness: &telemetry::Readiness) {
+        tokio::spawn(readiness::block_while_expired(self.credentials.watch_svid(), readiness.clone()));
     }
 
     /// Finds out whether a service exists; a sidecar subscribes to it. Waits for the agent's answer up to `timeout`.

@@ -2,6 +2,7 @@
 //!
 //! One thread watches for that on behalf of the process, so an idle connection needs no timer that fires every second.
 
+use std::ops::Range;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant, SystemTime};
 
@@ -59,17 +60,33 @@ pub(crate) async fn wait_until_after(time: SystemTime) {
     wait_on(time, SystemTime::now, JUMPS.clone()).await;
 }
 
+/// Resolves when the wall clock has passed the end of `span`, or has been set back to before its start.
+pub async fn wait_until_outside(span: Range<SystemTime>) {
+    tokio::select! {
+        () = wait_until_after(span.end) => {}
+        () = wait_until_set_back(span.start, SystemTime::now, JUMPS.clone()) => {}
+    }
+}
+
+async fn wait_until_set_back(time: SystemTime, now: impl Fn() -> SystemTime, mut jumps: watch::Receiver<()>) {
+    while now() >= time {
+        next_jump(&mut jumps).await;
+    }
+}
+
+/// Resolves when the clock may have jumped.
+async fn next_jump(jumps: &mut watch::Receiver<()>) {
+    if jumps.changed().await.is_err() {
+        tokio::time::sleep(CHECK_INTERVAL).await;
+    }
+}
+
 async fn wait_on(time: SystemTime, now: impl Fn() -> SystemTime, mut jumps: watch::Receiver<()>) {
     jumps.mark_unchanged();
     let mut left = time.duration_since(now()).unwrap_or_default();
     loop {
-        let jumped = async {
-            if jumps.changed().await.is_err() {
-                tokio::time::sleep(CHECK_INTERVAL).await;
-            }
-        };
         // A little longer, or the clock may show just `time`.
-        let _due = tokio::time::timeout(left + Duration::from_millis(20), jumped).await;
+        let _due = tokio::time::timeout(left + Duration::from_millis(20), next_jump(&mut jumps)).await;
         let Ok(still) = time.duration_since(now()) else { return };
         left = still;
     }
@@ -137,5 +154,17 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn without_the_thread_a_jump_is_still_noticed() {
         assert_eq!(wait(5 * HOUR, false).await.0, 3600);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_clock_that_is_set_back_ends_a_wait_only_before_the_start() {
+        let start = SystemTime::UNIX_EPOCH + 5 * HOUR;
+        let ((jumps, watching), now) = (watch::channel(()), Cell::new(start + 2 * HOUR));
+        let mut waiting = std::pin::pin!(wait_until_set_back(start, || now.get(), watching));
+        for (time, has_ended) in [(start + HOUR, false), (start - HOUR, true)] {
+            now.set(time);
+            jumps.send_replace(());
+            assert_eq!(tokio::time::timeout(HOUR, &mut waiting).await.is_ok(), has_ended);
+        }
     }
 }

@@ -62,6 +62,7 @@ pub use ca::error::{CaError, IssueError, UnfitCa};
 pub use ca::provided::ProvidedCa;
 pub use ca::{ClusterCa, NOT_BEFORE_ALLOWANCE, ROOT_LIFETIME};
 pub use chain::{PeerIdentity, PeerUsage, peer_identity, validate_chain};
+pub use clock::wait_until_outside;
 pub use credentials::{Credentials, TlsConfigError};
 pub use crypto::{hex, install_crypto, provider, random, sha256};
 pub use expiring_stream::ExpiringStream;

@@ -107,9 +107,13 @@ impl Issuer {
                     wait
                 }
             };
+            // Certificates expire by the wall clock. The monotonic clock stands still while a machine is suspended.
+            let now = SystemTime::now();
+            let while_fresh = now - NOT_BEFORE_ALLOWANCE / 2..now + wait;
             tokio::select! {
                 () = shutdown.cancelled() => return,
                 () = tokio::time::sleep(wait) => {}
+                () = identity::wait_until_outside(while_fresh) => {}
                 () = self.until_superseded(), if is_issued => {}
             }
         }
