@@ -29,6 +29,7 @@ impl TransparentProxy {
 
     /// Serves connections of the application, until draining.
     pub async fn serve_outbound(&self, listener: TcpListener) {
+        keep_tracked(&listener);
         listen::accept(listener, &ListenerLimits::for_own_workload(), &self.life, |accepted| {
             let outbound = self.outbound.clone();
             async move {
@@ -49,6 +50,7 @@ impl TransparentProxy {
 
     /// Serves plain-text connections to the application, until draining.
     pub async fn serve_inbound(&self, listener: TcpListener) {
+        keep_tracked(&listener);
         listen::accept(listener, &ListenerLimits::default(), &self.life, |accepted| {
             let inbound = self.inbound.clone();
             async move {
@@ -58,6 +60,12 @@ impl TransparentProxy {
             }
         })
         .await;
+    }
+}
+
+fn keep_tracked(listener: &TcpListener) {
+    if let Err(error) = dial::keep_tracked(listener) {
+        tracing::warn!(%error, "cannot enable TCP keep-alive; half-closed connections end after a minute of silence");
     }
 }
 

@@ -8,6 +8,7 @@
 //! **Invariant:** a socket has its mark before its first packet leaves. `clippy.toml` of the crates that run next to a
 //! workload forbids every other way to open one.
 
+mod conntrack;
 mod own_listener;
 mod source;
 
@@ -17,6 +18,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket, lookup_host};
 
+pub use conntrack::keep_tracked;
 pub use own_listener::{Access, Chooser, OwnListener};
 pub use source::{PLACEHOLDER_V6, Source};
 

@@ -55,6 +55,8 @@ impl Source {
             Self::Client(client) => {
                 // The option applies to both families.
                 SockRef::from(socket).set_ip_transparent_v4(true)?;
+                // Only connection tracking routes the application's responses back to this socket.
+                crate::conntrack::keep_tracked(socket)?;
                 client
             }
         };

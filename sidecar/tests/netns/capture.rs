@@ -5,6 +5,7 @@
 mod backends;
 mod client_address;
 mod ground;
+mod half_close;
 mod mesh_of;
 mod pod;
 

@@ -216,7 +216,8 @@ where
     let sources = SourceConnectionCap::default();
     // Connections inherit it. They may be quiet for long, and those of clients that vanished must not use up the limits.
     let probes = socket2::TcpKeepalive::new().with_time(KEEP_ALIVE_AFTER);
-    if let Err(error) = socket2::SockRef::from(&listener).set_tcp_keepalive(&probes) {
+    let has_probes = socket2::SockRef::from(&listener).keepalive().unwrap_or(false);
+    if !has_probes && let Err(error) = socket2::SockRef::from(&listener).set_tcp_keepalive(&probes) {
         tracing::warn!(%error, "cannot enable TCP keep-alive on a listener");
     }
     loop {

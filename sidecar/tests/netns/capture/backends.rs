@@ -2,7 +2,7 @@
 
 use super::*;
 
-const BACKENDS: [&str; 3] = ["iptables-legacy", "iptables-nft", "nftables"];
+pub(super) const BACKENDS: [&str; 3] = ["iptables-legacy", "iptables-nft", "nftables"];
 
 fn rules(world: &World, host: TestHost) -> String {
     let list = "nft list ruleset; iptables-legacy-save; ip6tables-legacy-save";

@@ -23,6 +23,9 @@ use super::mesh_of::SidecarSetup;
 
 type Records = Arc<Mutex<Vec<String>>>;
 
+/// Longer than the interval of the keep-alive probes on captured connections.
+pub(crate) const LATE_ANSWER_AFTER: Duration = Duration::from_secs(30);
+
 /// The behaviour of an application.
 #[derive(Debug, Clone, Copy)]
 enum AppBehaviour {
@@ -34,6 +37,8 @@ enum AppBehaviour {
     ClientAddress,
     /// Sends the address of its client as a line, and closes.
     ClientAddressLine,
+    /// Sends one line, [`LATE_ANSWER_AFTER`] the end of its input.
+    LateAnswer,
     /// A fixed response.
     Fixed(&'static str),
     /// A proxy that responds to CONNECT and then acts as the server.
@@ -58,6 +63,7 @@ impl Apps {
             (7000, banner),
             (7100, AppBehaviour::ClientAddress),
             (7101, AppBehaviour::ClientAddressLine),
+            (7200, AppBehaviour::LateAnswer),
             (15020, AppBehaviour::Fixed("admin")),
         ])
     }
@@ -67,6 +73,7 @@ impl Apps {
             (8080, AppBehaviour::Request),
             (80, AppBehaviour::Request),
             (2525, AppBehaviour::Banner),
+            (7200, AppBehaviour::LateAnswer),
             (3128, AppBehaviour::Proxy),
         ])
     }
@@ -226,6 +233,11 @@ async fn answer(mut stream: TcpStream, behaviour: AppBehaviour) -> std::io::Resu
             Ok(())
         }
         AppBehaviour::ClientAddressLine => stream.write_all(format!("{}\n", stream.peer_addr()?.ip()).as_bytes()).await,
+        AppBehaviour::LateAnswer => {
+            stream.read_to_end(&mut Vec::new()).await?;
+            tokio::time::sleep(LATE_ANSWER_AFTER).await;
+            stream.write_all(b"done").await
+        }
         AppBehaviour::Fixed(text) => {
             head(&mut stream).await?;
             respond(&mut stream, text).await

@@ -5,7 +5,7 @@ use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use dial::Dialer;
@@ -52,6 +52,19 @@ pub enum OriginIo {
 }
 
 impl OriginIo {
+    fn socket(&self) -> &TcpStream {
+        match self {
+            Self::Plain(stream) => stream,
+            Self::Tls(stream) => stream.get_ref().get_ref().0,
+        }
+    }
+
+    /// If the kernel forgot this connection, the capture rules would take its next packet for a new inbound connection.
+    fn note_half_close(&self) {
+        // Fails only on a socket that is gone.
+        let _ = dial::keep_tracked(self.socket());
+    }
+
     /// The protocol that the server chose of those that were offered.
     pub fn negotiated(&self) -> Option<&[u8]> {
         match self {
@@ -65,10 +78,7 @@ impl ChunkStream for OriginIo {}
 
 impl AbortableStream for OriginIo {
     fn abort(&self) {
-        match self {
-            Self::Plain(stream) => abort_tcp(stream),
-            Self::Tls(stream) => abort_tcp(stream.get_ref().get_ref().0),
-        }
+        abort_tcp(self.socket());
     }
 }
 
@@ -167,10 +177,15 @@ pub(super) fn set_keep_alive(stream: &TcpStream, settings: &TcpKeepAlive) -> io:
 
 impl AsyncRead for OriginIo {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
-        match &mut *self {
+        let room = buf.remaining();
+        ready!(match &mut *self {
             Self::Plain(stream) => Pin::new(stream).poll_read(cx, buf),
             Self::Tls(stream) => Pin::new(stream).poll_read(cx, buf),
+        })?;
+        if buf.remaining() == room {
+            self.note_half_close();
         }
+        Poll::Ready(Ok(()))
     }
 }
 
@@ -190,6 +205,7 @@ impl AsyncWrite for OriginIo {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        self.note_half_close();
         match &mut *self {
             Self::Plain(stream) => Pin::new(stream).poll_shutdown(cx),
             Self::Tls(stream) => Pin::new(stream).poll_shutdown(cx),
