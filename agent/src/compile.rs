@@ -6,6 +6,7 @@ mod changes;
 mod hosts;
 mod imports;
 mod interim;
+mod leaving;
 mod lost;
 mod services;
 mod sources;
@@ -29,6 +30,7 @@ use changes::Changes;
 use imports::{imported, unmeshed_ports};
 use sources::Inputs;
 
+pub(crate) use leaving::LeavingPods;
 pub use sources::{Sources, WorkloadRegistration};
 
 /// Allocates the ports of the gateways for unmeshed clients.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use config::{Finding, LostObject};
 use discovery::server::Snapshot;
@@ -13,7 +13,7 @@ use mesh::model::{ClusterName, MeshId, MeshInfo};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-use crate::compile::{Compiler, Recompiled, Sources, WorkloadRegistration};
+use crate::compile::{Compiler, LeavingPods, Recompiled, Sources, WorkloadRegistration};
 use crate::facts::RemoteFacts;
 use crate::kubernetes::status::InForce;
 use crate::listeners::PortAllocator;
@@ -57,6 +57,7 @@ pub(crate) struct Publisher {
     pub(crate) last: Option<(CompiledInputs, Compiler)>,
     /// The published snapshot also has parts of inputs that are newer than those.
     pub(crate) is_interim: bool,
+    pub(crate) leaving: LeavingPods,
 }
 
 /// What a snapshot is compiled from. Apart from the authority, the rest is fixed as long as the agent runs.
@@ -131,7 +132,8 @@ impl Publisher {
             .as_ref()
             .is_some_and(|(last, _)| last.matches(&content, &facts, registrations) && last.trust == trust);
         let is_rotated = self.authority.borrow().has_changed();
-        (!same || self.is_interim || is_rotated || lock(&self.listeners).is_outdated()).then(|| CompiledInputs {
+        let is_due = self.leaving.is_due(Instant::now()) || lock(&self.listeners).is_outdated();
+        (!same || self.is_interim || is_rotated || is_due).then(|| CompiledInputs {
             content,
             facts,
             trust,
@@ -213,6 +215,8 @@ impl Publisher {
 
     /// Publishes a snapshot under a new revision, unless it equals the current one.
     fn send(&mut self, snapshot: Snapshot) {
+        let local = Arc::clone(&self.content.borrow().local);
+        let snapshot = self.leaving.keep_ports(snapshot, &local, Instant::now());
         let current = self.snapshots.borrow().clone();
         let mut snapshot = Snapshot { revision: current.as_ref().map_or(0, |current| current.revision), ..snapshot };
         if current.as_deref() != Some(&snapshot) {

@@ -1,5 +1,6 @@
 mod incremental;
 mod interim;
+mod leaving;
 mod revoked;
 
 use std::net::IpAddr;

@@ -68,6 +68,7 @@ pub(super) fn start_publisher(wiring: &Wiring<'_>, senders: PublisherSenders, al
         metrics: wiring.metrics.clone(),
         last: None,
         is_interim: false,
+        leaving: Default::default(),
     };
     // The first snapshot is complete before the first client can connect.
     publisher.publish(&read_registrations(&config.data_dir.join("bootstrap")));
