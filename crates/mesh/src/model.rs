@@ -5,6 +5,7 @@
 
 mod call;
 mod cluster;
+mod clusterset_address;
 mod derived;
 mod difference;
 mod document;
@@ -25,6 +26,8 @@ mod virtual_port;
 
 pub use call::{CallTarget, ProviderAddress, UrlServer};
 pub use cluster::{ClusterState, cluster_state, drain_share};
+pub use clusterset_address::WithdrawnAddresses;
+pub(crate) use clusterset_address::is_in_clusterset_range;
 pub use derived::Derived;
 pub use difference::{changed_keys, changed_shared_keys};
 pub use document::{DocumentError, read_document};

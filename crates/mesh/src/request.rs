@@ -28,6 +28,7 @@ mod retry;
 mod route;
 mod source_connection_cap;
 mod spillover;
+mod stale_target;
 mod strftime;
 mod telemetry;
 mod token_keys;
@@ -71,11 +72,13 @@ pub use resolve::{
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
-    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest, SetCookie,
-    Target, Tier, apply_headers, cors, has_address, rewrite, route, route_call, route_to,
+    LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest,
+    ServiceScope, SetCookie, Target, Tier, apply_headers, cors, has_address, must_reroute, retarget, rewrite, route,
+    route_call, route_to,
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};
+pub use stale_target::{StaleTarget, pause_after_stale_target, propagation_time};
 pub use strftime::{rfc3339, rfc3339_ascii};
 pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};
 pub use token_keys::{KeyType, without_secret_keys};

@@ -8,6 +8,7 @@
 mod client_address;
 mod flow;
 mod http;
+mod joining;
 mod mtls;
 mod plain_text;
 mod udp;

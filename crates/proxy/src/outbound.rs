@@ -23,6 +23,7 @@ mod outcome;
 mod paths;
 mod probe;
 mod proxy_requests;
+mod refusing_pods;
 mod remote_dialer;
 mod spillover;
 mod stream;
@@ -62,6 +63,7 @@ use destinations::Destinations;
 use dns_cache::DnsCache;
 use mirror::Mirrors;
 use paths::{Paths, on_path_event};
+use refusing_pods::RefusingPods;
 use remote_dialer::RemoteDialer;
 
 /// Where views come from; the sidecar's discovery client, or a fixed view in tests.
@@ -131,6 +133,7 @@ struct Engine {
     limits: ListenerLimits,
     load: LoadTable<TargetKey>,
     backoff: Backoff<TargetKey>,
+    refusing_pods: RefusingPods,
     /// HTTP to sidecars in the local cluster.
     local: Pool<LocalKey, HttpConnection>,
     /// HTTP to sidecars in other clusters.
@@ -219,6 +222,7 @@ impl Outbound {
             limits: ListenerLimits::for_own_workload(),
             load: LoadTable::default(),
             backoff,
+            refusing_pods: RefusingPods::default(),
             local: Pool::new(Policy::SHARED),
             remote,
             remote_dialer: remotes,
@@ -331,6 +335,7 @@ impl Engine {
         self.destinations.sweep();
         self.dns_cache.sweep();
         self.backoff.sweep();
+        self.refusing_pods.sweep();
         self.config.recorder.metrics.expire(std::time::Instant::now());
     }
 }

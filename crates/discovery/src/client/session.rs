@@ -316,6 +316,7 @@ impl Session {
                 Err(error) => rejected.push(RejectedResource { kind, name: resource.name.clone(), error }),
             }
         }
+        view.withdrawn_addresses.note(&self.state.view.services, &view.services);
         self.state.view = Arc::new(view);
         self.state.complete.insert(kind);
         rejected

@@ -54,6 +54,9 @@ pub struct View {
     pub service_entries: OrdMap<ServiceName, Arc<Service>>,
     /// The owners of addresses that the workload recently dialled; only sidecars that capture transparently request them.
     pub addresses: OrdMap<IpAddr, Arc<AddressEntry>>,
+    /// Clusterset addresses that services had in earlier views.
+    #[serde(skip)]
+    pub withdrawn_addresses: super::WithdrawnAddresses,
     /// Unmeshed pods that the local cluster's gateways serve to remote clusters, by `<namespace>/<pod>`; only gateways
     /// know them. Their endpoints contain the identity.
     #[serde(rename = "stand_ins")]

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use super::failure::{Failure, is_unreachable};
 use super::outlier::Outcome;
+use super::stale_target::propagation_time;
 use crate::model::Denial;
 
 /// A server that fails after its client has sent nothing for this long may only have stopped waiting for the body.
@@ -84,6 +85,8 @@ pub struct Blame {
     pub may_be_processed: bool,
     /// The target could not be reached, so other targets are preferred for a while.
     pub is_unreachable: bool,
+    /// Set if the target contradicts the client's view: how long a change may take to reach both.
+    pub propagation: Option<Duration>,
     /// What outlier detection counts; `None` if the failure says nothing about the server.
     pub outcome: Option<Outcome>,
 }
@@ -102,13 +105,15 @@ pub fn blame(facts: &FailureFacts) -> Blame {
     let is_clients = upload.is_some() || (facts.is_past_deadline && may_be_processed);
     let culprit = if is_clients { Culprit::Client } else { culprit(facts) };
     let is_stalled = may_be_processed && matches!(facts.upload, Upload::Awaited(time) if time >= STALLED_AFTER);
+    let propagation = denial.filter(|_| !may_be_processed).and_then(|denial| propagation_time(denial, facts.is_remote));
     Blame {
         failure,
+        propagation,
         culprit,
         upload,
         may_be_processed,
         is_unreachable: culprit != Culprit::Client && is_unreachable(failure, denial),
-        outcome: (culprit == Culprit::Server && !is_stalled).then(|| outcome(failure)),
+        outcome: (culprit == Culprit::Server && !is_stalled && propagation.is_none()).then(|| outcome(failure)),
     }
 }
 

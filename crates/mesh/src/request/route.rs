@@ -20,6 +20,7 @@ mod index;
 mod locality;
 mod lookup;
 mod matching;
+mod newer_view;
 mod opaque;
 mod redirect;
 mod request_overrides;
@@ -27,6 +28,7 @@ mod rules;
 mod scope;
 mod targets;
 mod unanswered;
+mod withdrawn;
 
 use serde::Serialize;
 
@@ -38,10 +40,12 @@ use lookup::LookupResult;
 pub use call::{CallPurpose, OwnCall, route_call};
 pub use cors::{CorsDecision, cors};
 pub use decision::{
-    Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, SetCookie, Target, Tier,
+    Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, ServiceScope, SetCookie,
+    Target, Tier,
 };
 pub use edits::{RequestEdits, apply_headers, rewrite};
 pub use index::has_address;
+pub use newer_view::{must_reroute, retarget};
 pub use request_overrides::{ENVOY_HEADER_PREFIX, REQUEST_OVERRIDE_HEADERS};
 
 /// The request or connection to route.
@@ -89,6 +93,7 @@ pub fn route(view: &View, request: &RouteRequest<'_>) -> RouteDecision {
         EntryPoint::Workload => from_workload(&context, &mut decision),
         EntryPoint::Gateway(port) => gateway::decide(&context, port, &mut decision),
     }
+    withdrawn::reject_passthrough(&context, &mut decision);
     if let Some(http) = request.http {
         request_overrides::apply_request_overrides(http, request.entry_point, &mut decision);
     }
@@ -100,6 +105,7 @@ pub fn route_to(view: &View, destination: &Destination, request: &RouteRequest<'
     let context = Context::new(view, request);
     let mut decision = RouteDecision::undecided_without_client(view, request);
     destination::decide(&context, destination, None, &mut decision);
+    withdrawn::reject_passthrough(&context, &mut decision);
     decision
 }
 

@@ -66,10 +66,7 @@ impl Engine {
                 record.local_reply(reply::text(StatusCode::BAD_REQUEST, "the request does not specify a port")),
             ));
         };
-        let (decision, admitted) = caller.port.get(&view, &port, || {
-            let (decision, admitted) = self.authorize_port(&view, caller, port, false);
-            (Arc::new(decision), admitted.map(Arc::new))
-        });
+        let (decision, admitted) = self.authorize_request_port(&view, caller, port);
         record.update(|record| Self::apply_decision(record, &view, port, &decision));
         let is_proxy = admitted.as_ref().is_ok_and(|admitted| admitted.port.name.starts_with(FORWARD_PROXY_PORT));
         let switch = Switch::of(&request, is_proxy);
@@ -97,6 +94,19 @@ impl Engine {
         let downstream = caller.downstream_info(&ends, admitted.port.number);
         let context = RequestContext { view, downstream, admitted, authority, protocol, switch, grpc, record };
         Box::pin(Arc::clone(self).forward_request(request, context))
+    }
+
+    /// Authorizes a TCP port once for all requests of a connection that see the same view.
+    pub(super) fn authorize_request_port(
+        &self,
+        view: &Arc<View>,
+        caller: &Caller,
+        port: u16,
+    ) -> (Arc<mesh::request::InboundDecision>, Result<Arc<AdmittedPort>, Denial>) {
+        caller.port.get(view, &port, || {
+            let (decision, admitted) = self.authorize_port(view, caller, port, false);
+            (Arc::new(decision), admitted.map(Arc::new))
+        })
     }
 
     async fn forward_request(self: Arc<Self>, mut request: Request<Body>, context: RequestContext) -> Response<Body> {

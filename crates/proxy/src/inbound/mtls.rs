@@ -137,7 +137,7 @@ impl Engine {
         }
         crate::http::target::read_headers(&mut incoming.request);
         Box::pin(h2body::serve(incoming, move |request| {
-            crate::http::timing::report_duration(request, |request| engine.serve_request(request, &caller, None))
+            crate::http::timing::report_duration(request, |request| engine.serve_proxied_request(request, &caller))
         }))
     }
 }

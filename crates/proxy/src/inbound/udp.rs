@@ -70,7 +70,7 @@ impl Engine {
     async fn relay_datagrams(
         &self,
         socket: UdpSocket,
-        (io, datagrams): (hbone::H2Io, Option<DatagramChannel>),
+        (mut io, datagrams): (hbone::H2Io, Option<DatagramChannel>),
         mut record: Record,
         denied: UntilDenied,
     ) {
@@ -84,16 +84,21 @@ impl Engine {
         let relay = async {
             match datagrams {
                 Some(mut datagrams) => {
-                    flow::relay_protected(&mut local, (io, &mut datagrams), flow::IDLE, &counts, report).await
+                    flow::relay_protected(&mut local, (&mut io, &mut datagrams), flow::IDLE, &counts, report).await
                 }
-                None => flow::relay(&mut local, io, flow::IDLE, &counts, report).await,
+                None => flow::relay(&mut local, &mut io, flow::IDLE, &counts, report).await,
             }
         };
         let end = tokio::select! {
             biased;
             denied = when_woken(denied) => Err(denied),
+            () = counts.until_refused() => Ok(FlowEnd::Local(Some(std::io::ErrorKind::ConnectionRefused.into()))),
             end = relay => Ok(end),
         };
+        if matches!(end, Ok(FlowEnd::Local(Some(_)))) {
+            // A clean end tells the client's sidecar that the pod has failed, and not the path to it.
+            flow::close(&mut io).await;
+        }
         record.bytes_received = counts.received_bytes();
         record.bytes_sent = counts.sent_bytes();
         match end {

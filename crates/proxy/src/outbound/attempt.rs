@@ -1,5 +1,7 @@
 //! Attempts: which target is next, and what its failure means for the following ones.
 
+mod stale;
+
 use std::sync::Arc;
 
 use http::Response;
@@ -25,6 +27,8 @@ pub(super) struct Attempts<'a> {
     engine: &'a Engine,
     pub(super) decision: &'a RouteDecision,
     pub(super) destination: Arc<Destination>,
+    /// The decision with the targets of a newer view, once an attempt has failed.
+    retargeted: Option<Box<RouteDecision>>,
     client: ClientWatch,
     tried: Vec<TargetKey>,
     /// How many tiers, from the first, are tried after the others.
@@ -92,6 +96,7 @@ impl<'a> Attempts<'a> {
             decision,
             destination,
             client: ClientWatch::new(decision, upload),
+            retargeted: None,
             tried: Vec::new(),
             deprioritized_tiers,
             capped: false,
@@ -106,14 +111,15 @@ impl<'a> Attempts<'a> {
 
     /// The next target.
     pub(super) fn next(&mut self) -> Option<SelectedTarget> {
-        let limit = self.decision.cross_cluster.as_ref().and_then(|across| across.rules.max_requests);
+        let limit = self.current().cross_cluster.as_ref().and_then(|across| across.rules.max_requests);
         let in_flight = self.destination.spillover.try_acquire(limit);
         self.capped = in_flight.is_none();
         let load = |target: &Target| {
             let Some(key) = TargetKey::of(self.decision, target) else { return Load::default() };
             Load {
                 active: self.engine.load.active(&key),
-                backing_off: self.engine.backoff.is_backing_off(&key),
+                backing_off: self.engine.backoff.is_backing_off(&key)
+                    || (self.decision.protocol.is_udp() && self.engine.refusing_pods.are_all(&key, target.weight())),
                 outlier_ejected: self.destination.is_ejected(self.decision, &key),
                 tried: self.tried.contains(&key) || self.is_outside_pinned_tier(target),
                 capped: self.capped && target.cluster().is_some(),
@@ -128,7 +134,7 @@ impl<'a> Attempts<'a> {
             hash_rings: Some(&tables),
             deferred_tiers,
         };
-        let pick = mesh::request::pick(self.decision, &load, tie_break)?;
+        let pick = mesh::request::pick(self.current(), &load, tie_break)?;
         let key = TargetKey::of(self.decision, &pick.target)?;
         self.made += 1;
         if self.made > 1 {
@@ -151,7 +157,7 @@ impl<'a> Attempts<'a> {
 
     /// Whether a target is outside the tier that retries stay in.
     fn is_outside_pinned_tier(&self, target: &Target) -> bool {
-        let (Some(pinned_tier), RouteOutcome::Forward { tiers }) = (self.pinned_tier, &self.decision.outcome) else {
+        let (Some(pinned_tier), RouteOutcome::Forward { tiers }) = (self.pinned_tier, &self.current().outcome) else {
             return false;
         };
         tiers.get(pinned_tier).is_some_and(|tier| !tier.targets.contains(target))
@@ -222,6 +228,9 @@ impl<'a> Attempts<'a> {
     ) -> Result<(), NoRetry> {
         let SelectedTarget { key, load, tier, .. } = chosen;
         drop(load);
+        if let Some(propagation) = blame.propagation {
+            return self.after_stale_target(key, propagation, repeatable).await;
+        }
         let policy = &self.decision.retry;
         let unreachable = blame.is_unreachable;
         if unreachable {
@@ -231,8 +240,10 @@ impl<'a> Attempts<'a> {
             self.tried.push(key);
         }
         self.pinned_tier = (!unreachable && !policy.remote_localities).then_some(tier);
-        let untried = targets(self.decision)
-            .any(|target| TargetKey::of(self.decision, target).is_some_and(|key| !self.tried.contains(&key)));
+        if unreachable {
+            self.take_newest_targets();
+        }
+        let untried = self.has_untried_target();
         let no_healthy_upstream = NoHealthyUpstream {
             denial: error.denial,
             has_untried_targets: untried,

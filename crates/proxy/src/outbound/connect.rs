@@ -2,15 +2,17 @@
 
 use std::any::Any;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use mesh::model::{Endpoint, Protocol, View};
 use mesh::request::{RouteDecision, RouteOutcome, Target};
+use tokio_util::sync::CancellationToken;
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
 use super::exchange::{Origin, server_party, unmeshed_server_label};
-use super::{Engine, remote_key};
+use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
 use crate::io::stream::BoxedStream;
@@ -28,11 +30,20 @@ use crate::udp::side_channel::DatagramChannel;
 pub(super) struct Connected {
     /// The upstream stream. For a UDP flow it carries datagrams as capsules.
     pub(super) upstream: BoxedStream,
-    /// The side channel of a UDP flow to another cluster.
-    pub(super) datagrams: Option<Box<DatagramChannel>>,
+    /// Set for a UDP flow to another cluster.
+    pub(super) datagrams: Option<Box<RemoteDatagrams>>,
     pub(super) server: Server,
     /// Leases of the underlying connections.
     pub(super) hold: Box<dyn Any + Send>,
+}
+
+/// What a UDP flow to another cluster has besides its stream.
+pub(super) struct RemoteDatagrams {
+    pub(super) channel: DatagramChannel,
+    /// The pod that the other cluster's gateway chose.
+    pub(super) pod: String,
+    pub(super) pod_unready: Arc<CancellationToken>,
+    pub(super) path_down: Arc<CancellationToken>,
 }
 
 /// A connection that was opened for a decision.
@@ -207,7 +218,8 @@ impl Engine {
             }
             Target::Remote { expected, .. } => {
                 let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let remote = self.remote_dialer.open_opaque(&key, expected, decision.connect_timeout).await?;
+                let avoided = self.refusing_pods.of(&TargetKey::Remote(key.clone()));
+                let remote = self.remote_dialer.open_opaque(&key, expected, &avoided, decision.connect_timeout).await?;
                 let host = key.service.clusterset_host();
                 let authority = format!("{host}:{}", key.port);
                 let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
@@ -235,7 +247,11 @@ impl Engine {
                     mutual_tls: true,
                     unmeshed,
                 };
-                let (datagrams, hold) = (remote.datagrams.map(Box::new), Box::new((hbone, remote.hold, expiry)));
+                let datagrams = remote.datagrams.map(|channel| {
+                    let pod_unready = self.remote_dialer.paths.unready_token(&key, &remote.endpoint);
+                    Box::new(RemoteDatagrams { channel, pod: remote.endpoint, pod_unready, path_down: remote.lost })
+                });
+                let hold = Box::new((hbone, remote.hold, expiry));
                 Ok(Connected { upstream: Box::new(io), datagrams, server, hold })
             }
         }

@@ -1,14 +1,20 @@
-//! One UDP flow of the workload: routed once, then relayed to a sidecar as CONNECT-UDP, through a local gateway if it is in
-//! another cluster, or unchanged to a server without a sidecar.
+//! One UDP flow of the workload: relayed to a sidecar as CONNECT-UDP, through a local gateway if it is in another cluster,
+//! or unchanged to a server without a sidecar.
+//!
+//! A sender gets no error and may keep its socket for ever. So a flow ends when its destination changes or fails, and the
+//! next datagram is routed again.
+
+mod route;
 
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use mesh::request::RouteDecision;
+use mesh::model::Reason;
+use mesh::request::{RouteDecision, RouteOutcome};
 use tokio::sync::mpsc;
 
-use super::connect::{Connected, EarlyData, Established};
+use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
 use super::context::{IngressKind, OriginalDestination};
 use super::exchange::Origin;
 use super::stream::authority_of;
@@ -16,16 +22,18 @@ use super::{Engine, Outbound};
 use crate::error::UpstreamError;
 use crate::io::copy::CopyProgress;
 use crate::io::stream::BoxFuture;
+use crate::io::when_woken::when_woken;
 use crate::records::access::{ClosedBy, Record, Reporter, Server};
 use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
+use route::FlowRoute;
 
 /// How long datagrams to a rejected destination are dropped before the next attempt, so that a flood of them causes no flood
 /// of attempts.
 const REFUSED_FOR: Duration = Duration::from_secs(1);
 
 impl Outbound {
-    /// Relays the datagrams of one flow until `from` closes, the server ends it, or none is relayed for [`flow::IDLE`]. When
-    /// it returns, `from` is closed: a later datagram begins another flow.
+    /// Relays the datagrams of one flow until `from` closes, its destination changes or fails, or none is relayed for
+    /// [`flow::IDLE`]. When it returns, `from` is closed: a later datagram begins another flow.
     pub fn datagrams(
         &self,
         from: mpsc::Receiver<Bytes>,
@@ -39,21 +47,26 @@ impl Outbound {
         let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
         let host = ingress.host();
         let mut view = self.0.view();
-        let decision = self.0.decide_connection(&mut view, &host, ingress.port(), &ingress).await;
+        let route = FlowRoute::new(&self.0, &view, &ingress);
+        let decision = route.decide(&mut view).await;
         let mut record = Record::begin(Reporter::Source, "udp", authority_of(&host, ingress.port()));
         ingress.record_decision(&mut record, &decision);
         self.0.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
-        let mut local = LocalEndpoint::Queue(from, to);
+        let local = LocalEndpoint::Queue(from, to);
         let established =
             Box::pin(self.0.establish((&view, &decision), &host, &ingress, &mut EarlyData::default())).await;
         drop(view);
         match established {
             Ok(Established { connected, chosen, permit, attempts }) => {
                 record.attempts = attempts;
-                self.0.exchange_datagrams(&mut local, connected, record).await;
-                drop((chosen, permit));
+                let changed = Box::pin(route.until_changed(decision, chosen.as_ref().map(|chosen| &chosen.target)));
+                let refusing = Box::pin(self.0.exchange_datagrams(local, connected, record, changed)).await;
+                if let Some((chosen, pod)) = chosen.zip(refusing) {
+                    self.0.refusing_pods.add(chosen.key, pod);
+                }
+                drop(permit);
             }
             Err(error) => {
                 record.retriable = true;
@@ -65,8 +78,16 @@ impl Outbound {
 }
 
 impl Engine {
-    async fn exchange_datagrams(&self, local: &mut LocalEndpoint, connected: Connected, mut record: Record) {
-        let Connected { upstream, datagrams, server, hold } = connected;
+    /// Relays datagrams until the flow ends or must be routed again. If the server ended it, returns the name of the pod
+    /// (empty within the cluster, where a target is one pod).
+    async fn exchange_datagrams(
+        &self,
+        mut local: LocalEndpoint,
+        connected: Connected,
+        mut record: Record,
+        route_changed: impl Future<Output = ()>,
+    ) -> Option<String> {
+        let Connected { mut upstream, mut datagrams, server, hold } = connected;
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
@@ -74,24 +95,43 @@ impl Engine {
             let moved = CopyProgress { a_to_b: counts.sent_bytes(), b_to_a: counts.received_bytes() };
             self.config.recorder.connection_progress(&mut record, moved);
         };
-        let end = match datagrams {
-            Some(mut datagrams) => {
-                flow::relay_protected(local, (upstream, &mut datagrams), flow::IDLE, &counts, report).await
+        let relay = async {
+            let Some(RemoteDatagrams { channel, pod_unready, path_down, .. }) = datagrams.as_deref_mut() else {
+                return Ok(flow::relay(&mut local, &mut upstream, flow::IDLE, &counts, report).await);
+            };
+            tokio::select! {
+                biased;
+                () = when_woken(pod_unready.cancelled()) => Err("its pod is no longer a ready endpoint"),
+                () = when_woken(path_down.cancelled()) => Err("its path between the gateways went down"),
+                end = flow::relay_protected(&mut local, (&mut upstream, channel), flow::IDLE, &counts, report) => Ok(end),
             }
-            None => flow::relay(local, upstream, flow::IDLE, &counts, report).await,
         };
-        drop(hold);
+        let end = tokio::select! {
+            biased;
+            () = when_woken(route_changed) => Err("its destination changed"),
+            end = relay => end,
+        };
+        // From here on the workload's next datagram begins a new flow.
+        drop(local);
+        let is_refused = matches!(end, Ok(FlowEnd::Stream(None)));
+        let (closed_by, error) = match end {
+            Ok(FlowEnd::Local(error)) => (ClosedBy::Downstream, error),
+            Ok(FlowEnd::Stream(error)) => (ClosedBy::Upstream, error),
+            Ok(FlowEnd::Idle) => (ClosedBy::Us, None),
+            Err(why) => {
+                record.reasons.push(Reason::Note { text: format!("the flow is routed again, because {why}") });
+                flow::close(&mut upstream).await;
+                (ClosedBy::Us, None)
+            }
+        };
+        drop((upstream, hold));
         record.bytes_received = counts.sent_bytes();
         record.bytes_sent = counts.received_bytes();
-        let (closed_by, error) = match end {
-            FlowEnd::Local(error) => (ClosedBy::Downstream, error),
-            FlowEnd::Stream(error) => (ClosedBy::Upstream, error),
-            FlowEnd::Idle => (ClosedBy::Us, None),
-        };
         record.closed_by = closed_by;
         record.error = error.map(|error| error.to_string());
         self.config.recorder.count_datagrams(&record, &counts);
         self.config.recorder.connection_closed(record);
+        is_refused.then(|| datagrams.map(|remote| remote.pod).unwrap_or_default())
     }
 
     /// Connects to a server without a sidecar. UDP does not tell whether anything listens there.
@@ -109,9 +149,14 @@ impl Engine {
             .await
             .map_err(|error| UpstreamError::connect(format!("{address}: {error}")))?;
         let (local, remote) = tokio::io::duplex(64 * 1024);
+        // A flow that is passed through has no other server, and its peer may depend on its source port.
+        let has_alternatives = decision.outcome != RouteOutcome::Passthrough;
         let relaying = tokio::spawn(async move {
-            flow::relay(&mut LocalEndpoint::Socket(socket), remote, flow::IDLE, &DatagramCounters::default(), |_| {})
-                .await;
+            let (mut socket, counts) = (LocalEndpoint::Socket(socket), DatagramCounters::default());
+            tokio::select! {
+                _ = flow::relay(&mut socket, remote, flow::IDLE, &counts, |_| {}) => {}
+                () = counts.until_refused(), if has_alternatives => {}
+            }
         });
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);
         tracing::debug!(revision = decision.revision, %address, "datagrams go to a server without a sidecar");

@@ -8,8 +8,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
 use http::uri::Authority;
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, request};
-use mesh::model::{Labels, Protocol, ServiceName, SpiffeId, View};
-use mesh::request::{Failure, RouteDecision, Target};
+use mesh::model::{Denial, Labels, Protocol, ServiceName, SpiffeId, View};
+use mesh::request::{Failure, RouteDecision, Target, propagation_time};
 
 use super::attempt::{Attempts, SelectedTarget};
 use super::context::IngressKind;
@@ -87,9 +87,11 @@ impl OutgoingRequest<'_> {
     }
 }
 
-/// Whether the server's sidecar said that its application is gone, or that it takes no more requests itself.
+/// Whether the server's sidecar said that its application is gone, or that it takes no more requests for this port.
 fn is_pod_ending(error: &UpstreamError) -> bool {
-    error.denial.map_or(error.failure == Failure::Refused, |denial| denial == mesh::model::Denial::EndpointUnreachable)
+    error.denial.map_or(error.failure == Failure::Refused, |denial| {
+        matches!(denial, Denial::EndpointUnreachable | Denial::NotExported | Denial::UnknownPort | Denial::Draining)
+    })
 }
 
 impl Engine {
@@ -213,7 +215,13 @@ impl Engine {
         }
         // A rejection that is not retriable is the response: its text is from the server's sidecar.
         let refusal = UpstreamError::from_response(response.status(), response.headers(), upstream);
-        if let Some(error) = refusal.filter(|error| error.denial.is_some_and(mesh::model::Denial::is_retriable)) {
+        // An ingress or egress gateway answers with 403 for a port that no Gateway gives it.
+        let is_stale = |denial| {
+            response.status() != StatusCode::FORBIDDEN && propagation_time(denial, lease.via.is_some()).is_some()
+        };
+        if let Some(error) =
+            refusal.filter(|error| error.denial.is_some_and(|denial| denial.is_retriable() || is_stale(denial)))
+        {
             return Err(error);
         }
         Ok(Exchange { response, server, lease: ConnectionLease::Http2(lease) })

@@ -14,7 +14,7 @@ use crate::transport::pool::gateways::OnPathEvent;
 use crate::transport::pool::http::HttpConnection;
 
 /// Notifies the connections on a path that went down; when a path is usable again, the backoff of its cluster ends.
-/// Connections to a pod that is no longer ready leave the `pool`.
+/// Connections to a pod that is no longer ready leave the `pool`, and UDP flows to it end.
 pub(super) fn on_path_event(
     paths: Paths,
     backoff: Backoff<TargetKey>,
@@ -27,6 +27,7 @@ pub(super) fn on_path_event(
                     == (pod.cluster.as_str(), pod.namespace.as_str(), pod.service.as_str())
             };
             pool.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.endpoint == pod.name));
+            paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
             let is_in_cluster =
@@ -52,7 +53,12 @@ struct State {
     tokens: BTreeMap<(String, String), Weak<CancellationToken>>,
     /// When the paths that are still down were lost, for flows that were requested before and accepted after it.
     lost: BTreeMap<(String, String), Instant>,
+    /// The pods that UDP flows go to. Gateways repeat their reports, so a report that overtakes a flow needs no entry.
+    pods: BTreeMap<PodKey, Weak<CancellationToken>>,
 }
+
+/// Cluster, namespace, service and name.
+type PodKey = [String; 4];
 
 impl Paths {
     /// The token of a path, for a connection that was requested at this time and uses it. It is cancelled if the path was
@@ -65,13 +71,22 @@ impl Paths {
             token.cancel();
             return Arc::new(token);
         }
-        state.tokens.retain(|_, token| token.strong_count() > 0);
-        let entry = state.tokens.entry(key).or_default();
-        entry.upgrade().unwrap_or_else(|| {
-            let token = Arc::new(CancellationToken::new());
-            *entry = Arc::downgrade(&token);
-            token
-        })
+        shared_token(&mut state.tokens, key)
+    }
+
+    /// A token that is cancelled when a gateway reports that a pod of the group is no longer ready.
+    pub(super) fn unready_token(
+        &self,
+        RemoteKey { cluster, service, .. }: &RemoteKey,
+        pod: &str,
+    ) -> Arc<CancellationToken> {
+        let key = [cluster.as_str(), service.namespace().as_str(), service.name(), pod].map(str::to_owned);
+        shared_token(&mut self.state().pods, key)
+    }
+
+    fn mark_unready(&self, pod: &PodKey) {
+        let token = self.state().pods.remove(pod);
+        token.and_then(|token| token.upgrade()).inspect(|token| token.cancel());
     }
 
     /// Notifies all connections on a path that it went down.
@@ -97,6 +112,17 @@ impl Paths {
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// The token of a key. Entries live as long as their tokens are held.
+fn shared_token<K: Ord>(tokens: &mut BTreeMap<K, Weak<CancellationToken>>, key: K) -> Arc<CancellationToken> {
+    tokens.retain(|_, token| token.strong_count() > 0);
+    let entry = tokens.entry(key).or_default();
+    entry.upgrade().unwrap_or_else(|| {
+        let token = Arc::new(CancellationToken::new());
+        *entry = Arc::downgrade(&token);
+        token
+    })
 }
 
 #[cfg(test)]

@@ -51,13 +51,14 @@ impl RemoteDialer {
         &self,
         key: &RemoteKey,
         expected: &BTreeSet<SpiffeId>,
+        avoided_pods: &[String],
         timeout: Duration,
     ) -> Result<dial::Remote, UpstreamError> {
         let slot = tokio::time::timeout(timeout, self.opening_slots.for_key(key.clone()).acquire_owned()).await;
         let Ok(Ok(_turn)) = slot else {
             return Err(UpstreamError::overflow("too many flows to the same servers are being opened"));
         };
-        self.open(key, expected, &[], timeout).await
+        self.open(key, expected, avoided_pods, timeout).await
     }
 
     /// The same, with HTTP/2 inside.

@@ -69,8 +69,21 @@ const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_se
 #[derive(Debug)]
 pub(crate) struct Backoff<K>(Arc<Mutex<Failures<K>>>);
 
-/// Until when, and after how many failures in a row.
-type Failures<K> = HashMap<K, (Instant, u32), RandomState>;
+type Failures<K> = HashMap<K, Failing, RandomState>;
+
+/// A candidate that has not succeeded since it failed.
+#[derive(Debug)]
+struct Failing {
+    /// The end of its backoff.
+    until: Instant,
+    /// How many backoffs it has had in a row.
+    failures: u32,
+    /// The first and the last of its latest failures, between which there was no [`SERIES_GAP`].
+    series: (Instant, Instant),
+}
+
+/// A candidate that was not tried for this long may have recovered and failed again meanwhile.
+const SERIES_GAP: Duration = Duration::from_secs(2);
 
 impl<K> Clone for Backoff<K> {
     fn clone(&self) -> Self {
@@ -91,7 +104,7 @@ impl<K: Eq + Hash> Backoff<K> {
 
     /// Whether others are preferred right now.
     pub(crate) fn is_backing_off(&self, key: &K) -> bool {
-        self.lock().get(key).is_some_and(|(until, _)| Instant::now() < *until)
+        self.lock().get(key).is_some_and(|failing| Instant::now() < failing.until)
     }
 
     /// Whether it has failed, and not succeeded since.
@@ -99,11 +112,20 @@ impl<K: Eq + Hash> Backoff<K> {
         self.lock().contains_key(key)
     }
 
+    /// How long a candidate that has just failed has been failing without a pause.
+    pub(crate) fn failing_for(&self, key: &K) -> Duration {
+        self.lock().get(key).map(|failing| failing.series.0.elapsed()).unwrap_or_default()
+    }
+
     /// Puts a candidate in backoff. Failures of attempts that began before the backoff do not add up.
     pub(crate) fn record_failure(&self, key: K) {
         let now = Instant::now();
         let mut table = self.lock();
-        let (until, failures) = table.entry(key).or_insert((now, 0));
+        let Failing { until, failures, series: (first, last) } =
+            table.entry(key).or_insert(Failing { until: now, failures: 0, series: (now, now) });
+        if now.duration_since(std::mem::replace(last, now)) > SERIES_GAP {
+            *first = now;
+        }
         if now >= *until {
             let time = BACKOFF.0.saturating_mul(1 << (*failures).min(5)).min(BACKOFF.1);
             *until = now + time.mul_f64(0.8 + 0.4 * rand::random::<f64>());
@@ -119,7 +141,7 @@ impl<K: Eq + Hash> Backoff<K> {
     /// Ends the backoff of candidates whose state has changed. Their last failure still counts as unresolved.
     pub(crate) fn retry_now(&self, matches: impl Fn(&K) -> bool) {
         let now = Instant::now();
-        for (key, (until, _)) in self.lock().iter_mut() {
+        for (key, Failing { until, .. }) in self.lock().iter_mut() {
             if matches(key) {
                 *until = now.min(*until);
             }
@@ -129,7 +151,7 @@ impl<K: Eq + Hash> Backoff<K> {
     /// Drops candidates whose backoff ended long ago.
     pub(crate) fn sweep(&self) {
         let now = Instant::now();
-        self.lock().retain(|_, (until, _)| now < *until + Duration::from_secs(60));
+        self.lock().retain(|_, failing| now < failing.until + Duration::from_secs(60));
     }
 }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 use bytes::{Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 use tokio::net::UdpSocket;
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 use tokio::time::{Instant, sleep_until};
 
 use crate::udp::capsule::{CapsuleDecoder, put_datagram};
@@ -27,6 +27,11 @@ pub const QUEUE_CAPACITY: usize = 64;
 const BATCH: usize = 16 * 1024;
 /// How often a flow reports its progress.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+
+/// How long a flow stays open after its server refused a datagram. It bounds how often a sender opens a new flow.
+const REFUSED_FLOW_LINGERS: Duration = Duration::from_secs(1);
+/// How long the end of a stream may wait for a peer that does not read.
+const CLOSE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Where datagrams for the workload go; `false` when one was dropped. Never waits.
 pub type Deliver = Box<dyn Fn(&[u8]) -> bool + Send + Sync>;
@@ -47,6 +52,8 @@ pub struct DatagramCounters {
     /// Datagrams and bytes to the local end.
     received: [AtomicU64; 2],
     dropped: AtomicU64,
+    /// Notified when the kernel reports that nothing listens at the other end of the local socket.
+    refused: Notify,
 }
 
 impl DatagramCounters {
@@ -73,6 +80,18 @@ impl DatagramCounters {
     /// Datagrams from the stream that the local end did not take.
     pub fn dropped(&self) -> u64 {
         self.dropped.load(Ordering::Relaxed)
+    }
+
+    /// Resolves shortly after the server of the local socket has refused a datagram.
+    pub(crate) async fn until_refused(&self) {
+        self.refused.notified().await;
+        tokio::time::sleep(REFUSED_FLOW_LINGERS).await;
+    }
+
+    fn note_error(&self, error: &io::Error) {
+        if error.kind() == io::ErrorKind::ConnectionRefused {
+            self.refused.notify_one();
+        }
     }
 
     fn add(counter: &[AtomicU64; 2], bytes: usize) {
@@ -109,7 +128,7 @@ where
     S: AsyncRead + AsyncWrite,
 {
     let (reader, mut writer) = tokio::io::split(stream);
-    let (source, sink) = local.split();
+    let (source, sink) = local.split(counts);
     let both = async {
         tokio::select! {
             end = outgoing(source, &mut writer, counts) => end,
@@ -117,7 +136,7 @@ where
         }
     };
     let end = until_idle(both, idle, counts, &mut report).await;
-    let _ = writer.shutdown().await;
+    close(&mut writer).await;
     end
 }
 
@@ -133,7 +152,7 @@ where
     S: AsyncRead + AsyncWrite,
 {
     let (reader, mut writer) = tokio::io::split(stream);
-    let (source, sink) = local.split();
+    let (source, sink) = local.split(counts);
     let DatagramChannel { sealer, opener, outgoing, incoming } = datagrams;
     let mut opened = DecryptingSink { opener, sink, counts };
     let all = async {
@@ -150,8 +169,13 @@ where
             opened.deliver(&sealed);
         }
     }
-    let _ = writer.shutdown().await;
+    close(&mut writer).await;
     end
+}
+
+/// Ends the stream of a flow cleanly.
+pub(crate) async fn close(stream: &mut (impl AsyncWrite + Unpin)) {
+    let _ = tokio::time::timeout(CLOSE_TIMEOUT, stream.shutdown()).await;
 }
 
 async fn until_idle(
@@ -165,7 +189,11 @@ async fn until_idle(
     loop {
         let wake = (Instant::now() + REPORT_INTERVAL).min(quiet_since + idle);
         tokio::select! {
-            end = relaying.as_mut() => return end,
+            end = relaying.as_mut() => {
+                // Both sides time the same silence, up to one interval apart.
+                let is_idle = counts.moved() == moved && quiet_since.elapsed() + REPORT_INTERVAL * 2 >= idle;
+                return if is_idle && matches!(end, FlowEnd::Stream(None)) { FlowEnd::Idle } else { end };
+            }
             () = sleep_until(wake) => {
                 if counts.moved() != moved {
                     (moved, quiet_since) = (counts.moved(), Instant::now());
@@ -210,7 +238,8 @@ impl DecryptingSink<'_> {
         while let Some(sealed) = incoming.take().await {
             self.deliver(&sealed);
         }
-        FlowEnd::Stream(None)
+        // The stream ends too, and tells a clean end from a broken path.
+        std::future::pending().await
     }
 
     fn deliver(&mut self, sealed: &[u8]) {
@@ -284,16 +313,16 @@ async fn incoming(mut reader: impl AsyncRead + Unpin, sink: Sink<'_>, counts: &D
 }
 
 impl LocalEndpoint {
-    fn split(&mut self) -> (Source<'_>, Sink<'_>) {
+    fn split<'a>(&'a mut self, counts: &'a DatagramCounters) -> (Source<'a>, Sink<'a>) {
         match self {
-            Self::Socket(socket) => (Source::Socket(socket), Sink::Socket(socket)),
+            Self::Socket(socket) => (Source::Socket(socket, counts), Sink::Socket(socket, counts)),
             Self::Queue(from, to) => (Source::Queue(from), Sink::Queue(to)),
         }
     }
 }
 
 enum Source<'a> {
-    Socket(&'a UdpSocket),
+    Socket(&'a UdpSocket, &'a DatagramCounters),
     Queue(&'a mut mpsc::Receiver<Bytes>),
 }
 
@@ -302,11 +331,10 @@ impl Source<'_> {
     async fn next(&mut self) -> io::Result<Option<Bytes>> {
         match self {
             Self::Queue(queue) => Ok(queue.recv().await),
-            Self::Socket(socket) => loop {
+            Self::Socket(socket, counts) => loop {
                 socket.readable().await?;
                 match receive(socket) {
-                    // Nothing listens there, or not yet: lost datagrams are normal.
-                    Err(error) if is_transient(&error) => {}
+                    Err(error) if is_transient(&error) => counts.note_error(&error),
                     other => return other.map(Some),
                 }
             },
@@ -317,13 +345,13 @@ impl Source<'_> {
     fn ready(&mut self) -> Option<Bytes> {
         match self {
             Self::Queue(queue) => queue.try_recv().ok(),
-            Self::Socket(socket) => receive(socket).ok(),
+            Self::Socket(socket, _) => receive(socket).ok(),
         }
     }
 }
 
 enum Sink<'a> {
-    Socket(&'a UdpSocket),
+    Socket(&'a UdpSocket, &'a DatagramCounters),
     Queue(&'a Deliver),
 }
 
@@ -332,7 +360,11 @@ impl Sink<'_> {
     fn take(&self, payload: &[u8]) -> bool {
         match self {
             // The error may be about an earlier datagram that nobody received; then this one has not been sent yet.
-            Self::Socket(socket) => socket.try_send(payload).or_else(|_| socket.try_send(payload)).is_ok(),
+            Self::Socket(socket, counts) => socket
+                .try_send(payload)
+                .inspect_err(|error| counts.note_error(error))
+                .or_else(|_| socket.try_send(payload))
+                .is_ok(),
             Self::Queue(deliver) => deliver(payload),
         }
     }

@@ -7,6 +7,8 @@ mod blame;
 #[cfg(test)]
 mod callers;
 #[cfg(test)]
+mod changes;
+#[cfg(test)]
 mod destinations;
 #[cfg(test)]
 mod early_data;

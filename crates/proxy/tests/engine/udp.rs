@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
+use api::tunnel::PathEvent;
 use bytes::Bytes;
 use mesh::model::*;
 use proxy::outbound::OriginalDestination;
@@ -166,5 +167,63 @@ async fn a_port_is_either_tcp_or_udp() {
         }
         let record = first(&client.records).await;
         assert!(record.reasons.contains(&Reason::UnknownPort { port: PORT }), "{offered:?}: {record:?}");
+    }
+}
+
+impl Flow {
+    /// Waits until the proxy ends the flow, while `cause` is repeated.
+    async fn until_ended(&mut self, cause: impl Fn(&mpsc::Sender<Bytes>)) {
+        for _ in 0..400 {
+            cause(&self.to);
+            if tokio::time::timeout(Duration::from_millis(50), &mut self.ended).await.is_ok() {
+                return;
+            }
+        }
+        panic!("the flow stays open");
+    }
+}
+
+#[tokio::test]
+async fn a_flow_ends_when_its_pod_leaves_the_service() {
+    let world = World::new();
+    let server = Server::start_meshed(&world, "east", "reviews", Protocol::Udp, echo().await).await;
+    let view = |ip| ViewBuilder::cluster("east").local("reviews", Protocol::Udp, &[ip]);
+    let client = Client::start(&world, view(server.ip));
+    let mut flow = Flow::open(&client, "reviews".into());
+    flow.exchange(vec![1]).await;
+    client.view.send_replace(Arc::new(view(address()).0));
+    flow.until_ended(|_| {}).await;
+    assert_eq!(first(&client.records).await.error, None, "a change is not a failure");
+}
+
+#[tokio::test]
+async fn a_remote_flow_ends_when_a_gateway_reports_its_pod_or_its_path() {
+    let [cluster, namespace, service_name, name] = ["west", "default", "reviews", "reviews-west-1"].map(str::to_owned);
+    let withdrawn = Some(api::tunnel::Pod { cluster, namespace, service: service_name, name });
+    let events = [
+        PathEvent { withdrawn, usable: true, ..PathEvent::default() },
+        PathEvent { path: "gateway-1-to-west".into(), ..PathEvent::default() },
+    ];
+    for event in events {
+        let world = World::new();
+        let (_server, gateway, view) = crate::remote::west(&world, Protocol::Udp, echo().await).await;
+        let client = Client::start(&world, view);
+        let mut flow = Flow::open(&client, service("reviews").clusterset_host());
+        flow.exchange(vec![1]).await;
+        flow.until_ended(|_| drop(gateway.events.send(event.clone()))).await;
+    }
+}
+
+#[tokio::test]
+async fn new_flows_avoid_a_ready_pod_in_which_nothing_listens() {
+    let world = World::new();
+    let dead = Server::start_meshed(&world, "east", "reviews", Protocol::Udp, (address(), PORT).into()).await;
+    let alive = Server::start_meshed(&world, "east", "reviews", Protocol::Udp, echo().await).await;
+    let view = |ips: &[_]| ViewBuilder::cluster("east").local("reviews", Protocol::Udp, ips);
+    let client = Client::start(&world, view(&[dead.ip]));
+    Flow::open(&client, "reviews".into()).until_ended(|to| drop(to.try_send(Bytes::new()))).await;
+    client.view.send_replace(Arc::new(view(&[dead.ip, alive.ip]).0));
+    for _ in 0..8 {
+        check_echo(&client, "reviews".into()).await;
     }
 }

@@ -62,8 +62,13 @@ pub fn reauthorize_inbound(
         InboundPeer::Mutual(peer) => {
             let cluster = view.cluster_of(peer.trust_domain())?;
             let udp = opened.protocol.is_udp();
-            let is_served =
-                |port: &WorkloadPort| port.protocol.is_udp() == udp && port.service_ports.contains(&requested);
+            // A pod that has left the exported Service may still serve the same port for another one, such as the preview
+            // Service of a blue/green release. If that export is withdrawn later, the gateway ends the flow.
+            let is_served = |port: &WorkloadPort| {
+                port.protocol.is_udp() == udp
+                    && port.service_ports.contains(&requested)
+                    && port.services.is_superset(&opened.services)
+            };
             let is_withdrawn =
                 workload.ports.iter().any(is_served) && workload.exported_port(requested, udp, &cluster.name).is_none();
             is_withdrawn.then_some(Denial::NotExported)
@@ -357,13 +362,15 @@ mod tests {
             ("DISABLE with mTLS", view(MtlsMode::Disable), mutual, None),
             ("still exported", view(MtlsMode::Strict), foreign, None),
             ("withdrawn", unexported.clone(), foreign, Some(Denial::NotExported)),
-            ("withdrawn, for a local peer", unexported, mutual, None),
+            ("withdrawn, for a local peer", unexported.clone(), mutual, None),
             ("the pod left the Service", with(MtlsMode::Permissive, Vec::clear), foreign, None),
             ("the pod is gone", View::default(), plain, None),
         ];
         for (name, view, peer, expected) in cases {
             assert_eq!(reauthorize_inbound(&view, peer, &opened, 80).outcome.err(), expected, "{name}");
         }
+        let of_left_service = WorkloadPort { services: [crate::fixture::service("left")].into(), ..opened };
+        assert_eq!(reauthorize_inbound(&unexported, foreign, &of_left_service, 80).outcome.err(), None);
     }
 
     #[test]

@@ -70,12 +70,24 @@ pub struct RouteDecision {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "across")]
     pub cross_cluster: Option<CrossClusterRouting>,
+    /// Set when any endpoint of the Service and its subset may take the request.
+    #[serde(skip)]
+    pub balanced_over: Option<ServiceScope>,
     /// A service that the decision needs and the view lacks: the caller requests it and decides again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "wants")]
     pub missing_service: Option<ServiceName>,
     /// The reasons for the decision.
     pub reasons: Vec<Reason>,
+}
+
+/// The name by which a Service was requested.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum ServiceScope {
+    /// Its `cluster.local` name or its cluster IP.
+    Cluster,
+    /// Its clusterset name or address.
+    Clusterset,
 }
 
 /// How requests are divided between the local cluster and others; [`crate::request::decide_spillover`] decides for each.
@@ -154,6 +166,7 @@ impl RouteDecision {
             mirrors: Vec::new(),
             affinity: None,
             cross_cluster: None,
+            balanced_over: None,
             missing_service: None,
             reasons: Vec::new(),
         }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use super::affinity;
 use super::context::Context;
-use super::decision::{RouteDecision, RouteOutcome, Tier};
+use super::decision::{RouteDecision, RouteOutcome, ServiceScope, Tier};
 use super::lookup::{self, LookupResult, ResolvedService};
 use super::{scope, targets};
 use crate::model::{
@@ -82,7 +82,7 @@ pub(super) fn of_probe(
     let tiers = if let RouteOutcome::Forward { tiers } = &decision.outcome { &tiers[..] } else { &[] };
     let all = tiers.iter().flat_map(|tier| &tier.targets);
     let targets: Vec<_> = all.filter(|target| target.cluster() == Some(cluster)).cloned().collect();
-    (decision.cross_cluster, decision.affinity) = (None, None);
+    (decision.cross_cluster, decision.affinity, decision.balanced_over) = (None, None, None);
     decision.reasons.retain(|reason| match reason {
         Reason::Remote { cluster: named, .. } | Reason::RemoteUnusable { cluster: named, .. } => named == cluster,
         Reason::NoLocalEndpoint | Reason::NoEndpoint => false,
@@ -261,6 +261,10 @@ fn select_endpoints(
         targets::tiers(context, resolved, &targets::EndpointFilter { labels, address: only, cacheable }, decision);
     if tiers.is_empty() {
         return decision.refuse(Reason::NoEndpoint);
+    }
+    if only.is_none() && resolved.entry().is_none() && context.call.is_none() {
+        decision.balanced_over =
+            Some(if resolved.clusterset { ServiceScope::Clusterset } else { ServiceScope::Cluster });
     }
     decision.affinity = affinity::of(context, &decision.policy.balancer);
     decision.outcome = RouteOutcome::Forward { tiers };

@@ -12,6 +12,7 @@ mod gateways;
 mod http_rules;
 pub(super) mod language;
 mod localities;
+mod newer_view;
 mod opaque;
 mod pods;
 mod properties;

@@ -1,0 +1,46 @@
+//! What a newer view means for a request or a UDP flow that has been routed already.
+
+use super::decision::{RouteDecision, RouteOutcome, ServiceScope, Target};
+use super::{RouteRequest, route_to};
+use crate::model::{Denial, Destination, Host, View};
+
+/// The decision with the targets that its service, port and subset have in a newer view. Its rule stays, because the
+/// request has been rewritten by it. `None` if the client chose the target, or the traffic policy has changed.
+pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<RouteDecision> {
+    let service = decision.service.clone()?;
+    let host = match decision.balanced_over? {
+        ServiceScope::Cluster => Host::Cluster(service),
+        ServiceScope::Clusterset => Host::Clusterset(service),
+    };
+    let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port) };
+    let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
+    request.connection.udp = decision.protocol.is_udp();
+    let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } =
+        route_to(view, &destination, &request);
+    // The targets say whether mTLS is expected, which is right only together with their own policy.
+    let fits = outcome == RouteOutcome::Refuse || (service == decision.service && policy == decision.policy);
+    fits.then(|| RouteDecision { revision, outcome, cross_cluster, ..decision.clone() })
+}
+
+/// Whether a UDP flow must be routed again. `target` is its destination, or `None` if it is passed through. Both
+/// decisions must be made with the same entropy.
+///
+/// A flow stays while other endpoints come and go. It moves when its own endpoint is no longer a target, or when other
+/// targets have become preferable, as after a drain or a failback.
+pub fn must_reroute(before: &RouteDecision, after: &RouteDecision, target: Option<&Target>) -> bool {
+    if after.denial() == Some(Denial::ConfigUnavailable) {
+        return false;
+    }
+    let Some(target) = target else { return after.outcome != before.outcome };
+    let tier = |decision: &RouteDecision| {
+        let RouteOutcome::Forward { tiers } = &decision.outcome else { return None };
+        let mut wanted = target.clone();
+        tiers.iter().position(|tier| {
+            tier.targets.iter().any(|listed| {
+                wanted.set_weight(listed.weight());
+                *listed == wanted
+            })
+        })
+    };
+    tier(after).is_none_or(|now| tier(before).is_some_and(|earlier| now > earlier))
+}

@@ -1,0 +1,53 @@
+//! Ready pods that have recently refused datagrams, because nothing listened on their UDP port.
+//!
+//! A UDP flow opens whether or not its application runs, so the backoff after failed connections never sees these pods.
+//! Having no flows, they would even be preferred.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use tokio::time::Instant;
+
+use super::TargetKey;
+
+/// Longer than the 10 seconds between two flushes of a StatsD client, whose next datagram must avoid the pod.
+const AVOIDED_FOR: Duration = Duration::from_secs(30);
+/// The most pods of one group that a tunnel header names.
+const PODS_MAX: usize = 16;
+
+/// Until when each pod of a target is avoided.
+type Table = BTreeMap<TargetKey, BTreeMap<String, Instant>>;
+
+#[derive(Default)]
+pub(super) struct RefusingPods(Mutex<Table>);
+
+impl RefusingPods {
+    pub(super) fn add(&self, target: TargetKey, pod: String) {
+        self.table().entry(target).or_default().insert(pod, Instant::now() + AVOIDED_FOR);
+    }
+
+    /// The pods of a target that new flows should avoid.
+    pub(super) fn of(&self, target: &TargetKey) -> Vec<String> {
+        self.table().get(target).into_iter().flat_map(BTreeMap::keys).take(PODS_MAX).cloned().collect()
+    }
+
+    /// Whether a target has no other pod. The `weight` of a remote group is the number of its healthy pods.
+    pub(super) fn are_all(&self, target: &TargetKey, weight: u32) -> bool {
+        let pods = if matches!(target, TargetKey::Remote(_)) { weight as usize } else { 1 };
+        self.table().get(target).is_some_and(|refusing| refusing.len() >= pods)
+    }
+
+    /// Forgets the pods that have been avoided for long enough.
+    pub(super) fn sweep(&self) {
+        let now = Instant::now();
+        self.table().retain(|_, pods| {
+            pods.retain(|_, until| now < *until);
+            !pods.is_empty()
+        });
+    }
+
+    fn table(&self) -> MutexGuard<'_, Table> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
