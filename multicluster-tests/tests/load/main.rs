@@ -12,6 +12,7 @@ mod fairness;
 mod floods;
 mod hang;
 mod isolation;
+mod routine;
 
 /// Each test holds this from its first line.
 static MACHINE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
