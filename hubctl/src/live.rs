@@ -38,7 +38,7 @@ pub(crate) async fn traffic(installation: &Installation, window: Duration) -> Tr
     Traffic { window_seconds, edges: flows.into_iter().map(edge).collect(), problems }
 }
 
-/// The same with totals that can be added up.
+/// Like `traffic`, but with totals that can be added up.
 pub(crate) async fn measure(installation: &Installation, window: Duration) -> Measured {
     let window = window.as_secs().clamp(1, HISTORY_SECONDS).next_multiple_of(REPORT_SECONDS);
     let (clusters, mut problems) = ask_agents(installation, &GetTraffic { window }).await;

@@ -79,7 +79,7 @@ impl KindScenario {
         outcome.map_err(|_| "it does not end".to_owned())?.map_err(|error| format!("{error:#}"))
     }
 
-    /// The same; it must succeed. Returns what it printed.
+    /// Runs a script that must succeed, and returns what it printed.
     pub async fn sh(&self, script: &str) -> String {
         self.try_sh(script).await.unwrap_or_else(|error| panic!("{script}\n{error}"))
     }

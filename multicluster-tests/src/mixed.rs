@@ -35,7 +35,7 @@ pub enum FlowKind {
     Bulk,
     /// One TCP connection with a ping every 50 ms, for as long as the load lasts.
     Long,
-    /// The same as messages of a WebSocket over HTTP/1.1.
+    /// One WebSocket over HTTP/1.1 with a message every 50 ms.
     WebSocket,
 }
 

@@ -233,7 +233,7 @@ impl Config {
         captured.chain([self.listen_mtls.port(), self.listen_admin.port(), telemetry::STATUS_PORT]).collect()
     }
 
-    /// The same with the port of the explicit proxy.
+    /// Like `own_ports`, but with the port of the explicit proxy.
     pub(crate) fn reserved_ports(&self) -> BTreeSet<u16> {
         self.own_ports().into_iter().chain(self.listen_outbound.map(|address| address.port())).collect()
     }

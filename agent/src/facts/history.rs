@@ -14,7 +14,8 @@ use crate::imports::{AcceptedFact, AcceptedFacts, AcceptedMember};
 
 /// How long an agent with a live lease may take. What it has not sent by then, it withdrew while the hub was away.
 const LIVE_WAIT_MS: u64 = 60_000;
-/// The same for a cluster that the hub does not show: it may be no member, or all that it exports is newer than the backup.
+/// Like `LIVE_WAIT_MS`, but for a cluster that the hub does not show: it may be no member, or all that it exports is
+/// newer than the backup.
 const UNLISTED_WAIT_MS: u64 = 600_000;
 
 /// The content of `state/history.json`.

@@ -91,12 +91,12 @@ impl CaService {
         }
     }
 
-    /// The same, which issues nothing to or for a revoked identity.
+    /// Makes the service issue nothing to or for a revoked identity.
     pub(crate) fn with_revocations(self, trust: watch::Receiver<Arc<PeerTrust>>) -> Self {
         Self { trust, ..self }
     }
 
-    /// The same for the pods of a Kubernetes cluster, and for nobody else.
+    /// Makes the service issue only to the pods of a Kubernetes cluster.
     pub(crate) fn for_pods(self, reviewer: TokenReviewer) -> Self {
         Self { identification: Identification::TokenReview(Arc::new(reviewer)), ..self }
     }

@@ -25,7 +25,7 @@ impl Call {
         .await
     }
 
-    /// The same over a connection to the sidecar that exists, such as a forwarded port.
+    /// Like `send`, but over a connection to the sidecar that exists, such as a forwarded port.
     pub async fn send_over(&self, stream: impl Stream) -> Result<Reply> {
         self.within_timeout(self.exchange(stream)).await
     }

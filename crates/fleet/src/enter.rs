@@ -60,7 +60,7 @@ impl Fleet {
         self.nsenter(namespace, &["--net", "--mount"])
     }
 
-    /// The same, in the working directory of the caller.
+    /// Like `enter`, but in the working directory of the caller.
     pub fn enter_here(&self, namespace: &str) -> Result<Vec<String>> {
         let here = std::env::current_dir().context("the working directory does not exist")?;
         self.nsenter(namespace, &["--net", "--mount", &format!("--wdns={}", here.display())])

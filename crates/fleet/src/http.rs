@@ -106,7 +106,7 @@ async fn exchange(address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes)
     get_over(stream, address, path).await
 }
 
-/// The same over a connection that exists, such as a forwarded port, and without a deadline.
+/// Like `exchange`, but over a connection that exists, such as a forwarded port, and without a deadline.
 pub async fn get_over(stream: impl Stream, address: SocketAddr, path: &str) -> Result<(StatusCode, Bytes), GetError> {
     let broken = |why: String| GetError::Broken { address, why };
     let request = Request::builder()

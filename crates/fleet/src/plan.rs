@@ -37,7 +37,7 @@ pub mod port {
     pub const QUIC: u16 = 15443;
     /// The sidecar's explicit proxy.
     pub const OUTBOUND: u16 = 15001;
-    /// The same with traffic capture, where 15001 receives captured connections.
+    /// Like `OUTBOUND`, but with traffic capture, where 15001 receives captured connections.
     pub const EXPLICIT: u16 = 15002;
     /// The DNS shim, where it needs no privileges.
     pub const DNS: u16 = 15053;

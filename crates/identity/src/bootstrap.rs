@@ -87,7 +87,7 @@ pub fn register(
     Credential::load(credential_path)
 }
 
-/// The same, but the credential is returned. It has the only copy of the secret.
+/// Registers a workload and returns its credential, which has the only copy of the secret.
 pub fn register_with_agent(agent_dir: &Path, registration: &Registration) -> Result<CredentialFile, BootstrapError> {
     let path = registration_path(agent_dir, &registration.workload)?;
     // The identity must be one that can be issued.

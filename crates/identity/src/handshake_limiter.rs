@@ -69,8 +69,9 @@ impl HandshakeLimiter {
         self.acquire_pending(source_permit)
     }
 
-    /// The same for a source that connects on behalf of many: at its limit, one more waits for the others in order of
-    /// arrival, for at most `max_wait`. Meanwhile it takes no other permit; the caller must limit how many wait.
+    /// Like `try_acquire`, but for a source that connects on behalf of many: at its limit, one more waits for the others
+    /// in order of arrival, for at most `max_wait`. Meanwhile it takes no other permit; the caller must limit how many
+    /// wait.
     pub async fn acquire_within(&self, source: IpAddr, max_wait: Duration) -> Result<HandshakePermit, &'static str> {
         let source_permit = timeout(max_wait, self.sources.for_key(source_network(source)).acquire_owned()).await;
         self.acquire_pending(source_permit.ok().and_then(Result::ok).ok_or("per-source")?)

@@ -23,7 +23,7 @@ pub fn reference<T: JsonSchema>() -> Vec<Key> {
     keys_of_schema(settings.into_generator().into_root_schema_for::<T>().as_value())
 }
 
-/// The same for a JSON schema without references.
+/// Like `reference`, but for a JSON schema without references.
 pub fn keys_of_schema(schema: &Value) -> Vec<Key> {
     let mut keys = Vec::new();
     add(schema, "", &mut keys);

@@ -106,14 +106,15 @@ impl AccessLog {
         self.record_with(|line| serde_json::to_writer(line, entry));
     }
 
-    /// The same for an entry that `write` appends, without a final line break.
+    /// Like `record`, but for an entry that `write` appends, without a final line break.
     pub fn record_with(&self, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
         if let Some(writer) = &self.writer {
             self.append(writer, write);
         }
     }
 
-    /// The same for the file at `path`, which has its own buffer, so that a slow file does not hold up other logs.
+    /// Like `record_with`, but for the file at `path`, which has its own buffer, so that a slow file does not hold up
+    /// other logs.
     pub fn record_to(&self, path: &str, write: impl FnOnce(&mut Vec<u8>) -> serde_json::Result<()>) {
         match self.file(path) {
             Some(writer) => self.append(&writer, write),

@@ -155,7 +155,7 @@ impl Admin {
         })
     }
 
-    /// The same for a handler that returns JSON text.
+    /// Like `route`, but for a handler that returns JSON text.
     pub(crate) fn route_encoded<F, A>(mut self, path: &'static str, answer: F) -> Self
     where
         F: Fn(Query) -> A + Send + Sync + 'static,

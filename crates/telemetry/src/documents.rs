@@ -20,7 +20,7 @@ impl Admin {
         })
     }
 
-    /// The same for a large document, which the handler encodes itself.
+    /// Like `document`, but for a large document, which the handler encodes itself.
     #[must_use]
     pub fn encoded_document<R, F, A>(self, answer: F) -> Self
     where

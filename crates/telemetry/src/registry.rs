@@ -97,7 +97,7 @@ impl Registry {
         metric
     }
 
-    /// The same for a metric that begins as its default.
+    /// Like `register`, but for a metric that begins as its default.
     pub fn make<M: Metric + Clone + Default>(&self, name: &str, help: &str) -> M {
         self.register(name, help, M::default())
     }

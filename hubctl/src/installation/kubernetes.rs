@@ -63,8 +63,8 @@ pub(super) async fn clusters(contexts: &[NamedContext]) -> Result<(Vec<Cluster>,
     Ok(distinct(try_join_all(found).await?))
 }
 
-/// The same without the clusters that fail or stall, which are returned as problems. Fails if no cluster is left.
-/// With a namespace, only the proxies of that namespace are read.
+/// Like `clusters`, but without the clusters that fail or stall, which are returned as problems. Fails if no cluster is
+/// left. With a namespace, only the proxies of that namespace are read.
 pub(super) async fn readable_clusters(
     contexts: &[NamedContext],
     namespace: Option<&str>,

@@ -103,7 +103,7 @@ async fn hubctl(home: &Path, arguments: &[&str]) -> (Option<i32>, String, String
     hubctl_with(home, &[], arguments).await
 }
 
-/// The same, with more environment variables.
+/// Like `hubctl`, but with more environment variables.
 async fn hubctl_with(home: &Path, variables: &[(&str, &str)], arguments: &[&str]) -> (Option<i32>, String, String) {
     let output = tokio::process::Command::new(env!("CARGO_BIN_EXE_hubctl"))
         .args(arguments)

@@ -94,7 +94,7 @@ fn cluster(name: &str, at: SocketAddr, transport: Option<Value>) -> Value {
     cluster
 }
 
-/// The same over HTTP/2, if `http2`.
+/// Makes a cluster use HTTP/2, if `http2`.
 fn speaking(http2: bool, mut cluster: Value) -> Value {
     if http2 {
         let options = typed(

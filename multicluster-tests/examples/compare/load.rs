@@ -15,7 +15,7 @@ pub(crate) enum Client {
     Http1,
     /// h2load with 4 connections of 16 streams.
     Http2,
-    /// The same with unary calls.
+    /// Unary gRPC calls.
     Grpc,
 }
 

@@ -68,7 +68,7 @@ async fn apply_example(scenario: &KindScenario, name: &str) {
     apply_file(scenario, &format!("{EXAMPLES}/{name}")).await;
 }
 
-/// The same for manifests of Istio's kinds.
+/// Applies manifests of Istio's kinds.
 async fn apply(scenario: &KindScenario, manifests: &str) {
     let file = scenario.path().join("manifests.yaml");
     std::fs::write(&file, manifests).expect("it is written");

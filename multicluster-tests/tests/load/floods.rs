@@ -59,8 +59,8 @@ const OPEN_STREAMS: u32 = 1024;
 const BOUND: Duration = Duration::from_secs(8);
 /// How much one flood may raise the peak memory of a process. The open requests of one connection take about 36 MiB.
 const FLOOD_GROWTH: u64 = 64 << 20;
-/// The same for all floods together. Each worker thread has a heap of its own, so a flood may not reuse what an earlier
-/// one has freed.
+/// Like `FLOOD_GROWTH`, but for all floods together. Each worker thread has a heap of its own, so a flood may not reuse
+/// what an earlier one has freed.
 const TOTAL_GROWTH: u64 = 2 * FLOOD_GROWTH;
 const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0";
 

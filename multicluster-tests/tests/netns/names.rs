@@ -82,7 +82,7 @@ async fn dig(scenario: &Scenario, question: &[&str]) -> Answer {
     Answer { status, answers, authority }
 }
 
-/// The same until the answer is as expected: manifests take a moment.
+/// Like `dig`, but until the answer is as expected: manifests take a moment.
 async fn dig_until(scenario: &Scenario, question: &[&str], expected: impl Fn(&Answer) -> bool) -> Answer {
     eventually(&format!("{question:?}"), LONG, async || {
         let answer = dig(scenario, question).await;

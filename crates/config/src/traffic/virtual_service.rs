@@ -27,7 +27,7 @@ pub(crate) struct BoundRoutes {
     pub(crate) namespace: Namespace,
     /// Its hosts, as full names.
     pub(crate) hosts: Vec<HostPattern>,
-    /// The same as clients of a gateway write them.
+    /// The hosts as clients of a gateway write them.
     pub(crate) requested_hosts: Vec<HostPattern>,
     /// The compiled routes.
     pub(crate) routes: Arc<HostRoutes>,

@@ -48,7 +48,7 @@ pub async fn connect(proxy: SocketAddr, host: &str, port: u16) -> Result<Tunnel,
     connect_over(stream, proxy, host, port).await
 }
 
-/// The same over a connection to the proxy that exists, such as a forwarded port.
+/// Like `connect`, but over a connection to the proxy that exists, such as a forwarded port.
 pub async fn connect_over<S>(stream: S, proxy: SocketAddr, host: &str, port: u16) -> Result<Tunnel<S>, ConnectError>
 where
     S: AsyncRead + AsyncWrite + Unpin,

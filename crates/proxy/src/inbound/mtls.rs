@@ -39,7 +39,7 @@ impl Engine {
         drop(accepted.permit);
     }
 
-    /// The same for any stream; `source` is the peer's address.
+    /// Like `serve_mtls_connection`, but for any stream; `source` is the peer's address.
     pub(super) async fn serve_mtls_stream(
         self: Arc<Self>,
         stream: BoxedIo,

@@ -125,8 +125,8 @@ impl Lifecycle {
         });
     }
 
-    /// The same on the worker with the fewest connections. `open` makes the task in that worker's context, with which
-    /// it must register its sockets.
+    /// Like `spawn`, but on the worker with the fewest connections. `open` makes the task in that worker's context, with
+    /// which it must register its sockets.
     pub fn spawn_connection<F>(&self, open: impl FnOnce() -> io::Result<F>) -> io::Result<()>
     where
         F: Future<Output = ()> + Send + 'static,

@@ -63,7 +63,7 @@ impl Outbound {
             .await
     }
 
-    /// The same at a port of a gateway; `http` tells whether it reads requests there or relays bytes.
+    /// The decision at a port of a gateway; `http` tells whether it reads requests there or relays bytes.
     pub async fn explain_at_gateway(
         &self,
         question: &ExplainRequest,

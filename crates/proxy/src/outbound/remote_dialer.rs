@@ -61,7 +61,7 @@ impl RemoteDialer {
         self.open(key, expected, avoided_pods, timeout).await
     }
 
-    /// The same, with HTTP/2 inside.
+    /// Opens inner mTLS to a server, with HTTP/2 inside.
     pub(super) async fn open_http(
         &self,
         key: &RemoteKey,

@@ -89,14 +89,15 @@ impl Settings {
 /// Bytes of the largest frame within a cluster. With its TLS records it fits into one buffer of the kernel (GSO), which
 /// holds 64 KiB with the headers; 64 KiB would take a second, tiny one through the whole stack.
 pub const LOCAL_FRAME: u32 = 62 * 1024;
-/// The same between clusters, the least that HTTP/2 allows: other streams wait behind a frame, 7 ms at 20 Mbit/s.
+/// Like `LOCAL_FRAME`, but between clusters, the least that HTTP/2 allows: other streams wait behind a frame, 7 ms at 20
+/// Mbit/s.
 pub const WAN_FRAME: u32 = 16 * 1024;
 /// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, four times. A window is released when half of it has
 /// been read, and behind a lost packet nothing is read for another round trip.
 pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
 /// How long a connection within a cluster waits for the peer to close too.
 pub(crate) const LOCAL_LINGER: Duration = Duration::from_secs(10);
-/// The same between clusters, where its last bytes may wait for the end of an outage.
+/// Like `LOCAL_LINGER`, but between clusters, where its last bytes may wait for the end of an outage.
 pub(crate) const WAN_LINGER: Duration = Pings::ACROSS_CLUSTERS.dead_after;
 
 #[cfg(test)]

@@ -183,7 +183,7 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
         self.get_with_policy(key, self.policy, dial).await
     }
 
-    /// The same under the policy of this destination.
+    /// Like `get`, but under the policy of this destination.
     pub async fn get_with_policy<D, F>(&self, key: &K, policy: Policy, dial: D) -> Result<Lease<C>, UpstreamError>
     where
         D: FnOnce() -> F,

@@ -140,7 +140,7 @@ where
     end
 }
 
-/// The same with protected datagrams on the side channel. The stream is then empty: its end is the flow's.
+/// Like `relay`, but with protected datagrams on the side channel. The stream is then empty: its end is the flow's.
 pub async fn relay_protected<S>(
     local: &mut LocalEndpoint,
     (stream, datagrams): (S, &mut DatagramChannel),

@@ -368,7 +368,7 @@ impl Client {
         self.capture_as(host, None).await
     }
 
-    /// The same, as if the connection came from another machine.
+    /// Like `capture_to`, but as if the connection came from another machine.
     pub(crate) async fn capture_as(&self, host: String, source: Option<SocketAddr>) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let at = listener.local_addr().unwrap();

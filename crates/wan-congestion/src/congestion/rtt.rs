@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 /// A minimum RTT that was not seen for so long is probed.
 const MIN_RTT_MAX_AGE: Duration = Duration::from_secs(5);
-/// The same for a flow that has too little to send to probe it.
+/// Like `MIN_RTT_MAX_AGE`, but for a flow that has too little to send to probe it.
 const MIN_RTT_EXPIRY: Duration = Duration::from_secs(10);
 /// The queue of others counts as part of the path up to this multiple of the minimum RTT.
 const BASE_MAX: u32 = 2;

@@ -77,7 +77,7 @@ pub(crate) fn run(command: &mut Command) -> String {
     String::from_utf8(output.stdout).unwrap()
 }
 
-/// The same for a command whose arguments have no spaces.
+/// Like `run`, but for a command whose arguments have no spaces.
 pub(crate) fn run_line(line: &str) -> String {
     let mut words = line.split(' ');
     run(Command::new(words.next().unwrap()).args(words))

@@ -78,7 +78,7 @@ impl Check {
         Self { hop: hop.into(), run: Box::pin(run) }
     }
 
-    /// The same for a hop that traffic does not need.
+    /// Like `new`, but for a hop that traffic does not need.
     pub(crate) fn optional(
         hop: impl Into<String>,
         probe: impl Future<Output = Result<String, String>> + Send + 'static,

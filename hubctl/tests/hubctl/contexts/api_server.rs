@@ -37,7 +37,7 @@ impl ApiServer {
         self.start_allowing(|_| true).await
     }
 
-    /// The same for a user who may only request some paths.
+    /// Like `start`, but for a user who may only request some paths.
     pub(crate) async fn start_allowing(self, is_allowed: fn(&str) -> bool) -> String {
         let listener = TcpListener::bind("127.0.0.1:0").await.expect("a port");
         let url = format!("http://{}", listener.local_addr().expect("an address"));

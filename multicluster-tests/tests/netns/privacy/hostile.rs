@@ -183,7 +183,7 @@ fn lies(secret_address: &str) -> Vec<(&'static str, Header, &'static str)> {
     ]
 }
 
-/// The same to the unmeshed server, which the gateway serves.
+/// A tunnel header for the unmeshed server, which the gateway serves.
 fn plain(source: &str) -> Header {
     Header { service: "sanderling".into(), mode: Mode::Plain.into(), source: source.into(), ..honest() }
 }

@@ -21,7 +21,7 @@ impl Problem {
         Self { field: field.into(), message: message.into(), hint: hint.into() }
     }
 
-    /// The same, seen from the mapping `outer` that holds the field.
+    /// The problem as seen from the mapping `outer` that holds the field.
     #[must_use]
     pub fn within(mut self, outer: &str) -> Self {
         self.field = format!("{outer}.{}", self.field);

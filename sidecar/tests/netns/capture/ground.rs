@@ -115,7 +115,7 @@ impl TestNetwork {
         self.run(host, &[], arguments)
     }
 
-    /// The same, started by another program.
+    /// Like `curl`, but started by another program.
     pub(crate) fn run(&self, host: TestHost, before: &[&str], arguments: &[&str]) -> Result<String, String> {
         // HTTP errors are responses, connection errors are not.
         let curl = ["curl", "--silent", "--show-error", "--globoff", "--max-time", "20"];

@@ -27,8 +27,8 @@ use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, StreamWi
 
 /// Bytes that a peer may send on one HTTP/2 stream before they are read.
 pub const STREAM_WINDOW: u32 = 256 * 1024;
-/// The same for a whole connection of a client outside the mesh, and for the overhead of its small frames. It bounds the
-/// memory of that client, whose streams alone share it.
+/// Like `STREAM_WINDOW`, but for a whole connection of a client outside the mesh, and for the overhead of its small
+/// frames. It bounds the memory of that client, whose streams alone share it.
 const CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;
 /// The least that HTTP/2 allows, and its default.
 const MAX_FRAME: u32 = 16 * 1024;

@@ -32,7 +32,7 @@ pub struct DownstreamInfo {
 }
 
 impl DownstreamInfo {
-    /// The same with the client's address, if trusted hops report it and it is not known yet.
+    /// Adds the client's address, if trusted hops report it and it is not known yet.
     pub(super) fn with_remote_ip(&self, policy: &InboundPolicy, headers: &HeaderMap) -> Self {
         let mut downstream = self.clone();
         if let (None, Some(source)) = (downstream.remote_ip, downstream.source) {

@@ -98,7 +98,7 @@ impl OpenRecord {
         }
     }
 
-    /// The same for the response. The record must name the server by now.
+    /// Counts the gRPC messages of the response. The record must name the server by now.
     pub(crate) fn count_response_messages(&mut self, body: Body) -> Body {
         let Some([_, response]) = &self.messages else { return body };
         let body = response.wrap(body);

@@ -72,7 +72,7 @@ impl WorkloadMetadata {
         Self { cluster: cluster.map(ToString::to_string).unwrap_or_default(), ..Self::of_identity(identity) }
     }
 
-    /// The same with what the peer has claimed about itself.
+    /// Like `of_peer`, but with what the peer has claimed about itself.
     pub(crate) fn of_introduced_peer(view: &View, identity: &SpiffeId, claimed: Option<&Self>) -> Self {
         let Self { namespace, identity, cluster, .. } = Self::of_peer(view, identity);
         Self { namespace, identity, cluster, ..claimed.cloned().unwrap_or_default() }

@@ -81,7 +81,7 @@ const SETS_MAX: usize = 256;
 const REFRESH_INTERVAL: Duration = Duration::from_secs(20 * 60);
 /// The minimum time between two attempts, whatever key ids tokens name.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
-/// The same after a failure without any cached keys.
+/// Like `RETRY_INTERVAL`, but after a failure without any cached keys.
 const FAILED_RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 impl KeyStore {
