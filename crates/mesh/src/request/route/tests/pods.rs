@@ -64,7 +64,8 @@ fn a_pod_is_reached_by_its_name_and_by_its_address() {
         ("first.db.default.svc.cluster.local", "pass"),
         ("242.0.0.1", "west/db-1"),
         ("127.0.0.21", "db-1"),
-        ("242.0.0.9", "pass"),
+        ("242.0.0.9", "refused"),
+        ("192.0.2.9", "pass"),
         ("db.default.svc.clusterset.local", "db-1 db-2, west/any"),
     ];
     for (host, expected) in cases {
