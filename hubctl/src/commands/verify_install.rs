@@ -33,7 +33,7 @@ struct Finding {
 /// Exit code 1 if something is missing.
 pub(super) async fn run(context: &Context, options: VerifyInstall) -> Result<u8> {
     let client = connect(&options.context).await?;
-    let findings = findings(&client).await?;
+    let findings = Box::pin(findings(&client)).await?;
     let mut table = Table::new(&["WHAT", "OK", "DETAIL"]);
     for Finding { what, ok, detail } in &findings {
         table.row([what.clone(), if *ok { "yes" } else { "no" }.to_owned(), detail.clone()]);
