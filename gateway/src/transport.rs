@@ -18,7 +18,7 @@ use mesh::model::TrustDomain;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
 use proxy::transport::hbone;
-use proxy::transport::http2::Pings;
+use proxy::transport::http2::{Pings, WAN_FRAME};
 use quinn::congestion::{BbrConfig, ControllerFactory, CubicConfig, NewRenoConfig};
 use quinn::{
     AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, IdleTimeout,
@@ -249,11 +249,11 @@ pub(crate) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
     hbone::Settings {
         max_concurrent_streams: STREAMS_PER_CONNECTION,
         stream_window: u32::try_from(STREAM_WINDOW).unwrap_or(u32::MAX),
-        max_frame: hbone::WAN_FRAME,
+        max_frame: WAN_FRAME,
         // CONNECT and nothing else: the tunnel header is a frame on the stream.
         max_header_list: 4 * 1024,
         // Probes detect unresponsive connections, as on QUIC; pings only close dead ones.
-        pings: Pings::every(tunnel.keep_alive(), tunnel.idle_timeout - tunnel.keep_alive()),
+        pings: Some(Pings::every(tunnel.keep_alive(), tunnel.idle_timeout - tunnel.keep_alive())),
         listener: "tunnel",
         ..hbone::Settings::default()
     }

@@ -22,7 +22,6 @@ use activity::Activity;
 use client_stream::{ClientStream, SlowHead};
 pub use handler::{Handler, handler};
 pub use http1::upgraded_stream;
-pub use http2::STREAM_WINDOW;
 pub use parse_error::Http1ParseError;
 
 /// Serves HTTP/1.1 and HTTP/2 with prior knowledge, detected by the first bytes, until the client closes or the last

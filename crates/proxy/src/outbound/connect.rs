@@ -224,7 +224,7 @@ impl Engine {
                 let authority = format!("{host}:{}", key.port);
                 let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
                 let settings = Settings::default().across_clusters();
-                let settings = Settings { pings: pings.unwrap_or(settings.pings), ..settings };
+                let settings = Settings { pings: pings.or(settings.pings), ..settings };
                 let opening = async {
                     let hbone = HboneConnection::handshake(remote.io, &settings)
                         .await
@@ -237,7 +237,7 @@ impl Engine {
                     () = remote.lost.cancelled() => return Err(dial::path_lost(&authority)),
                     opened = opening => opened?,
                 };
-                let expiry = abort_on_identity_expiry(self, &hbone, remote.peer.clone());
+                end_with_identity(hbone.state(), &self.config.credentials, remote.peer.clone());
                 let party = server_party(view, decision, target, &remote.endpoint, Some(&remote.peer.id));
                 let unmeshed = unmeshed_server_label(target, Some(&remote.via));
                 let server = Server {
@@ -251,7 +251,7 @@ impl Engine {
                     let pod_unready = self.remote_dialer.paths.unready_token(&key, &remote.endpoint);
                     Box::new(RemoteDatagrams { channel, pod: remote.endpoint, pod_unready, path_down: remote.lost })
                 });
-                let hold = Box::new((hbone, remote.hold, expiry));
+                let hold = Box::new((hbone, remote.hold));
                 Ok(Connected { upstream: Box::new(io), datagrams, server, hold })
             }
         }
@@ -265,7 +265,7 @@ impl Engine {
         let settings = Settings { is_removed: self.is_endpoint_removed(decision, key), ..Settings::default() };
         let hbone =
             HboneConnection::handshake(io, &settings).await.map_err(|error| UpstreamError::connect(chain(&error)))?;
-        end_with_identity(&hbone, credentials, peer);
+        end_with_identity(hbone.state(), credentials, peer);
         Ok(hbone)
     }
 
@@ -314,18 +314,4 @@ async fn send_connect(
         }
         Err(_) => Err(UpstreamError::connect_timeout(&authority)),
     }
-}
-
-/// Aborts a connection with one flow when its peer's identity expires.
-fn abort_on_identity_expiry(
-    engine: &Engine,
-    hbone: &HboneConnection,
-    peer: identity::PeerIdentity,
-) -> tokio_util::task::AbortOnDropHandle<()> {
-    let (credentials, hbone) = (engine.config.credentials.clone(), hbone.clone());
-    tokio_util::task::AbortOnDropHandle::new(tokio::spawn(async move {
-        let reason = credentials.wait_for_expiry(&peer).await;
-        tokio::time::sleep(reason.grace_period(crate::transport::pool::http::END_GRACE)).await;
-        hbone.abort();
-    }))
 }

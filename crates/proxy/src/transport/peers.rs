@@ -14,12 +14,12 @@ use tokio_util::sync::CancellationToken;
 
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
-use crate::http::serve::STREAM_WINDOW;
 use crate::http::timing::report_duration;
 use crate::io::batch::ReadAhead;
 use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
 use crate::transport::hbone::{self, Incoming, Settings};
+use crate::transport::http2::STREAM_WINDOW;
 use crate::transport::pool::http::END_GRACE;
 use crate::transport::renewal;
 

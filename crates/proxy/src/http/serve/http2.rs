@@ -23,10 +23,8 @@ use crate::http::interim::InterimRelay;
 use crate::io::listen::ListenerLimits;
 use crate::io::stream::BoxedStream;
 use crate::io::when_woken::when_woken;
-use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, StreamWindow};
+use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, STREAM_WINDOW, StreamWindow};
 
-/// Bytes that a peer may send on one HTTP/2 stream before they are read.
-pub const STREAM_WINDOW: u32 = 256 * 1024;
 /// Like `STREAM_WINDOW`, but for a whole connection of a client outside the mesh, and for the overhead of its small
 /// frames. It bounds the memory of that client, whose streams alone share it.
 const CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;

@@ -7,7 +7,7 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
-use crate::transport::hbone::LOCAL_FRAME;
+use crate::transport::http2::LOCAL_FRAME;
 
 /// A buffer's first size in bytes; most flows never need more.
 const BUFFER_MIN: usize = LOCAL_FRAME as usize / 4;

@@ -4,22 +4,17 @@ use std::fmt;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Poll};
 
 use bytes::Bytes;
-use h2::client::{ResponseFuture, SendRequest};
+use h2::client::ResponseFuture;
 use h2::{RecvStream, SendStream};
 use http::{HeaderName, HeaderValue, Request, Response, response};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::oneshot;
-use tokio_util::sync::CancellationToken;
 
-use super::stream_counter::StreamCounter;
 use super::{H2Io, H2Reader, H2Writer, Settings};
-use crate::io::batch::Corked;
-use crate::io::when_woken::when_woken;
-use crate::transport::http2::{self, Liveness, PeerIo, Receiver, StreamWindow, Unanswered};
+use crate::transport::http2::{Client, ClientState, Receiver};
 
 /// Why a connection could not be established.
 #[derive(Debug, thiserror::Error)]
@@ -79,23 +74,7 @@ impl ResponseError {
 
 /// The client side of one HTTP/2 connection; clones share it. It ends when the last clone and the last flow are dropped.
 #[derive(Clone)]
-pub struct HboneConnection {
-    requests: SendRequest<Bytes>,
-    streams: StreamCounter,
-    shared: Arc<HboneState>,
-}
-
-/// What the handles and the connection's task share.
-struct HboneState {
-    /// Cancelled when the connection has ended.
-    ended: CancellationToken,
-    /// Ends the connection at once.
-    abort: CancellationToken,
-    /// Whether flows that are open may continue, but none may begin.
-    retired: AtomicBool,
-    liveness: Arc<Liveness>,
-    unanswered: Unanswered,
-}
+pub struct HboneConnection(Client);
 
 impl fmt::Debug for HboneConnection {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -112,100 +91,48 @@ impl HboneConnection {
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let window = StreamWindow::new(settings.stream_window);
-        let mut builder = http2::client_builder(&window, settings.max_frame);
-        builder.max_header_list_size(settings.max_header_list);
-        let liveness = Liveness::new(Some(settings.pings), settings.is_removed.clone());
-        let io = Corked::new(PeerIo::boxed(Box::new(io), Arc::clone(&liveness), settings.linger));
-        let handshake = tokio::time::timeout(settings.handshake_timeout, builder.handshake(io)).await;
-        let (requests, mut connection) =
-            handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
-        let shared = Arc::new(HboneState {
-            ended: CancellationToken::new(),
-            abort: CancellationToken::new(),
-            retired: AtomicBool::new(false),
-            liveness,
-            unanswered: Unanswered::default(),
-        });
-        let streams = StreamCounter::default();
-        let (state, counted) = (Arc::clone(&shared), streams.clone());
-        let ping = connection.ping_pong();
-        tokio::spawn(async move {
-            tokio::select! {
-                result = window.drive(&mut connection) => {
-                    if let Err(error) = result {
-                        tracing::debug!(%error, "HTTP/2 connection failed");
-                    }
-                }
-                () = when_woken(state.liveness.until_dead(ping, || counted.count() > 0)) => tracing::debug!("HTTP/2 peer no longer answers pings"),
-                () = when_woken(state.abort.cancelled()) => {}
-            }
-            drop(connection);
-            state.ended.cancel();
-        });
-        Ok(Self { requests, streams, shared })
+        let handshake = tokio::time::timeout(settings.handshake_timeout, Client::handshake(Box::new(io), settings));
+        handshake.await.map_err(|_| HandshakeError::Timeout)?.map(Self).map_err(HandshakeError::Http2)
     }
 
     /// Whether new streams can be opened: the connection lives, is not retired, its peer has not been silent, and no GOAWAY
     /// was received.
     pub fn is_usable(&self) -> bool {
-        // A clone has no stream of its own that is pending, so this never waits.
-        let mut requests = self.requests.clone();
-        let ready = requests.poll_ready(&mut Context::from_waker(Waker::noop()));
-        let over = self.shared.ended.is_cancelled() || self.shared.retired.load(Ordering::Acquire);
-        let is_worn = self.shared.liveness.was_silent() || self.shared.unanswered.is_at_limit();
-        !over && !is_worn && !matches!(ready, Poll::Ready(Err(_)))
+        self.0.is_usable() && !self.0.state.liveness.was_silent()
     }
 
     /// Whether one more stream can be opened at once, beside `leased` ones.
     pub(crate) fn has_room(&self, leased: usize) -> bool {
-        http2::has_room(&self.requests, leased)
+        self.0.has_room(leased)
     }
 
     /// Resolves when the peer has not answered for a short time.
     pub(crate) async fn silent(&self) {
-        self.shared.liveness.silent().await;
+        self.0.state.liveness.silent().await;
     }
 
     /// Open flows, without [`HboneConnection::get`] requests.
     pub fn active_streams(&self) -> usize {
-        self.streams.count()
+        self.0.state.flows.count()
     }
 
     /// Resolves when the connection has ended, for whatever reason.
     pub async fn closed(&self) {
-        self.shared.ended.cancelled().await;
+        self.0.state.ended.cancelled().await;
     }
 
     /// Whether the connection has ended; after a GOAWAY it has not, as long as it has flows.
     pub fn is_closed(&self) -> bool {
-        self.shared.ended.is_cancelled()
+        self.0.state.ended.is_cancelled()
     }
 
     /// Ends the connection at once, with all its flows.
     pub fn abort(&self) {
-        self.shared.abort.cancel();
+        self.0.state.abort("the connection was aborted".to_owned());
     }
 
-    /// Retires the connection when `old` resolves and aborts it when `expired` does, as long as it lasts. This does not keep
-    /// it open.
-    pub fn limit_lifetime(
-        &self,
-        old: impl Future<Output = ()> + Send + 'static,
-        expired: impl Future<Output = ()> + Send + 'static,
-    ) {
-        let state = Arc::clone(&self.shared);
-        tokio::spawn(async move {
-            let retire = async {
-                old.await;
-                state.retired.store(true, Ordering::Release);
-            };
-            let abort = async {
-                expired.await;
-                state.abort.cancel();
-            };
-            state.ended.run_until_cancelled(async { tokio::join!(retire, abort) }).await;
-        });
+    pub(crate) fn state(&self) -> &Arc<ClientState> {
+        &self.0.state
     }
 
     /// Opens a flow by CONNECT. The flow takes bytes at once; its reads wait for the response.
@@ -249,9 +176,9 @@ impl HboneConnection {
         let (response, stream) = self.send(request, false).await?;
         let (answer_tx, answer) = oneshot::channel();
         let (body_tx, body) = oneshot::channel();
-        self.shared.unanswered.count_request();
-        tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.shared)));
-        let reader = H2Reader::awaiting(body, Arc::new(self.streams.enter()));
+        self.0.state.unanswered.count_request();
+        tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.0.state)));
+        let reader = H2Reader::awaiting(body, Arc::new(self.0.state.flows.enter()));
         let io = H2Io::join(reader, H2Writer::new(stream));
         Ok(Connecting { io, answer: ConnectResponse(answer) })
     }
@@ -268,7 +195,7 @@ impl HboneConnection {
     }
 
     async fn send(&self, request: Request<()>, end: bool) -> Result<(ResponseFuture, SendStream<Bytes>), RequestError> {
-        let mut requests = self.requests.clone().ready().await.map_err(RequestError::Connection)?;
+        let mut requests = self.0.requests.clone().ready().await.map_err(RequestError::Connection)?;
         requests.send_request(request, end).map_err(RequestError::Connection)
     }
 }
@@ -278,7 +205,7 @@ async fn await_answer(
     response: ResponseFuture,
     result_sender: oneshot::Sender<Result<response::Parts, ResponseError>>,
     mut body: oneshot::Sender<Receiver>,
-    connection: Arc<HboneState>,
+    connection: Arc<ClientState>,
 ) {
     let result = tokio::select! {
         response = response => response,

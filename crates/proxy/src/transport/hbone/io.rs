@@ -14,10 +14,9 @@ use tokio::sync::oneshot;
 use tokio_util::task::TaskTracker;
 use tokio_util::task::task_tracker::TaskTrackerToken;
 
-use super::stream_counter::{StreamCounter, StreamGuard};
 use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::stream::AbortableStream;
-use crate::transport::http2::Receiver;
+use crate::transport::http2::{Receiver, StreamCounter, StreamGuard};
 
 /// A frame of so many bytes is worth a write of its own. Smaller ones are copied together.
 const LARGE_FRAME: usize = 32 * 1024;

@@ -11,11 +11,12 @@ use mesh::request::HTTP2_BOUNDS;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
-use super::stream_counter::{StreamCounter, StreamGuard};
-use super::{H2Io, H2Reader, H2Writer, HandshakeError, LOCAL_FRAME, Settings};
+use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
 use crate::io::batch::Corked;
 use crate::io::when_woken::when_woken;
-use crate::transport::http2::{self, Liveness, PENDING_RESETS_MAX, PeerIo, Pings, StreamWindow};
+use crate::transport::http2::{
+    self, LOCAL_FRAME, Liveness, PENDING_RESETS_MAX, PeerIo, Pings, StreamCounter, StreamGuard, StreamWindow,
+};
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
@@ -46,7 +47,7 @@ where
     // Streams that were reset end a moment later; more than this many at once are a reset flood.
     let most =
         usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_add(PENDING_RESETS_MAX);
-    let liveness = Liveness::new(Some(settings.pings), settings.is_removed.clone());
+    let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
     let io = PeerIo::boxed(Box::new(io), Arc::clone(&liveness), settings.linger);
     let handshake = builder.handshake::<_, Bytes>(Corked::new(io));
     let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;

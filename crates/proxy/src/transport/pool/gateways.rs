@@ -181,7 +181,7 @@ impl Gateways {
         };
         let (hbone, peer) =
             tokio::time::timeout(timeout, dial).await.map_err(|_| UpstreamError::connect_timeout(&upstream))??;
-        end_with_identity(&hbone, &self.credentials, peer);
+        end_with_identity(hbone.state(), &self.credentials, peer);
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let events = tokio::spawn(async move { follow_events(&watched, &name, &on_path_event).await });
         Ok(GatewayConnection { hbone, _events: AbortOnDropHandle::new(events) })

@@ -1,36 +1,31 @@
 //! One HTTP/2 connection for requests to a peer.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
-use std::task::{Context, Poll, Waker};
+use std::task::{Context, Waker};
 use std::time::Duration;
 
-use bytes::Bytes;
-use h2::client::SendRequest;
 use http::{Request, Response};
 use identity::{Credentials, PeerIdentity};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::sync::oneshot;
 use tokio_util::sync::CancellationToken;
 
 use super::Pooled;
 pub use super::expiry::END_GRACE;
+use super::expiry::end_with_identity;
 use super::gateways::TunnelLease;
 use super::meter::Meter;
 use crate::error::UpstreamError;
 use crate::http::body::{Body, chain};
 use crate::http::h2body;
-use crate::http::serve::STREAM_WINDOW;
-use crate::io::batch::Corked;
-use crate::io::when_woken::when_woken;
+use crate::http::head_size::SHARED_HEADER_LIST;
 use crate::per_view::PerView;
 use crate::records::access::{GatewayPath, Server};
-use crate::transport::hbone::{LOCAL_FRAME, LOCAL_LINGER, WAN_FRAME, WAN_LINGER, WAN_STREAM_WINDOW};
-use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, StreamWindow, Unanswered};
+use crate::transport::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings};
 
 /// An HTTP/2 client connection.
 pub struct HttpConnection {
-    requests: SendRequest<Bytes>,
+    client: Client,
     /// Held while a stream waits for the peer's limit. h2 would send the heads of all that wait, also of cancelled requests.
     opening: Arc<tokio::sync::Mutex<()>>,
     /// The peer's authenticated identity; `None` in plain text.
@@ -47,31 +42,17 @@ pub struct HttpConnection {
     hold: Option<Arc<TunnelLease>>,
     /// Counts its bytes on high-latency paths.
     meter: Option<Meter>,
-    shared: Arc<HttpConnectionState>,
-}
-
-struct HttpConnectionState {
-    /// Accepts nothing new.
-    retired: AtomicBool,
     lost: Arc<CancellationToken>,
-    /// Why this side ended it.
-    aborted: OnceLock<String>,
-    unanswered: Unanswered,
 }
 
 impl Pooled for HttpConnection {
     fn is_usable(&self) -> bool {
         // A gateway that drains finishes its flows, but they have to end soon.
-        self.hold.as_ref().is_none_or(|hold| hold.is_usable())
-            && !self.shared.retired.load(Ordering::Acquire)
-            && !self.shared.lost.is_cancelled()
-            && !self.shared.unanswered.is_at_limit()
-            // A clone has no stream of its own that is pending, so this never waits.
-            && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
+        self.hold.as_ref().is_none_or(|hold| hold.is_usable()) && !self.lost.is_cancelled() && self.client.is_usable()
     }
 
     fn has_room(&self, leased: usize) -> bool {
-        http2::has_room(&self.requests, leased)
+        self.client.has_room(leased)
     }
 
     fn pod(&self) -> &str {
@@ -124,8 +105,6 @@ impl<T> From<T> for ConnectionParts<T> {
     }
 }
 
-/// Streams that are opened before the peer's settings arrive; RFC 9113 §6.5.2 recommends that it allows as many.
-const INITIAL_STREAMS: usize = 100;
 /// How long a new connection waits for the settings of a server without a sidecar, which may allow fewer.
 const SETTINGS_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -136,68 +115,28 @@ impl HttpConnection {
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
         let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, meter } = parts;
-        let (stream_window, max_frame, linger) = match (&via, &peer) {
-            (Some(_), _) => (WAN_STREAM_WINDOW, WAN_FRAME, WAN_LINGER),
-            (None, Some(_)) => (STREAM_WINDOW, LOCAL_FRAME, LOCAL_LINGER),
-            (None, None) => (STREAM_WINDOW, LOCAL_FRAME, Duration::ZERO),
+        let local = Settings { stream_window: STREAM_WINDOW, ..Settings::default() };
+        let of_peer = match (&via, &peer) {
+            (Some(_), _) => local.across_clusters(),
+            (None, Some(_)) => local,
+            (None, None) => Settings { linger: Duration::ZERO, ..local },
         };
-        let window = StreamWindow::new(stream_window);
-        let mut builder = http2::client_builder(&window, max_frame);
-        builder
-            .initial_max_send_streams(INITIAL_STREAMS)
-            .max_header_list_size(crate::http::head_size::SHARED_HEADER_LIST);
-        let liveness = Liveness::new(pings, is_removed);
-        let handshake = builder.handshake(Corked::new(PeerIo::boxed(Box::new(io), liveness.clone(), linger))).await;
-        let (requests, mut connection) = handshake
+        let settings = Settings { pings, is_removed, max_header_list: SHARED_HEADER_LIST, ..of_peer };
+        let client = Client::handshake(Box::new(io), &settings)
+            .await
             .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
-        let shared = Arc::new(HttpConnectionState {
-            retired: AtomicBool::new(false),
-            lost,
-            aborted: OnceLock::new(),
-            unanswered: Unanswered::default(),
-        });
-        let hold = hold.map(Arc::new);
-        let (state, watched, credentials, held) = (shared.clone(), peer.clone(), credentials.clone(), hold.clone());
-        let (is_local, (has_settings, settings)) = (via.is_none(), oneshot::channel::<()>());
-        tokio::spawn(async move {
-            let ping = connection.ping_pong();
-            let watch = async {
-                // This runs after the poll of the connection that read them, the first frame of a server.
-                liveness.heard().await;
-                drop(has_settings);
-            };
-            let report_silence = async {
-                liveness.silent().await;
-                // The token of a path is shared with other connections.
-                if is_local {
-                    state.lost.cancel();
-                }
-            };
-            let pinged = async {
-                let never = async { tokio::join!(watch, report_silence, std::future::pending::<()>()) };
-                tokio::select! {
-                    biased;
-                    () = liveness.until_dead(ping, || true) => {}
-                    _ = never => {}
-                }
-            };
-            tokio::select! {
-                result = window.drive(&mut connection) => {
-                    if let Err(error) = result {
-                        tracing::debug!(error = chain(&error), "connection to a peer failed");
-                    }
-                }
-                () = when_woken(pinged) => drop(state.aborted.set("the peer does not answer pings".to_owned())),
-                reason = when_woken(until_untrusted(watched, &credentials, &state)) => drop(state.aborted.set(reason)),
+        let (state, hold) = (&client.state, hold.map(Arc::new));
+        // The token of a path is shared with other connections.
+        tokio::spawn(follow(Arc::clone(state), via.is_none().then(|| Arc::clone(&lost)), hold.clone()));
+        match &peer {
+            Some(peer) => end_with_identity(state, credentials, peer.clone()),
+            None => {
+                let settled = state.ended.run_until_cancelled(state.has_settings.cancelled());
+                let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settled).await;
             }
-            state.retired.store(true, Ordering::Release);
-            drop((connection, held));
-        });
-        if peer.is_none() {
-            let _ = tokio::time::timeout(SETTINGS_TIMEOUT, settings).await;
         }
         Ok(Self {
-            requests,
+            client,
             opening: Arc::default(),
             peer,
             via,
@@ -206,7 +145,7 @@ impl HttpConnection {
             introduced: AtomicBool::new(false),
             hold,
             meter,
-            shared,
+            lost,
         })
     }
 
@@ -218,14 +157,14 @@ impl HttpConnection {
     ) -> Result<Response<Body>, UpstreamError> {
         let failed = |error, unsent| {
             let mut error = UpstreamError::from_h2(&error, unsent, peer);
-            if let Some(reason) = self.shared.aborted.get() {
+            if let Some(reason) = self.client.state.abort_reason() {
                 error.message = format!("{peer} failed: {reason}");
             }
             error
         };
-        self.shared.unanswered.count_request();
+        self.client.state.unanswered.count_request();
         let turn = Arc::clone(&self.opening).lock_owned().await;
-        let mut requests = self.requests.clone();
+        let mut requests = self.client.requests.clone();
         let response = h2body::open(&mut requests, request).map_err(|error| failed(error, true))?;
         if requests.poll_ready(&mut Context::from_waker(Waker::noop())).is_pending() {
             // The task keeps the turn if this request is cancelled. The response reports a failure.
@@ -233,7 +172,7 @@ impl HttpConnection {
         } else {
             drop((requests, turn));
         }
-        response.await.inspect(|_| self.shared.unanswered.count_response()).map_err(|error| failed(error, false))
+        response.await.inspect(|_| self.client.state.unanswered.count_response()).map_err(|error| failed(error, false))
     }
 
     pub(crate) fn is_introduced(&self) -> bool {
@@ -246,40 +185,29 @@ impl HttpConnection {
 
     /// Resolves when the path below goes down, or a local peer is silent.
     pub async fn lost(&self) {
-        self.shared.lost.cancelled().await;
+        self.lost.cancelled().await;
     }
 }
 
-/// Retires the connection when it is old or its peer's identity ends. In the second case it resolves with the reason, when
-/// requests in flight have had their moment.
-async fn until_untrusted(
-    peer: Option<PeerIdentity>,
-    credentials: &Credentials,
-    shared: &HttpConnectionState,
-) -> String {
-    let Some(peer) = peer else { return std::future::pending().await };
-    let retire = async {
-        credentials.wait_for_max_age(&peer).await;
-        shared.retired.store(true, Ordering::Release);
-        std::future::pending().await
-    };
-    let reason = tokio::select! {
-        reason = credentials.wait_for_expiry(&peer) => reason,
-        never = retire => never,
-    };
-    shared.retired.store(true, Ordering::Release);
-    tracing::info!(?reason, peer = %peer.id, "closing a peer connection");
-    tokio::time::sleep(reason.grace_period(END_GRACE)).await;
-    reason.to_string()
+/// Keeps the tunnel below a connection until that has ended, and cancels `lost` when its peer is silent.
+async fn follow(connection: Arc<ClientState>, lost: Option<Arc<CancellationToken>>, _tunnel: Option<Arc<TunnelLease>>) {
+    tokio::select! {
+        biased;
+        () = connection.liveness.silent() => lost.iter().for_each(|lost| lost.cancel()),
+        () = connection.ended.cancelled() => {}
+    }
+    connection.ended.cancelled().await;
 }
 
 #[cfg(test)]
 mod tests {
+    use bytes::Bytes;
     use http_body_util::BodyExt;
     use tokio::io::{AsyncWriteExt, DuplexStream};
 
     use super::*;
     use crate::http::body;
+    use crate::transport::http2;
 
     async fn connect(pings: Option<Pings>) -> (HttpConnection, DuplexStream) {
         let (io, server) = tokio::io::duplex(4096);

@@ -5,16 +5,16 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Counts the streams of a connection; each holds one [`StreamGuard`].
 #[derive(Debug, Clone, Default)]
-pub(super) struct StreamCounter(Arc<AtomicUsize>);
+pub(crate) struct StreamCounter(Arc<AtomicUsize>);
 
 impl StreamCounter {
     /// How many streams are open.
-    pub(super) fn count(&self) -> usize {
+    pub(crate) fn count(&self) -> usize {
         self.0.load(Ordering::Relaxed)
     }
 
     /// Counts one stream until the guard is dropped.
-    pub(super) fn enter(&self) -> StreamGuard {
+    pub(crate) fn enter(&self) -> StreamGuard {
         self.0.fetch_add(1, Ordering::Relaxed);
         StreamGuard(self.clone())
     }
@@ -22,7 +22,7 @@ impl StreamCounter {
 
 /// One open stream.
 #[derive(Debug)]
-pub(super) struct StreamGuard(StreamCounter);
+pub(crate) struct StreamGuard(StreamCounter);
 
 impl Drop for StreamGuard {
     fn drop(&mut self) {

@@ -1,0 +1,123 @@
+//! The client's side of a connection, for requests and for flows.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+use std::task::{Context, Poll, Waker};
+
+use bytes::Bytes;
+use h2::client::SendRequest;
+use tokio_util::sync::CancellationToken;
+
+use super::keep_alive::Liveness;
+use super::peer_io::PeerIo;
+use super::settings::{STREAMS_MAX, Settings};
+use super::stream_counter::StreamCounter;
+use super::unanswered::Unanswered;
+use super::window::StreamWindow;
+use crate::io::batch::Corked;
+use crate::io::stream::BoxedIo;
+use crate::io::when_woken::when_woken;
+
+/// Streams that are opened before the peer's settings arrive; RFC 9113 §6.5.2 recommends that it allows as many.
+const INITIAL_STREAMS: usize = 100;
+
+/// One connection; clones share it. It ends when the last clone and the last stream are dropped.
+#[derive(Clone)]
+pub(crate) struct Client {
+    pub(crate) requests: SendRequest<Bytes>,
+    pub(crate) state: Arc<ClientState>,
+}
+
+/// What the handles and the connection's task share. Holding it does not keep the connection open.
+pub(crate) struct ClientState {
+    pub(crate) liveness: Arc<Liveness>,
+    pub(crate) unanswered: Unanswered,
+    /// The open flows. A connection without any is pinged less often.
+    pub(crate) flows: StreamCounter,
+    /// Cancelled when the server's settings are in effect.
+    pub(crate) has_settings: CancellationToken,
+    /// Cancelled when the connection has ended.
+    pub(crate) ended: CancellationToken,
+    /// Open streams may continue, but none may begin.
+    is_retired: AtomicBool,
+    abort: CancellationToken,
+    /// Why this side ended the connection.
+    abort_reason: OnceLock<String>,
+}
+
+impl Client {
+    /// Starts HTTP/2 on `io`, and a task that drives it.
+    pub(crate) async fn handshake(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
+        let window = StreamWindow::new(settings.stream_window);
+        let mut builder = settings.client_builder(&window);
+        builder.initial_max_send_streams(INITIAL_STREAMS);
+        let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
+        let io = Corked::new(PeerIo::boxed(io, Arc::clone(&liveness), settings.linger));
+        let (requests, mut connection) = builder.handshake(io).await?;
+        let (unanswered, flows, has_settings, ended, is_retired, abort, abort_reason) = Default::default();
+        let state =
+            Arc::new(ClientState { liveness, unanswered, flows, has_settings, ended, is_retired, abort, abort_reason });
+        let (of_task, ping) = (Arc::clone(&state), connection.ping_pong());
+        tokio::spawn(async move {
+            let state = of_task;
+            let pinged = async {
+                let settle = async {
+                    // This runs after the poll of the connection that read the settings, the first frame of a server.
+                    state.liveness.heard().await;
+                    state.has_settings.cancel();
+                    std::future::pending().await
+                };
+                tokio::select! {
+                    () = state.liveness.until_dead(ping, || state.flows.count() > 0) => {}
+                    () = settle => {}
+                }
+            };
+            tokio::select! {
+                result = window.drive(&mut connection) => {
+                    if let Err(error) = result {
+                        tracing::debug!(%error, "HTTP/2 connection failed");
+                    }
+                }
+                () = when_woken(pinged) => {
+                    state.abort("the peer does not answer pings".to_owned());
+                }
+                () = when_woken(state.abort.cancelled()) => {}
+            }
+            state.retire();
+            drop(connection);
+            state.ended.cancel();
+        });
+        Ok(Self { requests, state })
+    }
+
+    /// Whether new streams can be opened: the connection lives, is not retired, and has received no GOAWAY.
+    pub(crate) fn is_usable(&self) -> bool {
+        !self.state.is_retired.load(Ordering::Acquire)
+            && !self.state.unanswered.is_at_limit()
+            // A clone has no stream of its own that is pending, so this never waits.
+            && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
+    }
+
+    /// Whether one more stream can be opened without waiting for the peer, beside `leased` ones.
+    pub(crate) fn has_room(&self, leased: usize) -> bool {
+        // A peer that allows none gets one that waits, not a new connection for each request.
+        leased < self.requests.current_max_send_streams().clamp(1, STREAMS_MAX)
+    }
+}
+
+impl ClientState {
+    /// Lets no more streams begin.
+    pub(crate) fn retire(&self) {
+        self.is_retired.store(true, Ordering::Release);
+    }
+
+    /// Ends the connection at once, with all its streams.
+    pub(crate) fn abort(&self, reason: String) {
+        self.abort_reason.get_or_init(|| reason);
+        self.abort.cancel();
+    }
+
+    pub(crate) fn abort_reason(&self) -> Option<&str> {
+        self.abort_reason.get().map(String::as_str)
+    }
+}

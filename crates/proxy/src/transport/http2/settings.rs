@@ -1,0 +1,126 @@
+//! The windows, frames and limits of HTTP/2 connections.
+
+use std::time::Duration;
+
+use super::keep_alive::{IsRemoved, Pings};
+use super::unanswered::PENDING_RESETS_MAX;
+use super::window::StreamWindow;
+
+/// Settings of one HTTP/2 connection; the default suits meshed peers.
+#[derive(Debug, Clone)]
+pub struct Settings {
+    /// The listener's name in metrics; empty for clients.
+    pub listener: &'static str,
+    /// Streams that the peer may have open at once.
+    pub max_concurrent_streams: u32,
+    /// Bytes that the peer may send on one stream beyond what was read.
+    pub stream_window: u32,
+    /// Bytes of one frame that the peer may send, 16 KiB or more. Other streams wait behind it.
+    pub max_frame: u32,
+    /// Bytes of the headers of one request or response.
+    pub max_header_list: u32,
+    /// How long the HTTP/2 preface may take.
+    pub handshake_timeout: Duration,
+    /// How the peer is pinged, if at all.
+    pub pings: Option<Pings>,
+    /// Whether discovery has removed the peer.
+    pub is_removed: IsRemoved,
+    /// Whether a server pings as a CONNECT asks it to. That suits connections with a single flow.
+    pub follows_keep_alive: bool,
+    /// How long the connection waits at its end for the peer to close too.
+    pub linger: Duration,
+    /// Whether a server accepts extended CONNECT, for UDP.
+    pub extended_connect: bool,
+}
+
+impl Default for Settings {
+    fn default() -> Self {
+        Self {
+            listener: "hbone",
+            max_concurrent_streams: 4096,
+            stream_window: 1 << 20,
+            max_frame: LOCAL_FRAME,
+            // Room for the base64 of a tunnel header and everything else.
+            max_header_list: 32 * 1024,
+            handshake_timeout: Duration::from_secs(5),
+            pings: Some(Pings::FLOWS),
+            is_removed: IsRemoved::default(),
+            follows_keep_alive: false,
+            linger: LOCAL_LINGER,
+            extended_connect: false,
+        }
+    }
+}
+
+impl Settings {
+    /// For connections between sidecars in two clusters, with windows for high latency.
+    #[must_use]
+    pub fn across_clusters(self) -> Self {
+        Self {
+            stream_window: WAN_STREAM_WINDOW,
+            max_frame: WAN_FRAME,
+            pings: Some(Pings::ACROSS_CLUSTERS),
+            follows_keep_alive: true,
+            linger: WAN_LINGER,
+            ..self
+        }
+    }
+}
+
+/// Bytes of the largest frame within a cluster. With its TLS records it fits into one buffer of the kernel (GSO), which
+/// holds 64 KiB with the headers; 64 KiB would take a second, tiny one through the whole stack.
+pub const LOCAL_FRAME: u32 = 62 * 1024;
+/// Like `LOCAL_FRAME`, but between clusters, the least that HTTP/2 allows: other streams wait behind a frame, 7 ms at 20
+/// Mbit/s.
+pub const WAN_FRAME: u32 = 16 * 1024;
+/// Bytes in flight on one stream between clusters: 100 Mbit/s at 80 ms, four times. A window is released when half of it has
+/// been read, and behind a lost packet nothing is read for another round trip.
+pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
+/// How long a connection within a cluster waits for the peer to close too.
+const LOCAL_LINGER: Duration = Duration::from_secs(10);
+/// Like `LOCAL_LINGER`, but between clusters, where its last bytes may wait for the end of an outage.
+const WAN_LINGER: Duration = Pings::ACROSS_CLUSTERS.dead_after;
+
+/// Bytes that a peer may send on the stream of a request before they are read.
+pub(crate) const STREAM_WINDOW: u32 = 256 * 1024;
+/// The largest that HTTP/2 allows. The windows of all streams fit into it, so that those which are not read never stall the
+/// others.
+pub(crate) const CONNECTION_WINDOW: u32 = (1 << 31) - 1;
+
+/// Streams that a client opens on one connection, with windows of up to 1 MiB.
+pub(crate) const STREAMS_MAX: usize = 1024;
+
+/// Streams that were reset here and are remembered, and for how long. Trailers for one that is forgotten end the connection.
+const REMEMBERED_RESETS: (usize, Duration) = (65_536, Duration::from_secs(15));
+
+/// The options that the builders of `h2` for clients and for servers both have.
+macro_rules! configure {
+    ($builder:expr, $stream_window:expr, $max_frame:expr) => {
+        $builder
+            .initial_window_size($stream_window)
+            .initial_connection_window_size(CONNECTION_WINDOW)
+            .max_frame_size($max_frame)
+            // `Receiver` merges small frames that wait, so the windows bound their memory.
+            .data_frame_budget(usize::MAX)
+            // This counts over the life of a connection, also frames that were in flight when their stream was reset.
+            .max_local_error_reset_streams(None)
+            .max_concurrent_reset_streams(REMEMBERED_RESETS.0)
+            .reset_stream_duration(REMEMBERED_RESETS.1)
+    };
+}
+
+impl Settings {
+    pub(super) fn client_builder(&self, window: &StreamWindow) -> h2::client::Builder {
+        let mut builder = h2::client::Builder::new();
+        configure!(builder, window.current(), self.max_frame)
+            .max_header_list_size(self.max_header_list)
+            .enable_push(false);
+        builder
+    }
+}
+
+pub(crate) fn server_builder(window: &StreamWindow, max_frame: u32) -> h2::server::Builder {
+    let mut builder = h2::server::Builder::new();
+    configure!(builder, window.current(), max_frame).max_pending_accept_reset_streams(PENDING_RESETS_MAX);
+    builder
+}
