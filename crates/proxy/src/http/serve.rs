@@ -96,9 +96,8 @@ impl ConnectionError {
             Self::Http1(error) => std::error::Error::source(error)
                 .and_then(|cause| slow_head(cause.downcast_ref()?))
                 .or_else(|| Http1ParseError::of(error).map(Http1ParseError::as_str)),
-            Self::Http2(error) if !error.is_library() || error.is_io() => None,
-            Self::Http2(error) if error.reason() != Some(h2::Reason::ENHANCE_YOUR_CALM) => Some("protocol"),
-            Self::Http2(_) | Self::ResetFlood => Some("resets"),
+            Self::Http2(error) => crate::transport::http2::shed_reason(error),
+            Self::ResetFlood => Some("resets"),
         }
     }
 }

@@ -1,17 +1,15 @@
 //! Serves a connection of HTTP/2 whose client is not a proxy of the mesh.
 
 use std::cell::RefCell;
-use std::pin::pin;
 use std::task::{Context, Waker};
-use std::time::{Duration, SystemTime, UNIX_EPOCH};
+use std::time::{SystemTime, UNIX_EPOCH};
 
 use bytes::Bytes;
 use h2::RecvStream;
-use h2::server::{Builder, SendResponse};
+use h2::server::SendResponse;
 use http::header::{CONTENT_LENGTH, DATE, HeaderValue};
 use http::{Request, Response};
 use http_body::Body as _;
-use mesh::request::{HTTP2_BOUNDS, RESET_BURST_MAX};
 
 use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
@@ -22,36 +20,7 @@ use crate::http::h2body::{self, H2Body};
 use crate::http::interim::InterimRelay;
 use crate::io::listen::ListenerLimits;
 use crate::io::stream::BoxedStream;
-use crate::io::when_woken::when_woken;
-use crate::transport::http2::{self, IsRemoved, Liveness, PeerIo, Pings, STREAM_WINDOW, StreamWindow};
-
-/// Like `STREAM_WINDOW`, but for a whole connection of a client outside the mesh, and for the overhead of its small
-/// frames. It bounds the memory of that client, whose streams alone share it.
-const CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;
-/// The least that HTTP/2 allows, and its default.
-const MAX_FRAME: u32 = 16 * 1024;
-
-fn builder(limits: &ListenerLimits, window: &StreamWindow) -> Builder {
-    let mut builder = http2::server_builder(window, MAX_FRAME);
-    builder
-        .max_header_list_size(HTTP2_BOUNDS.header_list)
-        .max_concurrent_streams(limits.max_concurrent_streams)
-        .max_send_buffer_size(HTTP2_BOUNDS.send_buffer);
-    if limits.is_own_workload {
-        builder.max_pending_accept_reset_streams(usize::MAX);
-    } else {
-        builder
-            .initial_connection_window_size(CONNECTION_WINDOW)
-            .data_frame_budget(CONNECTION_WINDOW as usize)
-            .max_pending_accept_reset_streams(RESET_BURST_MAX)
-            .max_concurrent_reset_streams(RESET_BURST_MAX)
-            .max_local_error_reset_streams(Some(RESET_BURST_MAX));
-    }
-    if limits.http2_websockets {
-        builder.enable_connect_protocol();
-    }
-    builder
-}
+use crate::transport::http2::{PeerKind, Server, Settings};
 
 /// Serves requests until the client closes, or until the last stream has ended after `drain` has resolved.
 pub(super) async fn serve(
@@ -61,33 +30,14 @@ pub(super) async fn serve(
     handle: Handler,
     drain: impl Future,
 ) -> Result<(), h2::Error> {
-    let pings = Pings::every(HTTP2_BOUNDS.keep_alive, HTTP2_BOUNDS.keep_alive_timeout);
-    let (liveness, mut window) = (Liveness::new(Some(pings), IsRemoved::default()), StreamWindow::new(STREAM_WINDOW));
-    let io = PeerIo::boxed(Box::new(io), liveness.clone(), Duration::ZERO);
-    let mut connection = builder(limits, &window).handshake::<_, Bytes>(io).await?;
-    let mut unresponsive = pin!(when_woken(liveness.until_dead(connection.ping_pong(), || true)));
-    let mut window_changed = pin!(when_woken(window.changed()));
-    let (mut drain, mut is_draining) = (pin!(drain), false);
-    loop {
-        tokio::select! {
-            accepted = connection.accept() => {
-                let Some((request, respond)) = accepted.transpose()? else { return Ok(()) };
-                spawn_stream(request, respond, &handle, activity.begin());
-            }
-            _ = &mut drain, if !is_draining => {
-                is_draining = true;
-                connection.graceful_shutdown();
-            }
-            () = &mut window_changed => {
-                window.update(|window| connection.set_initial_window_size(window));
-                window_changed.set(when_woken(window.changed()));
-            }
-            () = &mut unresponsive => {
-                tracing::debug!("an HTTP/2 client does not answer pings");
-                return Ok(());
-            }
-        }
-    }
+    let peer = if limits.is_own_workload { PeerKind::OwnWorkload } else { PeerKind::Outside };
+    let settings = Settings {
+        max_concurrent_streams: limits.max_concurrent_streams,
+        extended_connect: limits.http2_websockets,
+        ..Settings::for_application(peer)
+    };
+    let server = Server::handshake(Box::new(io), &settings).await?;
+    server.run(drain, |request, respond, _| spawn_stream(request, respond, &handle, activity.begin())).await
 }
 
 fn spawn_stream(

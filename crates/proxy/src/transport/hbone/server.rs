@@ -7,16 +7,12 @@ use bytes::Bytes;
 use h2::server::SendResponse;
 use h2::{Reason, RecvStream};
 use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode};
-use mesh::request::HTTP2_BOUNDS;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_util::sync::CancellationToken;
 
 use super::{H2Io, H2Reader, H2Writer, HandshakeError, Settings};
-use crate::io::batch::Corked;
 use crate::io::when_woken::when_woken;
-use crate::transport::http2::{
-    self, LOCAL_FRAME, Liveness, PENDING_RESETS_MAX, PeerIo, Pings, StreamCounter, StreamGuard, StreamWindow,
-};
+use crate::transport::http2::{Pings, Server, StreamGuard, shed_reason};
 
 /// Serves one HTTP/2 connection until the peer ends it, it fails, or — after `drain` — its last stream has ended.
 ///
@@ -34,70 +30,21 @@ where
     H: Fn(Incoming) -> F + Send + Sync + 'static,
     F: Future<Output = ()> + Send + 'static,
 {
-    let mut window = StreamWindow::new(settings.stream_window);
-    let mut builder = http2::server_builder(&window, settings.max_frame);
-    builder
-        .max_header_list_size(settings.max_header_list)
-        .max_concurrent_streams(settings.max_concurrent_streams)
-        // Whole frames, or bulk is cut into a small one behind every few.
-        .max_send_buffer_size(HTTP2_BOUNDS.send_buffer - HTTP2_BOUNDS.send_buffer % LOCAL_FRAME as usize);
-    if settings.extended_connect {
-        builder.enable_connect_protocol();
-    }
-    // Streams that were reset end a moment later; more than this many at once are a reset flood.
-    let most =
-        usize::try_from(settings.max_concurrent_streams).unwrap_or(usize::MAX).saturating_add(PENDING_RESETS_MAX);
-    let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
-    let io = PeerIo::boxed(Box::new(io), Arc::clone(&liveness), settings.linger);
-    let handshake = builder.handshake::<_, Bytes>(Corked::new(io));
-    let handshake = tokio::time::timeout(settings.handshake_timeout, handshake).await;
-    let mut connection = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
-    let streams = StreamCounter::default();
-    let silent = when_woken(liveness.until_dead(connection.ping_pong(), || streams.count() > 0));
-    let window_changed = when_woken(window.changed());
-    let drained = when_woken(drain.cancelled());
-    tokio::pin!(silent, drained, window_changed);
-    let mut draining = false;
-    loop {
-        tokio::select! {
-            accepted = connection.accept() => match accepted {
-                None => return Ok(()),
-                Some(Err(error)) => {
-                    tracing::debug!(%error, "HTTP/2 connection failed");
-                    if error.is_library() && !error.is_io() {
-                        let calm = error.reason() == Some(Reason::ENHANCE_YOUR_CALM);
-                        telemetry::record_shed_connection(settings.listener, if calm { "resets" } else { "protocol" });
-                    }
-                    return Ok(());
-                }
-                Some(Ok(_)) if streams.count() >= most => {
-                    tracing::info!("an HTTP/2 peer is resetting streams faster than the proxy can finish them");
-                    telemetry::record_shed_connection(settings.listener, "resets");
-                    connection.abrupt_shutdown(Reason::ENHANCE_YOUR_CALM);
-                }
-                Some(Ok((request, respond))) => {
-                    let (parts, body) = request.into_parts();
-                    if settings.follows_keep_alive && parts.method == Method::CONNECT {
-                        Pings::of_headers(&parts.headers).into_iter().for_each(|pings| liveness.set_pings(pings));
-                    }
-                    let request = Request::from_parts(parts, ());
-                    tokio::spawn(handler(Incoming { request, body, respond, in_use: Arc::new(streams.enter()) }));
-                }
-            },
-            () = &mut drained, if !draining => {
-                draining = true;
-                connection.graceful_shutdown();
-            }
-            () = &mut window_changed => {
-                window.update(|window| connection.set_initial_window_size(window));
-                window_changed.set(when_woken(window.changed()));
-            }
-            () = &mut silent => {
-                tracing::debug!("HTTP/2 peer no longer answers pings");
-                return Ok(());
-            }
+    let handshake = tokio::time::timeout(settings.handshake_timeout, Server::handshake(Box::new(io), settings)).await;
+    let server = handshake.map_err(|_| HandshakeError::Timeout)?.map_err(HandshakeError::Http2)?;
+    let served = server.run(when_woken(drain.cancelled()), |request, respond, connection| {
+        let (parts, body) = request.into_parts();
+        if settings.follows_keep_alive && parts.method == Method::CONNECT {
+            Pings::of_headers(&parts.headers).into_iter().for_each(|pings| connection.liveness.set_pings(pings));
         }
+        let request = Request::from_parts(parts, ());
+        tokio::spawn(handler(Incoming { request, body, respond, in_use: Arc::new(connection.streams.enter()) }));
+    });
+    if let Err(error) = served.await {
+        tracing::debug!(%error, "HTTP/2 connection failed");
+        shed_reason(&error).inspect(|reason| telemetry::record_shed_connection(settings.listener, reason));
     }
+    Ok(())
 }
 
 /// A stream that the peer opened, without a response yet. Dropping it resets the stream.

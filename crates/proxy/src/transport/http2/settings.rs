@@ -2,13 +2,28 @@
 
 use std::time::Duration;
 
+use mesh::request::{HTTP2_BOUNDS, RESET_BURST_MAX};
+
 use super::keep_alive::{IsRemoved, Pings};
 use super::unanswered::PENDING_RESETS_MAX;
 use super::window::StreamWindow;
 
+/// Who is at the other end of a connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum PeerKind {
+    /// A proxy of the mesh, whose streams belong to many applications.
+    Proxy,
+    /// The sidecar's own application.
+    OwnWorkload,
+    /// Any other client. Its connection is subject to flood protection.
+    Outside,
+}
+
 /// Settings of one HTTP/2 connection; the default suits meshed peers.
 #[derive(Debug, Clone)]
 pub struct Settings {
+    /// Who the client of a server is.
+    pub peer: PeerKind,
     /// The listener's name in metrics; empty for clients.
     pub listener: &'static str,
     /// Streams that the peer may have open at once.
@@ -29,13 +44,14 @@ pub struct Settings {
     pub follows_keep_alive: bool,
     /// How long the connection waits at its end for the peer to close too.
     pub linger: Duration,
-    /// Whether a server accepts extended CONNECT, for UDP.
+    /// Whether a server accepts extended CONNECT, for UDP or WebSockets.
     pub extended_connect: bool,
 }
 
 impl Default for Settings {
     fn default() -> Self {
         Self {
+            peer: PeerKind::Proxy,
             listener: "hbone",
             max_concurrent_streams: 4096,
             stream_window: 1 << 20,
@@ -53,6 +69,19 @@ impl Default for Settings {
 }
 
 impl Settings {
+    /// For a server whose client is not a proxy of the mesh.
+    pub(crate) fn for_application(peer: PeerKind) -> Self {
+        Self {
+            peer,
+            stream_window: STREAM_WINDOW,
+            max_frame: WAN_FRAME,
+            max_header_list: HTTP2_BOUNDS.header_list,
+            pings: Some(Pings::every(HTTP2_BOUNDS.keep_alive, HTTP2_BOUNDS.keep_alive_timeout)),
+            linger: Duration::ZERO,
+            ..Self::default()
+        }
+    }
+
     /// For connections between sidecars in two clusters, with windows for high latency.
     #[must_use]
     pub fn across_clusters(self) -> Self {
@@ -83,6 +112,9 @@ const WAN_LINGER: Duration = Pings::ACROSS_CLUSTERS.dead_after;
 
 /// Bytes that a peer may send on the stream of a request before they are read.
 pub(crate) const STREAM_WINDOW: u32 = 256 * 1024;
+/// Like `STREAM_WINDOW`, but for a whole connection of a client outside the mesh, and for the overhead of its small
+/// frames. It bounds the memory of that client, whose streams alone share it.
+const OUTSIDE_CONNECTION_WINDOW: u32 = 128 * STREAM_WINDOW;
 /// The largest that HTTP/2 allows. The windows of all streams fit into it, so that those which are not read never stall the
 /// others.
 pub(crate) const CONNECTION_WINDOW: u32 = (1 << 31) - 1;
@@ -117,10 +149,29 @@ impl Settings {
             .enable_push(false);
         builder
     }
-}
 
-pub(crate) fn server_builder(window: &StreamWindow, max_frame: u32) -> h2::server::Builder {
-    let mut builder = h2::server::Builder::new();
-    configure!(builder, window.current(), max_frame).max_pending_accept_reset_streams(PENDING_RESETS_MAX);
-    builder
+    pub(super) fn server_builder(&self, window: &StreamWindow) -> h2::server::Builder {
+        let mut builder = h2::server::Builder::new();
+        configure!(builder, window.current(), self.max_frame)
+            .max_header_list_size(self.max_header_list)
+            .max_concurrent_streams(self.max_concurrent_streams)
+            .max_send_buffer_size(HTTP2_BOUNDS.send_buffer);
+        match self.peer {
+            PeerKind::Proxy => builder
+                .max_pending_accept_reset_streams(PENDING_RESETS_MAX)
+                // Whole frames, or bulk is cut into a small one behind every few.
+                .max_send_buffer_size(HTTP2_BOUNDS.send_buffer - HTTP2_BOUNDS.send_buffer % LOCAL_FRAME as usize),
+            PeerKind::OwnWorkload => builder.max_pending_accept_reset_streams(usize::MAX),
+            PeerKind::Outside => builder
+                .initial_connection_window_size(OUTSIDE_CONNECTION_WINDOW)
+                .data_frame_budget(OUTSIDE_CONNECTION_WINDOW as usize)
+                .max_pending_accept_reset_streams(RESET_BURST_MAX)
+                .max_concurrent_reset_streams(RESET_BURST_MAX)
+                .max_local_error_reset_streams(Some(RESET_BURST_MAX)),
+        };
+        if self.extended_connect {
+            builder.enable_connect_protocol();
+        }
+        builder
+    }
 }
