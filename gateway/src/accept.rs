@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use identity::{HandshakeLimiter, PeerIdentity, PeerPolicy};
 use proxy::io::batch::ReadAhead;
+use proxy::overload::{Cost, Source};
 use proxy::transport::renewal::{Renewing, accept_tls};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::server::TlsStream;
@@ -36,6 +37,8 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
     serve: impl Fn(Arc<Context>, PeerStream, PeerIdentity) -> F + Clone + Send + 'static,
 ) {
     let handshakes = HandshakeLimiter::new(HANDSHAKES);
+    // A kernel without these options still serves.
+    let _ = dial::bound_buffers(&listener, false);
     let draining = context.shutdown.draining();
     loop {
         let accepted = tokio::select! {
@@ -51,8 +54,9 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
                 continue;
             }
         };
-        let pending = match handshakes.try_acquire(source.ip()) {
-            Ok(pending) => pending,
+        let share = context.shares.open(Source::Address(source.ip()), Cost::CONNECTION).map_err(|_| "per-source");
+        let (share, pending) = match share.and_then(|share| Ok((share, handshakes.try_acquire(source.ip())?))) {
+            Ok(admitted) => admitted,
             Err(reason) => {
                 context.metrics.refuse(spec.name, "limit");
                 telemetry::record_shed_connection(spec.name, reason);
@@ -61,9 +65,14 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
         };
         let (context, serve) = (Arc::clone(&context), serve.clone());
         tokio::spawn(async move {
-            match pending.run(handshake(&context, stream, spec)).await {
+            match share.unless_shed(Box::pin(pending.run(handshake(&context, stream, spec)))).await.flatten() {
                 None => {}
-                Some(Ok((stream, peer))) => serve(context, stream, peer).await,
+                Some(Ok((stream, peer))) => {
+                    match context.shares.admit(&share, Source::Workload(peer.id.clone(), None), Cost::PEER_CONNECTION) {
+                        Ok(()) => _ = share.unless_shed(Box::pin(serve(context, stream, peer))).await,
+                        Err(_) => context.metrics.refuse(spec.name, "limit"),
+                    }
+                }
                 Some(Err(error)) => {
                     context.metrics.refuse(spec.name, "handshake");
                     telemetry::record_shed_connection(spec.name, "handshake");

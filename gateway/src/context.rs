@@ -9,11 +9,13 @@ use std::sync::{Arc, Mutex, PoisonError};
 use identity::{Credentials, PeerIdentity};
 use mesh::model::{ServiceName, SpiffeId, TrustDomain, View};
 use mesh::transport::{ClassHints, FlowClass};
+use proxy::overload::Shares;
 use telemetry::{AccessLog, Shutdown};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 
 use crate::endpoints::Endpoints;
+use crate::links::Links;
 use crate::metrics::Metrics;
 use crate::paths::Paths;
 use crate::quota::Quota;
@@ -57,6 +59,12 @@ pub(crate) struct Context {
     pub(crate) peer_connections: Quota<SpiffeId>,
     /// Streams that other clusters have open.
     pub(crate) cluster_streams: Quota<TrustDomain>,
+    /// The capacity of the process.
+    pub(crate) shares: Shares,
+    /// The streams of flows to other clusters.
+    pub(crate) outbound_links: Links,
+    /// The streams of flows from other clusters.
+    pub(crate) inbound_links: Links,
     /// The pods of this cluster that have flows from others.
     pub(crate) pods_in_use: PodsInUse,
     /// Streams on which the gateways of other clusters watch them.

@@ -15,8 +15,9 @@ use api::tunnel::Accepted;
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
 use mesh::transport::{EndpointCandidate, Transport, TunnelMode, TunnelRequest};
-use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_bidirectional};
+use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_flow};
 use proxy::io::when_woken::when_woken;
+use proxy::overload::SHED;
 use proxy::policy::open_flow::UntilDenied;
 use proxy::transport::tunnel;
 use quinn::VarInt;
@@ -26,6 +27,7 @@ use tokio::time::timeout;
 use crate::context::Context;
 use crate::datagrams::DatagramRelay;
 use crate::flow;
+use crate::links::TunnelShare;
 use crate::metrics::TransportKindLabels;
 use crate::quota::{HEADER_TIMEOUT, QuotaPermit};
 use crate::record::FlowRecord;
@@ -125,14 +127,17 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
         }
         // In a task of its own, for it is no flow: it neither counts in the quota nor delays a drain.
         Ok(Admitted::WatchPods(cluster)) => return drop(tokio::spawn(serve_pod_watch(context, peer, cluster, io))),
-        Ok(Admitted::Flow(flow, withdrawn, pod)) => {
+        Ok(Admitted::Flow(flow, withdrawn, pod, share)) => {
             let _in_use = context.pods_in_use.try_acquire(&pod);
-            forward_flow(&context, io, (*flow, withdrawn), &mut record).await;
+            forward_flow(&context, io, (*flow, withdrawn), &share, &mut record).await;
         }
         // Boxed: it serves requests itself, and its future is large.
-        Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn, pod)) => {
+        Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn, pod, share)) => {
             let _in_use = context.pods_in_use.try_acquire(&pod);
-            Box::pin(unmeshed::forward_flow(&context, io, (*unmeshed_flow, withdrawn), &mut record)).await
+            tokio::select! {
+                () = Box::pin(unmeshed::forward_flow(&context, io, (*unmeshed_flow, withdrawn), &mut record)) => {}
+                () = share.shed() => SHED.clone_into(&mut record.error),
+            }
         }
         Err((denial, message)) => {
             record.denied(denial);
@@ -157,9 +162,9 @@ enum Admitted {
     Probe,
     /// By a gateway of this cluster.
     WatchPods(ClusterName),
-    Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse),
+    Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse, TunnelShare),
     /// For an unmeshed pod.
-    Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse),
+    Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse, TunnelShare),
 }
 
 async fn admit(
@@ -188,6 +193,8 @@ async fn admit(
     if parsed.request.mode == TunnelMode::Probe {
         return Ok(if parsed.header.watch_pods { Admitted::WatchPods(cluster.name.clone()) } else { Admitted::Probe });
     }
+    // The decision has checked that the source belongs to the peer's cluster.
+    let share = context.inbound_links.admit(&cluster.name, &parsed.request.source)?;
     let candidates = context.endpoints.order(candidates, &parsed.header.avoided_pods, Instant::now());
     let in_use = |candidate: &EndpointCandidate| PodInUse {
         cluster: cluster.name.clone(),
@@ -200,7 +207,7 @@ async fn admit(
     if parsed.request.mode == TunnelMode::Unmeshed {
         let unmeshed_flow = unmeshed::select_pod(context, &view, &parsed.request, candidates).await?;
         let pod = in_use(&unmeshed_flow.candidate);
-        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn, pod));
+        return Ok(Admitted::Unmeshed(Box::new(unmeshed_flow), withdrawn, pod, share));
     }
     let connected = dial(context, candidates).await?;
     let pod = in_use(&connected.candidate);
@@ -208,6 +215,7 @@ async fn admit(
         Box::new(ConnectedEndpoint { has_datagrams: parsed.request.has_datagrams(), ..connected }),
         withdrawn,
         pod,
+        share,
     ))
 }
 
@@ -219,6 +227,7 @@ async fn forward_flow(
     context: &Context,
     mut io: TunnelIo,
     (mut connected, withdrawn): (ConnectedEndpoint, UntilDenied),
+    share: &TunnelShare,
     record: &mut FlowRecord,
 ) {
     record.endpoint.clone_from(&connected.candidate.endpoint);
@@ -243,13 +252,14 @@ async fn forward_flow(
             }
             false => {
                 io.count_in(bytes);
-                copy_bidirectional(&mut io, &mut connected.stream, None).await
+                copy_flow(&mut io, &mut connected.stream, &share.of_process).await
             }
         }
     };
     let outcome = tokio::select! {
         outcome = copying => outcome,
         denied = when_woken(withdrawn) => aborted_outcome(denied.to_string()),
+        () = share.shed() => aborted_outcome(SHED),
         () = too_slow.cancelled() => aborted_outcome("the server reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };

@@ -28,6 +28,7 @@ use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
+use proxy::overload::shares_of_process;
 use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
 use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
@@ -44,9 +45,6 @@ use crate::run_error::{RunError, bind};
 const FLUSH: Duration = Duration::from_secs(1);
 /// How long a client may take to send a request's head.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Connections of one address at one listener: one client does not keep out all others.
-const PER_SOURCE: usize = 4096;
 
 /// Where an edge gateway listens.
 #[derive(Debug, Clone)]
@@ -119,7 +117,6 @@ impl Edge {
         let limits = ListenerLimits {
             listener: "edge",
             header_timeout: HEAD_TIMEOUT,
-            max_connections_per_source: PER_SOURCE,
             http2_websockets: true,
             ..ListenerLimits::default()
         };
@@ -175,7 +172,8 @@ pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdow
     let log_records = logs.exporter.clone();
     let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
     let spans = tracer.exporter.clone();
-    let life = Lifecycle::new(shutdown.draining(), shutdown.ended());
+    let shares = shares_of_process(&registry).map_err(RunError::MemoryGuard)?;
+    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_shares(shares);
     let edge = Edge::start(EdgeComponents {
         directory: Arc::new(directory::DiscoveryDirectory(client.clone())),
         views: client.view(),

@@ -27,6 +27,7 @@ mod accept;
 mod context;
 mod flow;
 mod flow_bytes;
+mod links;
 mod metrics;
 mod own_listeners;
 mod quota;

@@ -12,8 +12,10 @@ use discovery::{Client, ClientConfig, Role, TrafficReporter};
 use identity::Credentials;
 use identity::bootstrap::Credential;
 use mesh::model::{Namespace, SYSTEM_NAMESPACE, TrustDomain, View};
+use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
+use proxy::overload::{Shares, shares_of_process};
 use proxy::records::access::Recorder;
 use proxy::records::live::Live;
 use proxy::records::redact::without_credentials;
@@ -26,6 +28,7 @@ use tokio::sync::watch;
 use crate::config::{self, Config};
 use crate::context::{Context, Dial, dial_tcp};
 use crate::endpoints::Endpoints;
+use crate::links::Links;
 use crate::metrics::{Metrics, SocketLabels};
 use crate::path_traffic::PathTraffic;
 use crate::paths::{Paths, PathsContext};
@@ -65,6 +68,8 @@ pub struct GatewayComponents {
     pub access: AccessLog,
     /// How it stops.
     pub shutdown: Shutdown,
+    /// The capacity of the process.
+    pub shares: Shares,
     /// The gateway's namespace.
     pub namespace: Namespace,
     /// Provides certificates for unmeshed pods.
@@ -119,6 +124,9 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
     let states = clusters::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     tokio::spawn(states);
     let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip());
+    // What the connections to one remote gateway carry, so that the shares hold when only one is left.
+    let link_streams =
+        quotas.streams_per_cluster.min(usize::from(parts.tunnel.connections) * STREAMS_PER_CONNECTION as usize);
     let views = parts.view.clone();
     let current_view = move || Arc::clone(&views.borrow());
     let context = Arc::new(Context {
@@ -141,6 +149,9 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         dial,
         peer_connections: Quota::new(quotas.connections_per_gateway),
         cluster_streams: Quota::new(quotas.streams_per_cluster),
+        outbound_links: Links::new(parts.shares.clone(), link_streams),
+        inbound_links: Links::new(parts.shares.clone(), link_streams),
+        shares: parts.shares,
         pods_in_use: Quota::new(usize::MAX),
         pod_watches: Quota::new(quotas.connections_per_gateway),
         hints: Mutex::default(),
@@ -166,7 +177,7 @@ fn start_unmeshed_engines(
     let access = parts.access.clone();
     let recorder = Recorder::new(metrics, move |record| access.record(record));
     let live = Arc::clone(&recorder.live);
-    let life = Lifecycle::new(parts.shutdown.draining(), parts.shutdown.ended());
+    let life = Lifecycle::new(parts.shutdown.draining(), parts.shutdown.ended()).with_shares(parts.shares.clone());
     let outbound = Outbound::start(OutboundConfig {
         directory: Arc::new(parts.view.clone()),
         credentials: parts.credentials.clone(),
@@ -296,6 +307,7 @@ async fn run_east_west(
         registry: registry.clone(),
         access: AccessLog::stdout(&registry).map_err(RunError::AccessLog)?,
         shutdown: shutdown.clone(),
+        shares: shares_of_process(&registry).map_err(RunError::MemoryGuard)?,
         namespace: Namespace::new(SYSTEM_NAMESPACE)?,
         identities: Arc::new(client.unmeshed_identities()),
     })?;

@@ -10,6 +10,9 @@ use crate::transport::TransportError;
 /// Why a gateway cannot run.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
+    /// The system has no thread left.
+    #[error("the thread that watches the memory limit cannot start")]
+    MemoryGuard(#[source] std::io::Error),
     /// The credential file.
     #[error("cannot load the credential")]
     Credential(#[from] identity::bootstrap::BootstrapError),

@@ -11,7 +11,8 @@ use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
 use mesh::transport::TunnelMode;
-use proxy::io::copy::{Side, copy_bidirectional};
+use proxy::io::copy::{Side, copy_flow};
+use proxy::overload::SHED;
 use proxy::transport::hbone::{self, H2Io, H2Reader, Incoming, Responder};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
@@ -22,6 +23,7 @@ use crate::context::Context;
 use crate::datagrams::DatagramRelay;
 use crate::destination::aborted_outcome;
 use crate::flow::{self, ParsedHeader};
+use crate::links::TunnelShare;
 use crate::paths::{Connection, FlowRequirements};
 use crate::quota::{CONNECTIONS_PER_WORKLOAD, Quota};
 use crate::record::FlowRecord;
@@ -83,7 +85,7 @@ async fn handle_flow(context: Arc<Context>, peer: Arc<PeerIdentity>, pods: PodsI
     let parsed = admit(&context, &peer, &incoming, &mut record);
     let (_, reader, responder) = incoming.split();
     match parsed {
-        Ok(parsed) => tunnel_flow(&context, &parsed, &pods, reader, responder, &mut record).await,
+        Ok((parsed, share)) => tunnel_flow(&context, (&parsed, &share), &pods, reader, responder, &mut record).await,
         Err((denial, message)) => deny(&context, responder, denial, message, &mut record),
     }
     record.finish(&context);
@@ -94,7 +96,7 @@ fn admit(
     peer: &PeerIdentity,
     incoming: &Incoming,
     record: &mut FlowRecord,
-) -> Result<ParsedHeader, (Denial, String)> {
+) -> Result<(ParsedHeader, TunnelShare), (Denial, String)> {
     let header = tunnel::header_of(incoming.request.headers())
         .ok_or_else(|| (Denial::BadHeader, format!("the request has no {}", api::TUNNEL_HEADER)))?
         .map_err(|error| (Denial::BadHeader, error.to_string()))?;
@@ -109,13 +111,14 @@ fn admit(
     record.revision = decision.revision;
     record.reasons = decision.reasons;
     decision.outcome.map_err(|denial| (denial, format!("{} in {}", parsed.request.service, parsed.request.cluster)))?;
-    Ok(parsed)
+    let share = context.outbound_links.admit(&parsed.request.cluster, &peer.id)?;
+    Ok((parsed, share))
 }
 
 /// Finds a connection on which the flow is accepted, then forwards it.
 async fn tunnel_flow(
     context: &Context,
-    parsed: &ParsedHeader,
+    (parsed, share): (&ParsedHeader, &TunnelShare),
     pods: &PodsInUse,
     reader: H2Reader,
     responder: Responder,
@@ -141,7 +144,7 @@ async fn tunnel_flow(
             Ok(opened) => {
                 let (cluster, name) = (parsed.request.cluster.clone(), opened.accepted.endpoint.clone());
                 let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name });
-                forward(context, parsed, attempt, opened, &connection, record).await;
+                forward(context, (parsed, share), attempt, opened, &connection, record).await;
                 return context.learn(&key, record.total_bytes());
             }
             Err(AttemptError::Abandoned) => {
@@ -178,7 +181,7 @@ async fn tunnel_flow(
 
 async fn forward(
     context: &Context,
-    parsed: &ParsedHeader,
+    (parsed, share): (&ParsedHeader, &TunnelShare),
     attempt: Attempt,
     opened: AcceptedFlow,
     connection: &Connection,
@@ -220,12 +223,13 @@ async fn forward(
             }
             false => {
                 io.count_in(bytes);
-                copy_bidirectional(&mut client, &mut io, None).await
+                copy_flow(&mut client, &mut io, &share.of_process).await
             }
         }
     };
     let outcome = tokio::select! {
         outcome = copying => outcome,
+        () = share.shed() => aborted_outcome(SHED),
         () = too_slow.cancelled() => aborted_outcome("the client reads too slowly"),
         () = context.shutdown.ended().cancelled_owned() => aborted_outcome("the gateway shut down"),
     };

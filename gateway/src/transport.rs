@@ -15,6 +15,7 @@ use aws_lc_rs::hmac;
 use identity::{Credentials, PeerPolicy, TlsConfigError};
 use loss_probing::LossProbing;
 use mesh::model::TrustDomain;
+use mesh::transport::STREAMS_PER_CONNECTION;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
 use proxy::transport::hbone;
@@ -37,8 +38,6 @@ pub(crate) const CONNECTION_WINDOW_MAX: u64 = 64 << 20;
 const RECEIVE_BUDGET: u64 = 512 << 20;
 /// Bytes that are sent and not acknowledged, or wait to be sent, on one connection: 1 Gbit/s at 130 ms.
 const SEND_WINDOW_MAX: u64 = 16 << 20;
-/// Streams that a peer may have open at once on one connection; `quota` limits what a peer may have in total.
-const STREAMS_PER_CONNECTION: u32 = 4096;
 /// Below the shortest time that NATs and connection tracking keep a silent UDP flow for (30 s).
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// Bytes of one handshake that are buffered until it is accepted.

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use admin_api::gateway::ListenerRow;
 use mesh::model::{Denial, ServiceName, View};
+use proxy::io::charged::charged;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::policy::open_flow::UntilDenied;
@@ -19,10 +20,6 @@ use tokio_util::sync::CancellationToken;
 
 use crate::withdrawal::until_withdrawn;
 
-/// Connections of one listener at once; more wait in the kernel's backlog.
-const CONNECTIONS: usize = 1024;
-/// Of these, connections of one address: one pod does not keep out all others.
-const PER_SOURCE: usize = 512;
 /// How long to wait before a port that could not be bound is tried again.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -111,15 +108,11 @@ impl UnmeshedClientListeners {
     fn serve(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, key: &Key) -> State {
         tracing::info!(%address, service = %key.service, port = key.service_port, "opened a port for unmeshed clients");
         let process = &self.context.life;
-        let life = Lifecycle::new(process.draining.child_token(), process.ended.clone());
+        let life =
+            Lifecycle::new(process.draining.child_token(), process.ended.clone()).with_shares(process.shares.clone());
         let (own, of, key) = (life.clone(), Arc::clone(self), key.clone());
         process.spawn(async move {
-            let limits = ListenerLimits {
-                listener: "unmeshed",
-                max_connections: CONNECTIONS,
-                max_connections_per_source: PER_SOURCE,
-                ..ListenerLimits::default()
-            };
+            let limits = ListenerLimits { listener: "unmeshed", ..ListenerLimits::default() };
             let forward = |accepted| {
                 let (of, key, closed) = (Arc::clone(&of), key.clone(), own.draining.clone());
                 async move { of.forward_connection(accepted, &key, of.until_denied(&key, closed)).await }
@@ -145,7 +138,7 @@ impl UnmeshedClientListeners {
     }
 
     async fn forward_connection(&self, accepted: AcceptedConnection, key: &Key, denied: UntilDenied) {
-        let AcceptedConnection { stream, permit, peer } = accepted;
+        let AcceptedConnection { stream, share, peer } = accepted;
         let context = &self.context;
         let view = context.views.borrow().clone();
         let gateway = view.cluster().map_or_else(|| context.name.clone(), |own| format!("{own}/{}", context.name));
@@ -156,8 +149,7 @@ impl UnmeshedClientListeners {
             transparent: false,
             udp: false,
         };
-        context.outbound.unmeshed_stream(Box::new(stream), destination, &gateway, denied).await;
-        drop(permit);
+        context.outbound.unmeshed_stream(charged(stream, share), destination, &gateway, denied).await;
     }
 
     /// Every listener with its service.

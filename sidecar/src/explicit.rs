@@ -8,9 +8,11 @@ use http::{Method, Request, Response, StatusCode, Version};
 use proxy::http::body::{self, Body};
 use proxy::http::reply;
 use proxy::http::serve::{Handler, serve, upgraded_stream};
+use proxy::io::charged::charged;
 use proxy::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
-use proxy::io::stream::BoxFuture;
+use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{OriginalDestination, Outbound};
+use proxy::overload::Share;
 use tokio::net::{TcpListener, TcpStream};
 
 use crate::association::Association;
@@ -47,16 +49,15 @@ impl ExplicitProxy {
     }
 
     async fn connection(self, accepted: AcceptedConnection) {
-        let AcceptedConnection { stream, permit, peer } = accepted;
+        let AcceptedConnection { stream, share, peer } = accepted;
         let source = self.source(peer);
         let mut first = [0];
         match tokio::time::timeout(self.limits.header_timeout, stream.peek(&mut first)).await {
             Ok(Ok(1)) if first[0] == socks::VERSION => self.socks(stream, source).await,
-            Ok(Ok(1)) => self.http(stream, source).await,
+            Ok(Ok(1)) => self.http(charged(stream, share), source).await,
             // The client closed, or sent nothing.
             _ => {}
         }
-        drop(permit);
     }
 
     async fn socks(self, mut stream: TcpStream, source: SocketAddr) {
@@ -77,15 +78,15 @@ impl ExplicitProxy {
         }
     }
 
-    async fn http(self, stream: TcpStream, source: SocketAddr) {
+    async fn http(self, stream: BoxedStream, source: SocketAddr) {
         let explicit = self.clone();
-        let handle: Handler = Box::new(move |request| explicit.request(request, source));
-        if let Some(why) = serve(Box::new(stream), &self.limits, &self.life, handle).await {
+        let handle: Handler = Box::new(move |request, share| explicit.request(request, share, source));
+        if let Some(why) = serve(stream, &self.limits, &self.life, handle).await {
             self.outbound.record_malformed_request(Some(source), why);
         }
     }
 
-    fn request(&self, request: Request<Body>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
+    fn request(&self, request: Request<Body>, share: Share, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
         let response = if request.version() == Version::HTTP_2 {
             // HTTP/2 always names a host, also in a request for this listener itself, which would be forwarded in a loop.
             reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: send HTTP/2 through CONNECT")
@@ -95,7 +96,7 @@ impl ExplicitProxy {
             // Without a host in the request line the request is for this listener itself.
             reply::text(StatusCode::BAD_REQUEST, "this is a forward proxy; hint: set http_proxy to it")
         } else {
-            return self.outbound.request(request, source);
+            return self.outbound.request(request, share, source);
         };
         Box::pin(std::future::ready(response))
     }

@@ -15,6 +15,7 @@ use proxy::inbound::{Application, Inbound, InboundConfig, InterceptionMode};
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::io::workers::Workers;
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
+use proxy::overload::shares_of_process;
 use proxy::policy::enforcer::PolicyEnforcer;
 use proxy::records::access::{AccessLogs, Recorder};
 use proxy::records::metrics::Metrics;
@@ -140,7 +141,8 @@ pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     let control = Control::start(config.listen_admin, Some(live.tap_opener()), &shutdown);
     let reporter = client.report_traffic(move || live.take());
     let workers = Workers::start(telemetry::worker_threads()).map_err(RunError::Workers)?;
-    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers);
+    let shares = shares_of_process(&registry).map_err(RunError::Workers)?;
+    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_workers(&workers).with_shares(shares);
     tokio::spawn(await_pod_termination(life.clone()));
     let directory: Arc<dyn Directory> =
         Arc::new(DiscoveryDirectory { client: client.clone(), by_address: config.capture.is_some() });

@@ -8,6 +8,7 @@
 //! **Invariant:** a socket has its mark before its first packet leaves. `clippy.toml` of the crates that run next to a
 //! workload forbids every other way to open one.
 
+mod buffers;
 mod conntrack;
 mod own_listener;
 mod source;
@@ -18,6 +19,7 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::net::{TcpSocket, TcpStream, UdpSocket, lookup_host};
 
+pub use buffers::bound_buffers;
 pub use conntrack::keep_tracked;
 pub use own_listener::{Access, Chooser, OwnListener};
 pub use source::{PLACEHOLDER_V6, Source};
@@ -67,6 +69,8 @@ impl Dialer {
         let socket = if address.is_ipv4() { TcpSocket::new_v4() } else { TcpSocket::new_v6() }?;
         self.mark(&socket)?;
         source.bind(&socket, address.ip())?;
+        // A kernel without these options, such as gVisor, still connects.
+        let _ = bound_buffers(&socket, address.ip().is_loopback() || source != Source::Default);
         socket.connect(address).await
     }
 

@@ -10,6 +10,7 @@ mod blame;
 mod check_format;
 mod facts;
 mod failure;
+mod fair_share;
 mod format;
 mod hash;
 mod head;
@@ -44,6 +45,10 @@ pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};
 pub use facts::{Claims, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
 pub use failure::{Failure, ResponseStatus, http_of_grpc};
+pub use fair_share::{
+    FlowMemory, Holdings, MemoryLevel, RankedFlow, ShareVerdict, Source, fair_share, flows_to_shed, is_plentiful,
+    memory_for_flows, next_window,
+};
 pub use format::{FormatFacts, render_format, unsupported_operators};
 pub use hash::{HashMember, HashRing};
 pub use head::{

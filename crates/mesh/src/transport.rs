@@ -17,7 +17,9 @@ pub use batching::{Batching, MinRttFilter};
 pub use choice::{
     RECOVERY_WAIT, RETURN_AFTER, RETURN_AFTER_MAX, TCP_DELAY, Transport, TransportChoice, TransportObservation,
 };
-pub use connection::{ConnectionLoad, max_queued_datagram_bytes, pick_connection, window_share};
+pub use connection::{
+    ConnectionLoad, STREAMS_PER_CONNECTION, max_queued_datagram_bytes, pick_connection, window_share,
+};
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
 pub use open_flow::{exports_differ, withdrawn_export};

@@ -36,7 +36,7 @@ pub mod flag {
     pub const UNAUTHORIZED_EXTERNAL_SERVICE: &str = "UAEX";
     /// The request exceeds a rate limit.
     pub const RATE_LIMITED: &str = "RL";
-    /// A circuit-breaking limit of the destination was reached.
+    /// A circuit-breaking limit of the destination was reached, or the client is over its share of a proxy.
     pub const UPSTREAM_OVERFLOW: &str = "UO";
     /// A delay was injected.
     pub const DELAY_INJECTED: &str = "DI";
@@ -128,6 +128,7 @@ impl UpstreamError {
             Denial::NoEndpoint | Denial::ClusterUnreachable => flag::NO_HEALTHY_UPSTREAM,
             Denial::NotExported | Denial::UnknownPort | Denial::ClusterUnknown | Denial::NoRoute => flag::NO_ROUTE,
             Denial::ConfigUnavailable => flag::NO_CLUSTER_FOUND,
+            Denial::Overloaded => flag::UPSTREAM_OVERFLOW,
             _ => flag::UPSTREAM_CONNECTION_FAILURE,
         };
         let failure = if denial.is_retriable() { Failure::Refused } else { Failure::Rejected };

@@ -28,6 +28,7 @@ use crate::http::headers;
 use crate::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use crate::io::stream::{BoxFuture, Io};
 use crate::outbound::Directory;
+use crate::overload;
 use crate::per_view::PerView;
 use crate::policy::circuit_breaker::CircuitBreaker;
 use crate::policy::enforcer::{DownstreamInfo, FlowContent, OpenFlow, PolicyEnforcer, Reauthorizer};
@@ -153,6 +154,12 @@ struct Ends {
     is_same_trust_domain: bool,
 }
 
+impl Ends {
+    fn is_remote(&self) -> bool {
+        self.local_identity.is_some() && !self.is_same_trust_domain
+    }
+}
+
 impl Caller {
     fn new(peer: CallerIdentity, source: SocketAddr, destination_ip: Option<IpAddr>) -> Arc<Self> {
         let (claimed, ends, port) = Default::default();
@@ -166,6 +173,15 @@ impl Caller {
             && let Some(header) = headers.get(INTRODUCTION)
         {
             self.claimed.get_or_init(|| WorkloadMetadata::claimed(header));
+        }
+    }
+
+    /// Who a request or flow with this head counts for. Only the heads of a peer's own streams may be passed.
+    fn share_source(&self, headers: &HeaderMap) -> overload::Source {
+        let client = || headers.get(headers::CLIENT)?.to_str().ok()?.parse().ok();
+        match &self.peer {
+            CallerIdentity::Mutual(peer) => overload::Source::Workload(peer.id.clone(), client()),
+            CallerIdentity::Plain => overload::Source::Address(self.source.ip()),
         }
     }
 
@@ -238,7 +254,7 @@ impl Inbound {
 
     /// Serves mutual TLS on one stream, which `source` opened, until its end.
     pub fn serve_stream(&self, stream: Box<dyn Io>, source: SocketAddr) -> BoxFuture<'static, ()> {
-        Box::pin(self.0.clone().serve_mtls_stream(stream, source, None))
+        Box::pin(self.0.clone().serve_mtls_stream(stream, source, None, None))
     }
 
     /// Serves one port of the workload in plain text until draining.

@@ -2,6 +2,7 @@
 
 pub(crate) mod abort;
 pub mod batch;
+pub mod charged;
 pub mod copy;
 pub(crate) mod delegate;
 pub mod detect;

@@ -15,7 +15,7 @@
 //! every pool, buffer and label set has a bound.
 //!
 //! The engines use [`request`], [`policy`], [`records`] and [`transport`]; those use [`calls`], [`mod@http`], [`udp`] and
-//! [`tls`]; and all of them use [`io`]. Start reading at [`outbound`].
+//! [`tls`]; and all of them use [`io`] and [`overload`]. Start reading at [`outbound`].
 
 #![cfg_attr(test, expect(clippy::disallowed_methods, reason = "tests act as clients, which are not captured"))]
 
@@ -25,6 +25,7 @@ pub mod http;
 pub mod inbound;
 pub mod io;
 pub mod outbound;
+pub mod overload;
 pub mod policy;
 pub mod records;
 pub mod request;

@@ -56,7 +56,7 @@ use crate::transport::pool::origin::OriginConnector;
 use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
-pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext};
+pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
 pub(crate) use stream::note_copy;
 
 use destinations::Destinations;

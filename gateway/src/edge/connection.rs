@@ -6,11 +6,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use identity::peer_identity;
 use mesh::model::{Server, ServerProtocol, ServerTlsMode, View};
+use proxy::io::charged::charged;
 use proxy::io::detect::Rewind;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
 use proxy::io::stream::BoxedStream;
 use proxy::outbound::PolicyVerdict;
+use proxy::overload::{Cost, Source};
 use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, client_certificate, read_client_hello};
 use tokio_rustls::TlsAcceptor;
@@ -30,7 +32,7 @@ fn expects_proxy_protocol(view: &View) -> bool {
 impl Edge {
     /// Serves a connection of a listener until it ends.
     pub(super) async fn serve_connection(self: Arc<Self>, accepted: AcceptedConnection, port: u16, life: Lifecycle) {
-        let AcceptedConnection { stream, peer: source, mut permit } = accepted;
+        let AcceptedConnection { stream, peer: source, share } = accepted;
         let mut connection = ConnectionInfo {
             port,
             source,
@@ -44,19 +46,20 @@ impl Edge {
             local_identity: None,
             server: None,
         };
-        let mut io: BoxedStream = Box::new(stream);
+        let mut io = charged(stream, share.clone());
         if expects_proxy_protocol(&self.view()) {
             let Some((reported, rest)) = self.read_proxy_header(&mut io, &connection).await else { return };
             io = Box::new(Rewind::new(rest, io));
             if let Some(ReportedAddresses { source: client, destination }) = reported {
-                let Some(of_client) = permit.for_client(client.ip(), &self.limits) else { return };
-                permit = of_client;
+                // All clients of a load balancer together must not be limited like one.
+                if !self.limits.admit(&life.shares, &share, Source::Address(client.ip()), Cost::CONNECTION) {
+                    return;
+                }
                 (connection.source, connection.load_balancer) = (client, Some(source));
                 connection.destination_ip = Some(destination.ip());
             }
         }
         Box::pin(self.serve_stream(io, connection, &life)).await;
-        drop(permit);
     }
 
     /// Reads the header of the PROXY protocol, and returns the bytes after it too. `None`: the connection must be closed.
@@ -204,7 +207,7 @@ impl Edge {
         let Some(peer) = connection.peer.clone() else {
             return self.serve_protocol(io, protocol, connection, life).await;
         };
-        let own = Lifecycle::new(life.draining.child_token(), life.ended.child_token());
+        let own = life.child();
         let serving = self.serve_protocol(io, protocol, connection, &own);
         tokio::pin!(serving);
         tokio::select! {

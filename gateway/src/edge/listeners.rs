@@ -95,7 +95,7 @@ impl Edge {
 
     fn open(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, port: u16) -> State {
         tracing::info!(%address, port, "opened a listener");
-        let life = Lifecycle::new(self.life.draining.child_token(), self.life.ended.child_token());
+        let life = self.life.child();
         let (edge, own) = (self.clone(), life.clone());
         // The process waits for the listener, and the listener for its connections.
         self.life.spawn(async move {

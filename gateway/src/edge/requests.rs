@@ -12,9 +12,10 @@ use proxy::http::grpc_web::GrpcWeb;
 use proxy::http::headers;
 use proxy::http::reply;
 use proxy::http::serve;
-use proxy::io::listen::{self, AcceptedConnection, Lifecycle};
+use proxy::io::listen::{self, Lifecycle};
 use proxy::io::stream::{BoxFuture, BoxedStream};
-use proxy::outbound::{PolicyVerdict, RequestContext};
+use proxy::outbound::{PolicyVerdict, RequestContext, gateway_source};
+use proxy::overload::{Cost, Share};
 use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
 use proxy::records::access::{ClosedBy, Downstream, Record, Reporter};
@@ -32,16 +33,16 @@ impl Edge {
     pub(super) async fn serve_http(self: &Arc<Self>, io: BoxedStream, connection: ConnectionInfo, life: &Lifecycle) {
         let (edge, connection) = (self.clone(), Arc::new(connection));
         let of_connection = connection.clone();
-        let handle = serve::handler(move |request| {
+        let handle: serve::Handler = Box::new(move |request, share| {
             let (edge, connection) = (edge.clone(), connection.clone());
-            async move {
-                let mut response = edge.handle_request(request, &connection).await;
+            Box::pin(async move {
+                let mut response = edge.handle_request(request, share, &connection).await;
                 if connection.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());
                 }
                 response
-            }
+            })
         });
         if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
@@ -73,7 +74,12 @@ impl Edge {
     }
 
     /// Sets the headers of a request, applies policies, forwards it.
-    async fn handle_request(&self, request: Request<Body>, connection: &ConnectionInfo) -> Response<Body> {
+    async fn handle_request(
+        &self,
+        request: Request<Body>,
+        share: Share,
+        connection: &ConnectionInfo,
+    ) -> Response<Body> {
         let view = self.view();
         let StartedRequest { mut request, authority, mut record } = match self.start_request(request, &view, connection)
         {
@@ -99,6 +105,9 @@ impl Edge {
             record.set_request(&request);
             record.set_downstream_address(Some(connection.source), remote_ip);
         });
+        if let Err(error) = record.admit(&self.life.shares, share, gateway_source(connection.peer.as_deref(), client)) {
+            return record.refuse_overload(&error, reply::is_grpc(request.headers()));
+        }
         let own = self.credentials.svid();
         match (&connection.peer, &connection.certificate) {
             (Some(peer), _) => headers::rewrite_xfcc(request.headers_mut(), own.as_ref().map(|svid| svid.id()), peer),
@@ -189,12 +198,11 @@ impl Edge {
         listen::accept(listener, &self.limits, &life, |accepted| {
             let edge = self.clone();
             async move {
-                let AcceptedConnection { stream, peer: source, permit } = accepted;
-                let destination_ip = stream.local_addr().ok().map(|address| address.ip().to_canonical());
+                let source = accepted.peer;
+                let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
                 let peers = Arc::new(MeshConnection { edge: edge.clone(), source, destination_ip });
                 let bounds = (&edge.limits, &edge.handshakes);
-                Box::pin(peers::serve(stream, &edge.credentials, bounds, &edge.life.draining, peers)).await;
-                drop(permit);
+                Box::pin(peers::serve(accepted, &edge.credentials, bounds, &edge.life, peers)).await;
             }
         })
         .await;
@@ -283,6 +291,7 @@ impl PeerHandler for MeshConnection {
     fn request(
         self: Arc<Self>,
         mut request: Request<Body>,
+        share: Share,
         peer: Arc<PeerIdentity>,
     ) -> BoxFuture<'static, Response<Body>> {
         Box::pin(async move {
@@ -291,7 +300,7 @@ impl PeerHandler for MeshConnection {
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
             let view = self.edge.view();
             if let Some(connection) = port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
-                return self.edge.handle_request(request, &connection).await;
+                return self.edge.handle_request(request, share, &connection).await;
             }
             match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
                 Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
@@ -313,12 +322,20 @@ impl PeerHandler for MeshConnection {
                 let reason = HeaderValue::from_static(Denial::Policy.as_str());
                 return incoming.refuse(StatusCode::FORBIDDEN, vec![(headers::DENIAL, reason)]);
             }
-            let Ok(io) = incoming.accept(Vec::new()) else { return };
             let life = self.edge.life.clone();
-            match ended.and_then(Result::ok) {
-                Some(protocol) => self.edge.serve_protocol(Box::new(io), protocol, connection, &life).await,
-                None => Box::pin(self.edge.clone().serve_stream(Box::new(io), connection, &life)).await,
-            }
+            let source = gateway_source(connection.peer.as_deref(), self.source.ip());
+            let Ok(share) = life.shares.open(source, Cost::MULTIPLEXED_FLOW) else {
+                let reason = HeaderValue::from_static(Denial::Overloaded.as_str());
+                return incoming.refuse(StatusCode::SERVICE_UNAVAILABLE, vec![(headers::DENIAL, reason)]);
+            };
+            let Ok(io) = incoming.accept(Vec::new()) else { return };
+            let serving = async {
+                match ended.and_then(Result::ok) {
+                    Some(protocol) => self.edge.serve_protocol(Box::new(io), protocol, connection, &life).await,
+                    None => Box::pin(self.edge.clone().serve_stream(Box::new(io), connection, &life)).await,
+                }
+            };
+            share.unless_shed(Box::pin(serving)).await;
         })
     }
 }

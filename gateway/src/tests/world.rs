@@ -267,6 +267,7 @@ pub(crate) async fn try_gateway_with(
     let (shutdown, registry) = (Shutdown::manual(), Registry::new("gateway"));
     let mut parts = GatewayComponents {
         name: "gateway-1".into(),
+        shares: Default::default(),
         trust_domain: TrustDomain::new(trust_domain).unwrap(),
         view,
         credentials,

@@ -74,7 +74,10 @@ impl Fleet {
             }
             ProcessKind::Wan => (self.wan_command(process)?, Vec::new()),
             ProcessKind::KubeProxy => (self.kube_proxy_command(process)?, Vec::new()),
-            ProcessKind::Sidecar if process.namespace.is_some() => (self.sidecar_with_capture(process)?, Vec::new()),
+            ProcessKind::Sidecar if process.namespace.is_some() => {
+                (self.sidecar_with_capture(process)?, sidecar_environment())
+            }
+            ProcessKind::Sidecar => (self.component(process, process.kind)?, sidecar_environment()),
             ProcessKind::Pause => (self.pause_command(process)?, Vec::new()),
             kind => (self.component(process, kind)?, Vec::new()),
         };
@@ -162,6 +165,12 @@ impl Fleet {
 
 fn text(path: &Path) -> Result<String> {
     path.to_str().map(str::to_owned).with_context(|| format!("{} is not valid UTF-8", path.display()))
+}
+
+/// A fleet's sidecars share a cgroup, so each gets the memory limit of an injected sidecar unless the operator has set one.
+fn sidecar_environment() -> Vec<(String, String)> {
+    const VARIABLE: &str = "ISTHMUS_MEMORY_LIMIT";
+    Vec::from_iter(std::env::var_os(VARIABLE).is_none().then(|| (VARIABLE.to_owned(), "1Gi".to_owned())))
 }
 
 #[cfg(test)]

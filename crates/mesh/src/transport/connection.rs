@@ -4,6 +4,11 @@ use std::time::Duration;
 
 use super::{FlowClass, Transport};
 
+/// Streams that a gateway lets its peer have open on one connection.
+pub const STREAMS_PER_CONNECTION: u32 = 4096;
+/// A connection with this many flows gets no more. The other streams are for probes and pod watches.
+const FLOWS_MAX: usize = STREAMS_PER_CONNECTION as usize - 16;
+
 /// One connection to a gateway of the destination cluster.
 #[derive(Debug, Clone, PartialEq)]
 pub struct ConnectionLoad {
@@ -25,7 +30,7 @@ pub struct ConnectionLoad {
     pub share: f64,
 }
 
-/// The connection for a new flow, as an index into `connections`; `None` if none is usable.
+/// The connection for a new flow, as an index into `connections`; `None` if none is usable and has room.
 ///
 /// First the gateway: the one with the fewest flows for the average share of its connections. Then, of its connections
 /// over the transport that it prefers (over the other if there is none), a responsive one by class: a small flow avoids
@@ -33,7 +38,7 @@ pub struct ConnectionLoad {
 /// `tie` (0 to 1) decides among equals.
 pub fn pick_connection(connections: &[ConnectionLoad], class: FlowClass, tie: f64) -> Option<usize> {
     let mut gateways: Vec<(usize, Vec<usize>)> = Vec::new();
-    for (index, connection) in connections.iter().enumerate().filter(|(_, it)| it.usable) {
+    for (index, connection) in connections.iter().enumerate().filter(|(_, it)| it.usable && it.flows < FLOWS_MAX) {
         match gateways.iter_mut().find(|(gateway, _)| *gateway == connection.gateway) {
             Some((_, members)) => members.push(index),
             None => gateways.push((connection.gateway, vec![index])),

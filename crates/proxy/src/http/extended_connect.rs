@@ -8,7 +8,6 @@ use std::sync::{Arc, Mutex, PoisonError};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use h2::RecvStream;
 use h2::server::SendResponse;
 use http::header::{CONNECTION, CONTENT_LENGTH, HeaderValue, SEC_WEBSOCKET_ACCEPT, SEC_WEBSOCKET_KEY, UPGRADE};
 use http::{Method, Request, Response, StatusCode, request};
@@ -17,6 +16,7 @@ use tokio::sync::oneshot;
 use crate::http::body::Body;
 use crate::http::{head_size, headers, reply};
 use crate::transport::hbone::H2Io;
+use crate::transport::http2::Receiver;
 
 /// Whether the head of an HTTP/2 request opens a WebSocket.
 pub(crate) fn is_websocket(head: &request::Parts) -> bool {
@@ -37,13 +37,13 @@ impl ClientTunnel {
 
 /// A WebSocket that the server has not accepted yet.
 pub(crate) struct PendingWebSocket {
-    received: RecvStream,
+    received: Receiver,
     tunnel: oneshot::Sender<H2Io>,
 }
 
 impl PendingWebSocket {
     /// Turns the head into an upgrade request. What the client sends on the stream waits for the server's agreement.
-    pub(crate) fn translate(head: &mut request::Parts, received: RecvStream) -> Self {
+    pub(crate) fn translate(head: &mut request::Parts, received: Receiver) -> Self {
         head.method = Method::GET;
         head.extensions.remove::<h2::ext::Protocol>();
         head.headers.remove(CONTENT_LENGTH);

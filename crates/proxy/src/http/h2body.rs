@@ -1,33 +1,29 @@
 //! Requests and responses on streams of crate `h2`. Listeners use it directly because hyper's server sends no interim
 //! responses and hides the resets of opaque flows; clients because hyper's would add a channel and a task to each request.
 
+mod send;
+
 use std::future::poll_fn;
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::task::{Context, Poll, Waker, ready};
-use std::time::Duration;
 
 use bytes::Bytes;
 use h2::client::SendRequest;
 use h2::server::SendResponse;
-use h2::{Reason, RecvStream, SendStream};
+use h2::{RecvStream, SendStream};
 use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::{Body as HttpBody, Frame, SizeHint};
-use http_body_util::BodyExt;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::http::body::{Body, BodyError, CoalescingBody, chain};
+use crate::http::body::{Body, BodyError, CoalescingBody};
 use crate::http::interim::{self, InterimRelay};
 use crate::http::{head_size, reply};
+use crate::overload::Share;
 use crate::transport::hbone::Incoming;
-use crate::transport::http2::Receiver;
+use crate::transport::http2::{PeerKind, ReadMeter, Receiver};
+use send::{SHED_REASON, send_request_body};
 
-/// The first piece of a body is handed to h2 without waiting for the peer's window if it has at most so many bytes, so
-/// that it leaves together with the head.
-const SMALL: usize = 16 * 1024;
-
-/// Delay between a failure of a response's body and the reset of its stream. A reset discards the frames that h2 has not
-/// written yet, the head included, and h2 does not report when it has written them.
-const RESET_DELAY: Duration = Duration::from_millis(20);
+pub(crate) use send::send_response_body;
 
 /// A body as it comes from the peer; flow control is released as it is read.
 pub(crate) struct H2Body {
@@ -38,12 +34,12 @@ pub(crate) struct H2Body {
 
 impl H2Body {
     /// Wraps what follows a head.
-    pub(crate) fn wrap(stream: RecvStream, headers: &HeaderMap) -> Body {
+    pub(crate) fn wrap(stream: RecvStream, headers: &HeaderMap, reads: &ReadMeter) -> Body {
         if stream.is_end_stream() {
             return crate::http::body::empty();
         }
         let declared = headers.get(http::header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
-        CoalescingBody::wrap(Self { stream: Receiver::of_body(stream), data_ended: false, declared })
+        CoalescingBody::wrap(Self { stream: Receiver::of_body(stream, reads), data_ended: false, declared })
     }
 }
 
@@ -89,10 +85,11 @@ impl HttpBody for H2Body {
 
 /// Opens a stream for a request whose URI is absolute, and queues its head. The result sends its body, also after the
 /// response, and waits for the head of that. Dropping it before resets the stream.
-pub(crate) fn open(
+pub(crate) fn open<'a>(
     requests: &mut SendRequest<Bytes>,
     request: Request<Body>,
-) -> Result<impl Future<Output = Result<Response<Body>, h2::Error>> + use<>, h2::Error> {
+    reads: &'a ReadMeter,
+) -> Result<impl Future<Output = Result<Response<Body>, h2::Error>> + use<'a>, h2::Error> {
     let (mut head, body) = request.into_parts();
     // A rule may have added one, and h2 rejects them.
     crate::http::headers::strip_hop_by_hop(&mut head.headers);
@@ -114,14 +111,14 @@ pub(crate) fn open(
         if let Some(upload) = upload {
             upload.detach();
         }
-        let body = H2Body::wrap(stream, &head.headers);
+        let body = H2Body::wrap(stream, &head.headers, reads);
         Ok(Response::from_parts(head, body))
     })
 }
 
 /// Sends what there is of a body, which is mostly all of it; a task sends the rest.
 fn start_upload(stream: SendStream<Bytes>, body: Body) -> Option<AbortOnDropHandle<()>> {
-    let mut upload = Box::pin(send_body(stream, body, Duration::ZERO));
+    let mut upload = Box::pin(send_request_body(stream, body));
     let is_sent = upload.as_mut().poll(&mut Context::from_waker(Waker::noop())).is_ready();
     (!is_sent).then(|| AbortOnDropHandle::new(tokio::spawn(upload)))
 }
@@ -129,26 +126,33 @@ fn start_upload(stream: SendStream<Bytes>, body: Body) -> Option<AbortOnDropHand
 /// Answers a request with what `handle` returns; when its body breaks off, the stream is reset.
 pub(crate) async fn serve<F: Future<Output = Response<Body>>>(
     incoming: Incoming,
-    handle: impl FnOnce(Request<Body>) -> F,
+    handle: impl FnOnce(Request<Body>, Share) -> F,
 ) {
-    let Incoming { request, body, mut respond, .. } = incoming;
-    let body = H2Body::wrap(body, request.headers());
+    let Incoming { request, body, mut respond, reads, .. } = incoming;
+    let body = H2Body::wrap(body, request.headers(), &reads);
     let request = request.map(|()| body);
-    let relay = InterimRelay::of(&request);
-    let Some(response) = await_response(&mut respond, relay, std::pin::pin!(handle(request))).await else { return };
+    let (relay, share) = (InterimRelay::of(&request), Share::default());
+    let Some(response) = await_response(&mut respond, relay, pin!(handle(request, share.clone())), &share).await else {
+        return;
+    };
     if let Some((stream, body)) = send_head(&mut respond, response) {
-        send_response_body(stream, body).await;
+        send_response_body(stream, body, &share, PeerKind::Proxy).await;
     }
 }
 
-/// Waits for the response of a handler and sends the interim responses before it. `None`: the peer reset the stream.
+/// Waits for the response of a handler and sends the interim responses before it. `None`: the stream was reset.
 pub(crate) fn await_response<F: Future<Output = Response<Body>> + ?Sized>(
     respond: &mut SendResponse<Bytes>,
     mut relay: InterimRelay,
     mut handler: Pin<&mut F>,
+    share: &Share,
 ) -> impl Future<Output = Option<Response<Body>>> {
     poll_fn(move |cx| {
         if respond.poll_reset(cx).is_ready() {
+            return Poll::Ready(None);
+        }
+        if share.poll_shed(cx).is_ready() {
+            respond.send_reset(SHED_REASON);
             return Poll::Ready(None);
         }
         // Fails only when the peer is gone.
@@ -169,11 +173,6 @@ pub(crate) fn send_head(
     (!ended).then_some((stream, body))
 }
 
-/// Sends the body of a response. If the body breaks off, the peer gets what came before and then a reset.
-pub(crate) fn send_response_body(stream: SendStream<Bytes>, body: Body) -> impl Future<Output = ()> {
-    send_body(stream, body, RESET_DELAY)
-}
-
 /// Replaces a response whose head header rules have made too large.
 fn within_size_limit(response: Response<Body>) -> Response<Body> {
     if head_size::may_send_response(response.headers()) {
@@ -181,83 +180,4 @@ fn within_size_limit(response: Response<Body>) -> Response<Body> {
     }
     let message = "the response headers exceed 128 KiB; hint: check the header rules of the route and the authorizer";
     reply::text_or_grpc(StatusCode::SERVICE_UNAVAILABLE, message, reply::is_grpc(response.headers()))
-}
-
-async fn send_body(mut stream: SendStream<Bytes>, mut body: Body, reset_delay: Duration) {
-    let mut is_first = true;
-    loop {
-        let frame = tokio::select! {
-            biased;
-            frame = body.frame() => frame,
-            _ = poll_fn(|cx| stream.poll_reset(cx)) => return,
-        };
-        match frame {
-            None => {
-                let _ = stream.send_data(Bytes::new(), true);
-                return;
-            }
-            Some(Err(error)) => {
-                tracing::debug!(error = chain(&error), "a body was aborted");
-                drop(body);
-                if !reset_delay.is_zero() {
-                    Box::pin(tokio::time::sleep(reset_delay)).await;
-                }
-                stream.send_reset(if is_cancellation(&error) { Reason::CANCEL } else { Reason::INTERNAL_ERROR });
-                return;
-            }
-            Some(Ok(frame)) => match frame.into_data() {
-                Ok(data) => {
-                    let last = body.is_end_stream();
-                    let is_sent = if std::mem::take(&mut is_first) && (1..=SMALL).contains(&data.len()) {
-                        stream.send_data(data, last).is_ok()
-                    } else {
-                        send_data(&mut stream, data, last).await
-                    };
-                    if !is_sent || last {
-                        return;
-                    }
-                }
-                Err(frame) => {
-                    if let Ok(trailers) = frame.into_trailers() {
-                        let _ = stream.send_trailers(trailers);
-                        return;
-                    }
-                }
-            },
-        }
-    }
-}
-
-/// Whether the sender of a body cancelled its stream, which gRPC tells from a failure.
-fn is_cancellation(error: &BodyError) -> bool {
-    let mut causes = std::iter::successors(Some(error as &dyn std::error::Error), |error| error.source());
-    causes.any(|cause| cause.downcast_ref::<h2::Error>().is_some_and(|error| error.reason() == Some(Reason::CANCEL)))
-}
-
-/// Sends as the peer's window allows; false when the peer went away.
-async fn send_data(stream: &mut SendStream<Bytes>, mut data: Bytes, last: bool) -> bool {
-    while !data.is_empty() {
-        stream.reserve_capacity(data.len());
-        let granted = poll_fn(|cx| {
-            if stream.capacity() > 0 {
-                return Poll::Ready(Some(Ok(stream.capacity())));
-            }
-            stream.poll_capacity(cx)
-        });
-        match granted.await {
-            Some(Ok(0)) => {}
-            Some(Ok(granted)) => {
-                let part = data.split_to(granted.min(data.len()));
-                let end = last && data.is_empty();
-                if stream.send_data(part, end).is_err() {
-                    return false;
-                }
-                if end {
-                    return true;
-                }
-            }
-            Some(Err(_)) | None => return false,
-        }
-    }
-    !last || stream.send_data(Bytes::new(), true).is_ok()
 }

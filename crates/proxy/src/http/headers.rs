@@ -15,6 +15,10 @@ use crate::http::target::AbsoluteForm;
 
 /// Tells the server's sidecar the port: of the workload or of the service.
 pub const PORT: HeaderName = HeaderName::from_static("x-isthmus-port");
+/// From an ingress gateway to a server's sidecar: the address of the outside client. It only divides the gateway's share.
+pub(crate) const CLIENT: HeaderName = HeaderName::from_static("x-isthmus-client");
+/// Set on a local reply that a limit has caused.
+pub(crate) const OVERLOADED: HeaderName = HeaderName::from_static("x-envoy-overloaded");
 /// Set on local replies: the reason in kebab case.
 pub const DENIAL: HeaderName = HeaderName::from_static("x-isthmus-denial");
 /// The identity that the server's sidecar verified, for its application.

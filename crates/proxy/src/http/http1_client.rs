@@ -20,6 +20,7 @@ use crate::http::body::{Body, chain};
 use crate::http::interim;
 use crate::io::delegate::delegate_async_write;
 use crate::io::stream::BoxedIo;
+use crate::overload::pressure::poll_may_read;
 use head_scanner::HeadScanner;
 
 /// Sends requests on one connection, one at a time.
@@ -125,6 +126,7 @@ struct ScannedStream<T> {
 
 impl<T: AsyncRead + Unpin> AsyncRead for ScannedStream<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
+        ready!(poll_may_read(cx));
         let before = buf.filled().len();
         loop {
             ready!(Pin::new(&mut self.inner).poll_read(cx, buf))?;

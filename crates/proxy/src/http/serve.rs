@@ -2,6 +2,7 @@
 
 mod activity;
 mod client_stream;
+mod current_request;
 mod handler;
 mod http1;
 mod http2;

@@ -173,7 +173,8 @@ async fn join(
     };
     // As in Istio it may be quiet for any time. Keep-alive probes and pings find a client that is gone.
     let mut server = TokioIo::new(server);
-    let (copied, denied) = copy_reporting(&mut *client, &mut server, None, drop, denied).await;
+    let share = record.share();
+    let (copied, denied) = copy_reporting(&mut *client, &mut server, &share, None, drop, denied).await;
     if copied.error.is_some() {
         client.abort();
         abort_server.cancel();

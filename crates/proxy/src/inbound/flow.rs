@@ -15,17 +15,20 @@ use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
 use crate::http::headers::DENIAL;
 use crate::http::serve;
+use crate::io::charged::charged;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
 use crate::io::listen::AcceptedConnection;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::io::when_woken::when_woken;
 use crate::outbound::note_copy;
+use crate::overload::{Cost, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
 use crate::policy::open_flow::{GRACE, UntilDenied};
 use crate::records::access::{ClosedBy, Record};
 use crate::transport::hbone::Incoming;
+use crate::transport::http2::WAN_STREAM_WINDOW;
 
 /// What is known about a connection before its bytes are relayed.
 pub(super) struct InboundConnection {
@@ -33,6 +36,9 @@ pub(super) struct InboundConnection {
     pub(super) admitted: AdmittedPort,
     pub(super) record: Record,
     pub(super) view: Arc<View>,
+    pub(super) share: Share,
+    /// Who the connection and its requests count for.
+    pub(super) source: Source,
 }
 
 impl Engine {
@@ -53,11 +59,13 @@ impl Engine {
                 return self.record_refused(record, denial, flag::NONE);
             }
         };
-        let connection = InboundConnection { caller, admitted, record, view };
+        let (share, source) = (Share::default(), caller.share_source(incoming.request.headers()));
+        let connection = InboundConnection { caller, admitted, record, view, share: share.clone(), source };
+        let Some(connection) = self.admit_flow(connection) else { return refuse_connect(incoming, Denial::Overloaded) };
         match connection.admitted.protocol {
             Protocol::Tcp | Protocol::TcpServerFirst => Box::pin(self.serve_opaque_connect(incoming, connection)).await,
             _ => match incoming.accept(Vec::new()) {
-                Ok(io) => self.serve_connection(Box::new(io), connection).await,
+                Ok(io) => _ = share.unless_shed(Box::pin(self.serve_connection(Box::new(io), connection))).await,
                 Err(error) => tracing::debug!(%error, "a peer disconnected before its flow was accepted"),
             },
         }
@@ -91,7 +99,7 @@ impl Engine {
         local: Option<SocketAddr>,
         number: u16,
     ) {
-        let AcceptedConnection { stream, permit, peer: source } = accepted;
+        let AcceptedConnection { stream, share: of_socket, peer: source } = accepted;
         let view = self.config.directory.view();
         let caller = Caller::new(CallerIdentity::Plain, source, local.map(|address| address.ip()));
         let (decision, admitted) = self.authorize_port(&view, &caller, number, false);
@@ -100,8 +108,11 @@ impl Engine {
         match admitted {
             Ok(admitted) => {
                 let _open = self.plain_text_clients.open(source.ip(), number);
-                let connection = InboundConnection { caller, admitted, record, view };
-                Box::pin(Arc::clone(&self).serve_connection(Box::new(stream), connection)).await;
+                let (share, source) = (Share::default(), Source::Address(source.ip()));
+                let connection = InboundConnection { caller, admitted, record, view, share: share.clone(), source };
+                let Some(connection) = self.admit_flow(connection) else { return stream.abort() };
+                let serving = Arc::clone(&self).serve_connection(charged(stream, of_socket), connection);
+                share.unless_shed(Box::pin(serving)).await;
             }
             Err(denial) => {
                 stream.abort();
@@ -109,7 +120,22 @@ impl Engine {
                 self.record_refused(record, denial, flag::NONE);
             }
         }
-        drop(permit);
+    }
+
+    /// Charges a flow to its source, or records that it is refused.
+    pub(super) fn admit_flow(&self, mut connection: InboundConnection) -> Option<InboundConnection> {
+        let InboundConnection { share, source, record, view, caller, .. } = &mut connection;
+        let Err(error) = self.config.life.shares.admit(share, source.clone(), Cost::FLOW) else {
+            if self.ends(view, caller).is_remote() {
+                share.set_window(WAN_STREAM_WINDOW);
+            }
+            return Some(connection);
+        };
+        record.set_overloaded(error.to_string());
+        record.retriable = true;
+        self.config.recorder.connection_opened(record);
+        self.config.recorder.connection_closed(connection.record);
+        None
     }
 
     fn begin_flow(
@@ -228,11 +254,12 @@ impl Engine {
     }
 
     async fn serve_http(self: Arc<Self>, io: BoxedStream, connection: InboundConnection) {
-        let InboundConnection { caller, admitted, view, mut record } = connection;
+        let InboundConnection { caller, admitted, view, mut record, source, .. } = connection;
         let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Requests);
         // Each request is authorized as the flow was: an export covers the service port, not the port of the pod.
         let (engine, number, client) = (self.clone(), admitted.requested, caller.clone());
-        let handle = move |request| engine.serve_request(request, &client, Some(number));
+        let handle =
+            move |request, share| engine.serve_request(request, (share, source.clone()), &client, Some(number));
         let served = serve::serve(io, &self.config.limits, &self.config.life, Box::new(handle));
         // New requests are denied meanwhile.
         let denied = async {
@@ -333,19 +360,19 @@ impl Engine {
         permit: Option<Permit>,
     ) {
         let denied = self.until_opaque_denied(&connection);
-        let InboundConnection { mut record, view, .. } = connection;
+        let InboundConnection { mut record, view, share, .. } = connection;
         // The connection may stay open for days.
         drop(view);
         self.config.recorder.connection_opened(&record);
         let idle = self.idle_timeout(&record);
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
-        let (outcome, denied) = copy_reporting(&mut *io, &mut *app, idle, report, denied).await;
+        let (outcome, denied) = copy_reporting(&mut *io, &mut *app, &share, idle, report, denied).await;
         if outcome.error.is_some() {
             io.abort();
             app.abort();
         }
         drop((io, app, permit));
-        note_copy(&mut record, &outcome);
+        note_copy(&mut record, &outcome, &share);
         if let Some(denied) = denied {
             denied.record(&mut record);
         }

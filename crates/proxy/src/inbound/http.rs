@@ -19,6 +19,7 @@ use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
+use crate::overload::{Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
 use crate::policy::open_flow::TunnelWatch;
@@ -38,6 +39,7 @@ impl Engine {
     pub(super) fn serve_request(
         self: &Arc<Self>,
         mut request: Request<Body>,
+        (share, source): (Share, Source),
         caller: &Arc<Caller>,
         listener_port: Option<u16>,
     ) -> BoxFuture<'static, Response<Body>> {
@@ -80,6 +82,12 @@ impl Engine {
             Ok(admitted) => admitted,
             Err(denial) => return Box::pin(ready(denied_response(denial, record, grpc))),
         };
+        if let Err(error) = record.admit(&self.config.life.shares, share, source) {
+            return Box::pin(ready(record.refuse_overload(&error, grpc)));
+        }
+        if ends.is_remote() {
+            record.set_across_clusters();
+        }
         if let Some(span) = record.span() {
             span.set_port(admitted.port.number);
         }

@@ -15,6 +15,7 @@ use super::{Caller, Engine};
 use crate::http::body::Body;
 use crate::http::headers;
 use crate::io::stream::BoxFuture;
+use crate::overload::Share;
 
 /// Well below the two seconds after which a withdrawn export closes connections: the client must get the rejection.
 const JOIN_TIMEOUT: Duration = Duration::from_millis(750);
@@ -24,17 +25,19 @@ impl Engine {
     pub(super) fn serve_proxied_request(
         self: &Arc<Self>,
         request: Request<Body>,
+        share: Share,
         caller: &Arc<Caller>,
     ) -> BoxFuture<'static, Response<Body>> {
+        let charge = (share, caller.share_source(request.headers()));
         let Some(port) = port_of_upload(&request).filter(|port| self.is_closed(caller, *port)) else {
-            return self.serve_request(request, caller, None);
+            return self.serve_request(request, charge, caller, None);
         };
         let (engine, caller) = (Arc::clone(self), Arc::clone(caller));
         Box::pin(async move {
             let mut changes = engine.config.directory.changes();
             let opened = async { while engine.is_closed(&caller, port) && changes.changed().await.is_ok() {} };
             let _ = tokio::time::timeout(JOIN_TIMEOUT, opened).await;
-            engine.serve_request(request, &caller, None).await
+            engine.serve_request(request, charge, &caller, None).await
         })
     }
 

@@ -19,6 +19,7 @@ use crate::io::detect::Rewind;
 use crate::io::listen::AcceptedConnection;
 use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
+use crate::overload::{Cost, Share, Source};
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::http2::STREAM_WINDOW;
 use crate::transport::pool::http::END_GRACE;
@@ -35,8 +36,8 @@ impl Engine {
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
-        Box::pin(self.serve_mtls_stream(Box::new(ReadAhead::new(accepted.stream)), source, destination_ip)).await;
-        drop(accepted.permit);
+        let stream = Box::new(ReadAhead::new(accepted.stream));
+        Box::pin(self.serve_mtls_stream(stream, source, destination_ip, Some(accepted.share))).await;
     }
 
     /// Like `serve_mtls_connection`, but for any stream; `source` is the peer's address.
@@ -45,6 +46,7 @@ impl Engine {
         stream: BoxedIo,
         source: SocketAddr,
         destination_ip: Option<IpAddr>,
+        share: Option<Share>,
     ) {
         let limits = &self.config.limits;
         let handshake = async {
@@ -66,12 +68,17 @@ impl Engine {
             }
         };
         // A gateway opens a connection for every flow of whole clusters. Handshakes beyond the limit per source queue;
-        // the limit of connections per source bounds the queue.
+        // the share of the gateway's address bounds the queue.
         let pending = match self.handshakes.acquire_within(source.ip(), limits.handshake_timeout).await {
             Ok(pending) => pending,
             Err(reason) => return telemetry::record_shed_connection(limits.listener, reason),
         };
         let Some(Some((stream, peer, datagrams))) = pending.run(handshake).await else { return };
+        // From here on the connection counts for the client, and not for the gateway that brought it.
+        let client = Source::Workload(peer.id.clone(), None);
+        if share.is_some_and(|share| !limits.admit(&self.config.life.shares, &share, client, Cost::PEER_CONNECTION)) {
+            return;
+        }
         let peer = Arc::new(peer);
         let settings = Settings {
             max_concurrent_streams: limits.max_concurrent_streams,
@@ -136,8 +143,10 @@ impl Engine {
             return Box::pin(engine.serve_connect(incoming, caller));
         }
         crate::http::target::read_headers(&mut incoming.request);
-        Box::pin(h2body::serve(incoming, move |request| {
-            crate::http::timing::report_duration(request, |request| engine.serve_proxied_request(request, &caller))
+        Box::pin(h2body::serve(incoming, move |request, share| {
+            crate::http::timing::report_duration(request, |request| {
+                engine.serve_proxied_request(request, share, &caller)
+            })
         }))
     }
 }

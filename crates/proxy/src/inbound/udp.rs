@@ -10,6 +10,7 @@ use super::{Caller, Engine};
 use crate::error::flag;
 use crate::io::copy::CopyProgress;
 use crate::io::when_woken::when_woken;
+use crate::overload::{SHED, Share};
 use crate::policy::enforcer::FlowContent;
 use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{ClosedBy, Record};
@@ -42,7 +43,11 @@ impl Engine {
             }
         };
         let app = admitted.app.address;
-        let mut connection = InboundConnection { caller, admitted, record, view };
+        let (share, source) = (Share::default(), caller.share_source(incoming.request.headers()));
+        let Some(mut connection) = self.admit_flow(InboundConnection { caller, admitted, record, view, share, source })
+        else {
+            return refuse_connect(incoming, mesh::model::Denial::Overloaded);
+        };
         let permit = match self.enforce_policy(&mut connection).await {
             Ok(pass) => pass,
             Err((denial, flag)) => {
@@ -59,10 +64,10 @@ impl Engine {
         };
         let capsules = (hbone::CAPSULE_PROTOCOL, HeaderValue::from_static("?1"));
         if let Ok(io) = incoming.accept(vec![capsules]) {
-            let InboundConnection { caller, admitted, record, view } = connection;
+            let InboundConnection { caller, admitted, record, view, share, .. } = connection;
             let denied = self.until_denied(&view, &caller, &admitted, FlowContent::Opaque);
             drop(view);
-            self.relay_datagrams(socket, (io, datagrams), record, denied).await;
+            self.relay_datagrams(socket, (io, datagrams), record, denied, &share).await;
         }
         drop(permit);
     }
@@ -73,6 +78,7 @@ impl Engine {
         (mut io, datagrams): (hbone::H2Io, Option<DatagramChannel>),
         mut record: Record,
         denied: UntilDenied,
+        share: &Share,
     ) {
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
@@ -92,6 +98,7 @@ impl Engine {
         let end = tokio::select! {
             biased;
             denied = when_woken(denied) => Err(denied),
+            () = share.shed() => Ok(FlowEnd::Idle),
             () = counts.until_refused() => Ok(FlowEnd::Local(Some(std::io::ErrorKind::ConnectionRefused.into()))),
             end = relay => Ok(end),
         };
@@ -112,6 +119,9 @@ impl Engine {
                 record.error = error.map(|error| error.to_string());
             }
             Err(denied) => denied.record(&mut record),
+        }
+        if share.is_shed() {
+            record.set_overloaded(SHED.to_owned());
         }
         self.config.recorder.count_datagrams(&record, &counts);
         self.config.recorder.connection_closed(record);

@@ -17,6 +17,7 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep, sleep_until};
 
 use crate::io::when_woken::when_woken;
+use crate::overload::{self, SHED, Share};
 
 pub use chunks::{ChunkBuffer, ChunkStream};
 
@@ -32,7 +33,7 @@ pub enum Side {
     A,
     /// The second stream failed, or ended first.
     B,
-    /// We did, because no byte moved for the idle time.
+    /// We did, such as after the idle time.
     Us,
 }
 
@@ -86,18 +87,26 @@ pub async fn copy_bidirectional(
     }
 }
 
-/// Like [`copy_bidirectional`], and reports its progress every [`REPORT_INTERVAL`], if there is any. The copy itself reads no
+/// Copies between a client and a server until both directions ended, one failed, or the flow is shed.
+pub async fn copy_flow(client: &mut dyn ChunkStream, server: &mut dyn ChunkStream, share: &Share) -> CopyOutcome {
+    let mut copy = BidirectionalCopy { share: Some(share), ..BidirectionalCopy::default() };
+    let error = copy.run(client, server).await;
+    copy.outcome(error)
+}
+
+/// Like [`copy_flow`], and reports its progress every [`REPORT_INTERVAL`], if there is any. The copy itself reads no
 /// clock: one timer serves the reports and the idle time. If `stop` resolves first, the copy fails, and its value is
 /// returned too.
 pub(crate) async fn copy_reporting<T>(
     a: &mut dyn ChunkStream,
     b: &mut dyn ChunkStream,
+    share: &Share,
     idle: Option<Duration>,
     mut report: impl FnMut(CopyProgress),
     stop: impl Future<Output = T>,
 ) -> (CopyOutcome, Option<T>) {
     let mut stop = std::pin::pin!(when_woken(stop));
-    let mut copy = BidirectionalCopy::default();
+    let mut copy = BidirectionalCopy { share: Some(share), ..BidirectionalCopy::default() };
     let (mut moved, mut quiet_since) = (copy.progress(), Instant::now());
     loop {
         let (report_at, deadline) = (Instant::now() + REPORT_INTERVAL, idle.map(|idle| quiet_since + idle));
@@ -134,7 +143,8 @@ pub fn abort_tcp(stream: &TcpStream) {
 
 /// Both directions of one copy.
 #[derive(Default)]
-struct BidirectionalCopy {
+struct BidirectionalCopy<'a> {
+    share: Option<&'a Share>,
     forward: Direction,
     backward: Direction,
     /// The side that failed, or else the side that ended first.
@@ -149,14 +159,26 @@ struct Failure {
     deadline: Pin<Box<Sleep>>,
 }
 
-impl BidirectionalCopy {
+impl BidirectionalCopy<'_> {
     fn progress(&self) -> CopyProgress {
         CopyProgress { a_to_b: self.forward.written, b_to_a: self.backward.written }
     }
 
     /// Continues until both directions ended (`None`) or one failed. Cancelling it loses nothing.
     async fn run(&mut self, a: &mut dyn ChunkStream, b: &mut dyn ChunkStream) -> Option<io::Error> {
-        poll_fn(|cx| self.poll(cx, a, b)).await
+        poll_fn(|cx| {
+            let Some(share) = self.share else { return self.poll(cx, a, b) };
+            if share.poll_shed(cx).is_ready() {
+                self.closed_by = Some(Side::Us);
+                return Poll::Ready(Some(io::Error::new(io::ErrorKind::ConnectionAborted, SHED)));
+            }
+            let before = self.progress();
+            let polled = self.poll(cx, a, b);
+            self.forward.report(share, overload::Direction::ToServer, before.a_to_b);
+            self.backward.report(share, overload::Direction::ToClient, before.b_to_a);
+            polled
+        })
+        .await
     }
 
     fn time_out(&mut self) -> Option<io::Error> {
@@ -256,6 +278,15 @@ struct Direction {
 }
 
 impl Direction {
+    /// Tells the share whether bytes wait for the writer. Their time begins again if the writer has taken any.
+    fn report(&self, share: &Share, direction: overload::Direction, written_before: u64) {
+        let is_blocked = !self.shut && (self.unflushed || !self.chunk.is_empty());
+        if is_blocked && self.written != written_before {
+            share.set_blocked(direction, false);
+        }
+        share.set_blocked(direction, is_blocked);
+    }
+
     /// Prepares for the last bytes of a side that has failed.
     fn note_failure(&mut self, failure: &CopyError) {
         match failure {
@@ -410,7 +441,7 @@ mod tests {
         let started = Instant::now();
         let copy = tokio::spawn(async move {
             let report = |moved| tx.send((Instant::now(), moved)).unwrap();
-            copy_reporting(&mut a, &mut b, Some(idle), report, std::future::pending::<()>()).await.0
+            copy_reporting(&mut a, &mut b, &Share::default(), Some(idle), report, std::future::pending::<()>()).await.0
         });
         for _ in 0..2 {
             client.write_all(b"xyz").await.unwrap();

@@ -1,23 +1,22 @@
-//! Accepting connections within limits, and draining them.
+//! Accepting connections within the shares of their sources, and draining them.
 //!
 //! A [`Lifecycle`] is shared by everything that serves: `draining` means accept nothing new and finish what runs,
 //! `ended` means stop now. Neither is ever reset.
 
 use std::future::Future;
 use std::io;
-use std::net::{IpAddr, SocketAddr};
-use std::sync::Arc;
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use identity::{HandshakeLimiter, HandshakeLimits};
-use mesh::request::{SourceConnectionCap, SourceConnectionPermit};
 use tokio::net::{TcpListener, TcpStream};
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::io::copy::abort_tcp;
 use crate::io::when_woken::when_woken;
 use crate::io::workers::{WorkerHandles, Workers};
+use crate::overload::{Cost, Share, Shares, Source};
 
 pub use identity::run_in_cpu_slot;
 
@@ -29,10 +28,8 @@ const KEEP_ALIVE_AFTER: Duration = Duration::from_secs(300);
 pub struct ListenerLimits {
     /// The listener's name in metrics.
     pub listener: &'static str,
-    /// Connections open at once; more wait in the kernel's backlog.
-    pub max_connections: usize,
-    /// Of these, connections of one address (of IPv6: of one /64); more are closed at once.
-    pub max_connections_per_source: usize,
+    /// TLS handshakes that may wait for their peers; half of them for one address.
+    pub max_pending_handshakes: usize,
     /// TLS handshakes running at once; they are what costs CPU.
     pub max_handshakes: usize,
     /// How long one TLS handshake may take.
@@ -54,9 +51,7 @@ impl Default for ListenerLimits {
     fn default() -> Self {
         Self {
             listener: "inbound",
-            max_connections: 8192,
-            // No source may take all of them, though a gateway connects for whole clusters.
-            max_connections_per_source: 6144,
+            max_pending_handshakes: 4096,
             max_handshakes: 64,
             handshake_timeout: Duration::from_secs(5),
             header_timeout: Duration::from_secs(10),
@@ -72,20 +67,13 @@ impl ListenerLimits {
     /// The handshake limiter of a listener for all kinds of peers. A gateway opens a connection for every flow, so one
     /// source may take a large part of the slots.
     pub fn handshakes(&self) -> HandshakeLimiter {
-        let (pending, per_source) = (self.max_connections / 2, self.max_connections / 4);
+        let (pending, per_source) = (self.max_pending_handshakes, self.max_pending_handshakes / 2);
         HandshakeLimiter::new(HandshakeLimits { cpu_slots: self.max_handshakes, pending, per_source })
     }
 
     /// For the workload's own connections: it may send a head at its own pace.
     pub fn for_own_workload() -> Self {
-        let limits = Self::default();
-        Self {
-            listener: "outbound",
-            is_own_workload: true,
-            max_connections_per_source: limits.max_connections,
-            header_timeout: Duration::from_secs(75),
-            ..limits
-        }
+        Self { listener: "outbound", is_own_workload: true, header_timeout: Duration::from_secs(75), ..Self::default() }
     }
 }
 
@@ -98,6 +86,8 @@ pub struct Lifecycle {
     pub draining: CancellationToken,
     /// Stop now.
     pub ended: CancellationToken,
+    /// The capacity that everything which serves takes from.
+    pub shares: Shares,
     tasks: TaskTracker,
     workers: WorkerHandles,
 }
@@ -106,6 +96,18 @@ impl Lifecycle {
     /// Follows tokens that are cancelled elsewhere.
     pub fn new(draining: CancellationToken, ended: CancellationToken) -> Self {
         Self { draining, ended, ..Self::default() }
+    }
+
+    /// Limits what is served to this capacity.
+    #[must_use]
+    pub fn with_shares(self, shares: Shares) -> Self {
+        Self { shares, ..self }
+    }
+
+    /// For a part of the process that can also drain and end by itself.
+    #[must_use]
+    pub fn child(&self) -> Self {
+        Self::new(self.draining.child_token(), self.ended.child_token()).with_shares(self.shares.clone())
     }
 
     /// Runs connections on these threads instead of the caller's runtime.
@@ -157,15 +159,15 @@ impl Lifecycle {
     }
 }
 
-/// One accepted connection; counts against the listener's limit until it is dropped.
+/// One accepted connection.
 #[derive(Debug)]
 pub struct AcceptedConnection {
     /// The accepted socket.
     pub stream: TcpStream,
     /// The address of the client.
     pub peer: SocketAddr,
-    /// Drop it when the connection ends.
-    pub permit: ConnectionPermit,
+    /// Charged to the client's address. It lasts as long as the connection's task, which ends when it is shed.
+    pub share: Share,
 }
 
 impl AcceptedConnection {
@@ -175,35 +177,13 @@ impl AcceptedConnection {
     }
 }
 
-/// A permit for one connection.
-#[derive(Debug)]
-pub struct ConnectionPermit {
-    _connection: OwnedSemaphorePermit,
-    _source: SourceConnectionPermit,
-    sources: SourceConnectionCap,
-}
-
-impl ConnectionPermit {
-    /// Counts the connection for the client that a load balancer reports, so that all clients together are not limited
-    /// like one. `None`: that client has too many connections.
-    pub fn for_client(self, client: IpAddr, limits: &ListenerLimits) -> Option<Self> {
-        let Self { _connection: connection, _source: load_balancer, sources } = self;
-        drop(load_balancer);
-        Some(Self { _connection: connection, _source: admit_source(&sources, client, limits)?, sources })
+impl ListenerLimits {
+    /// Charges a connection to a source. Call it again when a handshake or a load balancer has named the real client. If it
+    /// returns false, the connection must be closed.
+    pub fn admit(&self, shares: &Shares, connection: &Share, source: Source, cost: Cost) -> bool {
+        let admitted = shares.admit(connection, source, cost);
+        admitted.inspect_err(|_| telemetry::record_shed_connection(self.listener, "per-source")).is_ok()
     }
-}
-
-fn admit_source(
-    sources: &SourceConnectionCap,
-    peer: IpAddr,
-    limits: &ListenerLimits,
-) -> Option<SourceConnectionPermit> {
-    let permit = sources.try_acquire(peer, limits.max_connections_per_source);
-    if permit.is_none() {
-        tracing::debug!(%peer, "too many connections from one address");
-        telemetry::record_shed_connection(limits.listener, "per-source");
-    }
-    permit
 }
 
 /// Accepts until draining; every connection runs `handle` in a task of its own.
@@ -212,8 +192,9 @@ where
     H: Fn(AcceptedConnection) -> F,
     F: Future<Output = ()> + Send + 'static,
 {
-    let connections = Arc::new(Semaphore::new(limits.max_connections));
-    let sources = SourceConnectionCap::default();
+    if let Err(error) = dial::bound_buffers(&listener, limits.is_own_workload) {
+        tracing::warn!(%error, "cannot limit the socket buffers of a listener");
+    }
     // Connections inherit it. They may be quiet for long, and those of clients that vanished must not use up the limits.
     let probes = socket2::TcpKeepalive::new().with_time(KEEP_ALIVE_AFTER);
     let has_probes = socket2::SockRef::from(&listener).keepalive().unwrap_or(false);
@@ -222,22 +203,25 @@ where
     }
     loop {
         let next = async {
-            let connection = connections.clone().acquire_owned().await.map_err(io::Error::other)?;
             let (stream, peer) = listener.accept().await?;
             // A listener of both families reports IPv4 addresses as IPv4-mapped IPv6.
             let peer = SocketAddr::new(peer.ip().to_canonical(), peer.port());
-            let Some(source) = admit_source(&sources, peer.ip(), limits) else { return Ok(None) };
+            let source = if limits.is_own_workload { Source::Own } else { Source::Address(peer.ip()) };
+            let share = Share::default();
+            if !limits.admit(&life.shares, &share, source, Cost::CONNECTION) {
+                abort_tcp(&stream);
+                return Ok(None);
+            }
             // Fails if the client has closed already, which is no reason to pause.
             let _ = stream.set_nodelay(true);
-            let permit = ConnectionPermit { _connection: connection, _source: source, sources: sources.clone() };
-            Ok::<_, io::Error>(Some(AcceptedConnection { stream, peer, permit }))
+            Ok::<_, io::Error>(Some(AcceptedConnection { stream, peer, share }))
         };
         tokio::select! {
             () = life.draining.cancelled() => return,
             () = life.ended.cancelled() => return,
             accepted = next => match accepted {
                 Ok(Some(accepted)) => {
-                    if let Err(error) = life.spawn_connection(|| accepted.register_here().map(&handle)) {
+                    if let Err(error) = life.spawn_connection(|| accepted.register_here().map(|it| until_shed(it.share.clone(), handle(it)))) {
                         tracing::warn!(%error, "cannot hand a connection to a worker thread");
                     }
                 }
@@ -252,27 +236,16 @@ where
     }
 }
 
+fn until_shed(share: Share, serving: impl Future<Output = ()>) -> impl Future<Output = ()> {
+    let serving = Box::pin(serving);
+    async move { share.unless_shed(serving).await.unwrap_or_default() }
+}
+
 #[cfg(test)]
 mod tests {
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
     use super::*;
-
-    #[test]
-    fn connections_of_a_load_balancer_count_for_its_clients() {
-        let limits = ListenerLimits { max_connections_per_source: 1, ..ListenerLimits::default() };
-        let (connections, sources) = (Arc::new(Semaphore::new(8)), SourceConnectionCap::default());
-        let connect = |client: [u8; 4]| {
-            let permit = ConnectionPermit {
-                _connection: connections.clone().try_acquire_owned().unwrap(),
-                _source: admit_source(&sources, [10, 0, 0, 1].into(), &limits).unwrap(),
-                sources: sources.clone(),
-            };
-            permit.for_client(client.into(), &limits)
-        };
-        let open = [[192, 0, 2, 1], [192, 0, 2, 2], [192, 0, 2, 1]].map(connect);
-        assert_eq!(open.each_ref().map(Option::is_some), [true, true, false]);
-    }
 
     #[tokio::test]
     async fn connections_are_spread_over_the_workers_and_draining_waits_for_them() {

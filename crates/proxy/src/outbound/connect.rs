@@ -15,12 +15,14 @@ use super::exchange::{Origin, server_party, unmeshed_server_label};
 use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
+use crate::http::headers::CLIENT;
 use crate::io::stream::BoxedStream;
+use crate::overload::{Cost, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{INTRODUCTION, Party, Server};
 use crate::records::metrics::MetricEvent;
 use crate::transport::hbone::{H2Io, HboneConnection, Settings};
-use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings};
+use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
 use crate::transport::pool::dial::{self, LocalKey};
 use crate::transport::pool::expiry::end_with_identity;
 use crate::transport::pool::origin::{self, DialTarget};
@@ -33,8 +35,19 @@ pub(super) struct Connected {
     /// Set for a UDP flow to another cluster.
     pub(super) datagrams: Option<Box<RemoteDatagrams>>,
     pub(super) server: Server,
+    pub(super) cost: Cost,
     /// Leases of the underlying connections.
     pub(super) hold: Box<dyn Any + Send>,
+}
+
+impl Connected {
+    /// Tells the flow's share what the connection takes.
+    pub(super) fn adjust(&self, share: &Share) {
+        share.set_cost(self.cost);
+        if self.server.via.is_some() {
+            share.set_window(WAN_STREAM_WINDOW);
+        }
+    }
 }
 
 /// What a UDP flow to another cluster has besides its stream.
@@ -79,6 +92,20 @@ impl<'a> EarlyData<'a> {
 }
 
 impl Engine {
+    /// Like [`Engine::establish`], if the source has room for one more flow.
+    pub(super) async fn establish_within(
+        &self,
+        (share, source): (&Share, Source),
+        routed: (&View, &RouteDecision),
+        ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
+    ) -> Result<Established, UpstreamError> {
+        self.config.life.shares.admit(share, source, Cost::FLOW).map_err(UpstreamError::overflow)?;
+        let established = Box::pin(self.establish(routed, &ingress.host(), ingress, early)).await?;
+        established.connected.adjust(share);
+        Ok(established)
+    }
+
     /// Connects to a target of the decision, or to the host that the client named when it is outside the mesh.
     pub(super) async fn establish(
         &self,
@@ -145,7 +172,13 @@ impl Engine {
                         None => io,
                     };
                     let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
-                    return Ok(Connected { upstream: Box::new(io), datagrams: None, server, hold: Box::new(()) });
+                    return Ok(Connected {
+                        upstream: Box::new(io),
+                        datagrams: None,
+                        server,
+                        cost: Cost::FLOW,
+                        hold: Box::new(()),
+                    });
                 }
                 Err(error) => failed.get_or_insert(error),
             };
@@ -200,11 +233,17 @@ impl Engine {
                 let key = LocalKey::of(*address, expected);
                 let lease = self.opaque.get(&key, || self.dial_opaque(decision, &key)).await?;
                 let (host, early) = (address.ip().to_string(), &mut EarlyData::default());
-                let io = send_connect(&lease, (&host, address.port()), (view, decision), None, early).await?;
+                let io = send_connect(&lease, (&host, address.port()), (view, decision), ingress, None, early).await?;
                 let party = server_party(view, decision, target, endpoint, Some(expected));
                 let upstream = key.address.to_string().into();
                 let server = Server { party, upstream, mutual_tls: true, ..Server::default() };
-                Ok(Connected { upstream: Box::new(io), datagrams: None, server, hold: Box::new(lease) })
+                Ok(Connected {
+                    upstream: Box::new(io),
+                    datagrams: None,
+                    server,
+                    cost: Cost::MULTIPLEXED_FLOW,
+                    hold: Box::new(lease),
+                })
             }
             Target::Local { endpoint, address, expected: None, .. } => {
                 let party = server_party(view, decision, target, endpoint, None);
@@ -229,7 +268,7 @@ impl Engine {
                     let hbone = HboneConnection::handshake(remote.io, &settings)
                         .await
                         .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = send_connect(&hbone, (&host, key.port), (view, decision), pings, early).await?;
+                    let io = send_connect(&hbone, (&host, key.port), (view, decision), ingress, pings, early).await?;
                     Ok((hbone, io))
                 };
                 let (hbone, io) = tokio::select! {
@@ -252,7 +291,7 @@ impl Engine {
                     Box::new(RemoteDatagrams { channel, pod: remote.endpoint, pod_unready, path_down: remote.lost })
                 });
                 let hold = Box::new((hbone, remote.hold));
-                Ok(Connected { upstream: Box::new(io), datagrams, server, hold })
+                Ok(Connected { upstream: Box::new(io), datagrams, server, cost: Cost::DEDICATED_FLOW, hold })
             }
         }
     }
@@ -287,6 +326,7 @@ async fn send_connect(
     hbone: &HboneConnection,
     (host, port): (&str, u16),
     (view, decision): (&View, &RouteDecision),
+    ingress: &IngressKind,
     pings: Option<Pings>,
     early: &mut EarlyData<'_>,
 ) -> Result<H2Io, UpstreamError> {
@@ -294,6 +334,7 @@ async fn send_connect(
     let host = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
     let authority = format!("{host}:{port}");
     let mut headers = Vec::from_iter(Engine::introduction(view).map(|value| (INTRODUCTION, value)));
+    headers.extend(ingress.outside_client().map(|client| (CLIENT, client)));
     let connecting = match decision.protocol {
         Protocol::Udp => hbone.connect_udp(&host, port, headers).await,
         _ => {

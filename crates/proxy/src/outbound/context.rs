@@ -3,12 +3,13 @@
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
-use http::HeaderMap;
 use http::uri::Authority;
+use http::{HeaderMap, HeaderValue};
 use identity::PeerIdentity;
 use mesh::model::{Reason, View};
 use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
 
+use crate::overload::Source;
 use crate::records::access::{Downstream, Record};
 
 /// What a gateway knows about a connection that it accepted.
@@ -32,6 +33,17 @@ pub struct RequestContext {
     pub claims: Option<Arc<Claims>>,
     /// The verdict of the gateway's own policies; for the record.
     pub policy_verdict: PolicyVerdict,
+}
+
+impl RequestContext {
+    fn client(&self) -> IpAddr {
+        self.remote_ip.unwrap_or(self.source.ip())
+    }
+}
+
+/// Who a gateway's client counts for: its identity if it has one, and otherwise its address.
+pub fn gateway_source(peer: Option<&PeerIdentity>, client: IpAddr) -> Source {
+    peer.map_or(Source::Address(client), |peer| Source::Workload(peer.id.clone(), None))
 }
 
 /// Why the policies of a gateway allowed something.
@@ -192,6 +204,20 @@ impl IngressKind {
             Self::Gateway(context) => context.peer.as_deref(),
             _ => None,
         }
+    }
+
+    /// Who the request or flow counts for.
+    pub(super) fn share_source(&self) -> Source {
+        match self {
+            Self::Gateway(context) => gateway_source(context.peer.as_deref(), context.client()),
+            _ => Source::Own,
+        }
+    }
+
+    /// The value of [`CLIENT`](crate::http::headers::CLIENT), at a gateway whose client is outside the mesh.
+    pub(super) fn outside_client(&self) -> Option<HeaderValue> {
+        let Self::Gateway(context) = self else { return None };
+        context.peer.is_none().then(|| context.client().to_string().try_into().ok())?
     }
 
     /// The claims of the request's verified token; sidecars route before tokens are verified.

@@ -23,6 +23,7 @@ use crate::error::UpstreamError;
 use crate::io::copy::CopyProgress;
 use crate::io::stream::BoxFuture;
 use crate::io::when_woken::when_woken;
+use crate::overload::{Cost, SHED, Share, Source};
 use crate::records::access::{ClosedBy, Record, Reporter, Server};
 use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
 use route::FlowRoute;
@@ -55,14 +56,14 @@ impl Outbound {
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
         let local = LocalEndpoint::Queue(from, to);
-        let established =
-            Box::pin(self.0.establish((&view, &decision), &host, &ingress, &mut EarlyData::default())).await;
+        let (share, early) = (Share::default(), &mut EarlyData::default());
+        let established = self.0.establish_within((&share, Source::Own), (&view, &decision), &ingress, early).await;
         drop(view);
         match established {
             Ok(Established { connected, chosen, permit, attempts }) => {
                 record.attempts = attempts;
                 let changed = Box::pin(route.until_changed(decision, chosen.as_ref().map(|chosen| &chosen.target)));
-                let refusing = Box::pin(self.0.exchange_datagrams(local, connected, record, changed)).await;
+                let refusing = Box::pin(self.0.exchange_datagrams(local, connected, record, changed, &share)).await;
                 if let Some((chosen, pod)) = chosen.zip(refusing) {
                     self.0.refusing_pods.add(chosen.key, pod);
                 }
@@ -86,8 +87,9 @@ impl Engine {
         connected: Connected,
         mut record: Record,
         route_changed: impl Future<Output = ()>,
+        share: &Share,
     ) -> Option<String> {
-        let Connected { mut upstream, mut datagrams, server, hold } = connected;
+        let Connected { mut upstream, mut datagrams, server, hold, .. } = connected;
         record.set_server(&server);
         self.config.recorder.connection_opened(&record);
         let counts = DatagramCounters::default();
@@ -109,6 +111,7 @@ impl Engine {
         let end = tokio::select! {
             biased;
             () = when_woken(route_changed) => Err("its destination changed"),
+            () = share.shed() => Ok(FlowEnd::Idle),
             end = relay => end,
         };
         // From here on the workload's next datagram begins a new flow.
@@ -129,6 +132,9 @@ impl Engine {
         record.bytes_sent = counts.received_bytes();
         record.closed_by = closed_by;
         record.error = error.map(|error| error.to_string());
+        if share.is_shed() {
+            record.set_overloaded(SHED.to_owned());
+        }
         self.config.recorder.count_datagrams(&record, &counts);
         self.config.recorder.connection_closed(record);
         is_refused.then(|| datagrams.map(|remote| remote.pod).unwrap_or_default())
@@ -161,6 +167,6 @@ impl Engine {
         let hold = tokio_util::task::AbortOnDropHandle::new(relaying);
         tracing::debug!(revision = decision.revision, %address, "datagrams go to a server without a sidecar");
         let server = Server { party, upstream: address.to_string().into(), ..Server::default() };
-        Ok(Connected { upstream: Box::new(local), datagrams: None, server, hold: Box::new(hold) })
+        Ok(Connected { upstream: Box::new(local), datagrams: None, server, cost: Cost::FLOW, hold: Box::new(hold) })
     }
 }

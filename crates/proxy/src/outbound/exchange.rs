@@ -82,6 +82,9 @@ impl OutgoingRequest<'_> {
         }
         if let Some(port) = port {
             request.headers_mut().insert(headers::PORT, HeaderValue::from(port));
+            if let Some(client) = self.ingress.outside_client() {
+                request.headers_mut().insert(headers::CLIENT, client);
+            }
         }
         Ok(request)
     }

@@ -26,6 +26,7 @@ use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
+use crate::overload::{Share, Source};
 use crate::records::access::{OpenRecord, Record, Reporter, host_of};
 use crate::records::metrics::MetricEvent;
 use crate::request::{Entry, Sender, StartedRequest};
@@ -43,8 +44,13 @@ struct AdmittedRequest {
 
 impl Outbound {
     /// Proxies one request with an explicit host, as clients of a forward proxy send them. Failures become responses.
-    pub fn request(&self, request: Request<Body>, source: SocketAddr) -> BoxFuture<'static, Response<Body>> {
-        self.proxy_request(request, IngressKind::ExplicitHost(Some(source)))
+    pub fn request(
+        &self,
+        request: Request<Body>,
+        share: Share,
+        source: SocketAddr,
+    ) -> BoxFuture<'static, Response<Body>> {
+        self.proxy_request(request, share, IngressKind::ExplicitHost(Some(source)))
     }
 
     /// Proxies one request that a gateway has started and its policies have allowed. Failures become responses.
@@ -78,6 +84,7 @@ impl Outbound {
     pub(super) fn proxy_request(
         &self,
         request: Request<Body>,
+        share: Share,
         ingress: IngressKind,
     ) -> BoxFuture<'static, Response<Body>> {
         let (view, original) = (self.0.view(), ingress.original_destination());
@@ -92,6 +99,10 @@ impl Outbound {
         match crate::request::start(request, entry, &self.0.config.recorder, dialled, describe) {
             Ok(mut started) => {
                 started.record.join_trace(&view, started.request.headers_mut(), ingress.scheme());
+                if let Err(error) = started.record.admit(&self.0.config.life.shares, share, Source::Own) {
+                    let grpc = reply::is_grpc(started.request.headers());
+                    return Box::pin(ready(started.record.refuse_overload(&error, grpc)));
+                }
                 self.forward_started(started, view, ingress)
             }
             Err(rejection) => Box::pin(ready(*rejection)),
@@ -244,6 +255,7 @@ impl Outbound {
                 Ok(established) => established,
                 Err(error) => return error_reply(&error, upgrade.record, ingress, false),
             };
+        connected.adjust(&upgrade.record.share());
         upgrade.record.update(|record| {
             record.attempts = attempts;
             record.set_server(&connected.server);
@@ -259,6 +271,9 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sen
     let ForwardedResponse { flag, attempts, why, exchange: Exchange { server, .. }, .. } = &answered;
     let (flag, attempts, server) = (*flag, *attempts, server.clone());
     let error = why.map(|why| format!("the server is not available; not retried: {why}"));
+    if server.via.is_some() {
+        record.set_across_clusters();
+    }
     let deferred_outcome = answered.deferred_outcome.take();
     let (response, hold) = answered.into_parts();
     let (mut head, body) = response.into_parts();
@@ -298,7 +313,7 @@ fn error_reply(error: &UpstreamError, mut record: OpenRecord, ingress: &IngressK
         _ => reply::for_error(error, grpc),
     };
     if error.flag == flag::UPSTREAM_OVERFLOW {
-        response.headers_mut().insert("x-envoy-overloaded", http::HeaderValue::from_static("true"));
+        response.headers_mut().insert(headers::OVERLOADED, http::HeaderValue::from_static("true"));
     }
     record.update(|record| {
         record.error.get_or_insert_with(|| error.message.clone());

@@ -17,6 +17,7 @@ use super::stream::{OpaqueFlow, idle_timeout};
 use super::{Engine, Outbound};
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, SniffResult, sniff};
 use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::overload::Source;
 use crate::policy::open_flow::never_denied;
 use crate::tls::read_client_hello;
 
@@ -92,7 +93,8 @@ impl Engine {
         captured: Captured,
     ) -> io::Result<Handling> {
         let ingress = IngressKind::Captured(captured.original_dst.clone());
-        let mut flow = self.open_flow(view, captured.decision.clone(), &ingress, EarlyData::default()).await;
+        let mut flow =
+            self.open_flow(view, captured.decision.clone(), (&ingress, Source::Own), EarlyData::default()).await;
         let Ok(established) = &mut flow.established else { return Ok(Handling::Opaque(flow)) };
         let (mut of_client, mut of_server) = (BytesMut::with_capacity(1024), BytesMut::with_capacity(1024));
         let first_byte = async {
@@ -150,7 +152,9 @@ impl Engine {
                 decision = by_name;
             }
         }
-        Ok(Handling::Opaque(self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await))
+        Ok(Handling::Opaque(
+            self.open_flow(view, decision, (&ingress, Source::Own), EarlyData::of(&mut || io.peek_now())).await,
+        ))
     }
 }
 

@@ -15,6 +15,7 @@ use crate::http::reply;
 use crate::http::serve::upgraded_stream;
 use crate::io::detect::Rewind;
 use crate::io::stream::BoxFuture;
+use crate::overload::Source;
 use crate::policy::open_flow::never_denied;
 
 impl Outbound {
@@ -29,7 +30,7 @@ impl Outbound {
         Box::pin(async move {
             let (mut view, ingress) = (engine.view(), IngressKind::Captured(Arc::new(to)));
             let decision = engine.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
-            let flow = engine.open_flow(view, decision, &ingress, EarlyData::default()).await;
+            let flow = engine.open_flow(view, decision, (&ingress, Source::Own), EarlyData::default()).await;
             if let Err(error) = &flow.established {
                 engine.record_connect_failure(error, flow.record);
                 return reply::for_error(error, false);

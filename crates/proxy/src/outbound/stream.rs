@@ -16,6 +16,7 @@ use crate::http::serve::{self, Http1ParseError};
 use crate::io::copy::{CopyOutcome, copy_reporting};
 use crate::io::detect::Rewind;
 use crate::io::stream::{AbortableStream, BoxFuture, BoxedStream};
+use crate::overload::{SHED, Share, Source};
 use crate::policy::open_flow::UntilDenied;
 use crate::records::access::{self, ClosedBy, Record, Reporter};
 
@@ -29,6 +30,7 @@ pub(super) struct OpaqueFlow {
     pub(super) of_server: Bytes,
     pub(super) record: Record,
     decision: RouteDecision,
+    share: Share,
 }
 
 impl Outbound {
@@ -36,7 +38,8 @@ impl Outbound {
     pub fn gateway_stream(&self, io: BoxedStream, context: RequestContext, denied: UntilDenied) -> BoxFuture<'_, ()> {
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
-            let flow = self.0.decide_and_open_flow(&mut io, IngressKind::Gateway(Arc::new(context))).await;
+            let ingress = IngressKind::Gateway(Arc::new(context));
+            let flow = self.0.decide_and_open_flow(&mut io, ingress.share_source(), ingress).await;
             Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
     }
@@ -63,7 +66,9 @@ impl Outbound {
         let client = access::unmeshed(gateway);
         Box::pin(async move {
             let mut io = Rewind::new(Bytes::new(), io);
-            let mut flow = self.0.decide_and_open_flow(&mut io, IngressKind::Captured(Arc::new(original_dst))).await;
+            let source = original_dst.source.map_or(Source::Own, |client| Source::Address(client.ip()));
+            let mut flow =
+                self.0.decide_and_open_flow(&mut io, source, IngressKind::Captured(Arc::new(original_dst))).await;
             flow.record.unmeshed_client = Some(client);
             Box::pin(self.0.relay_flow(io, *flow, denied)).await;
         })
@@ -71,7 +76,7 @@ impl Outbound {
 
     pub(super) async fn http(&self, io: BoxedStream, ingress: IngressKind) {
         let (outbound, of_requests) = (self.clone(), ingress.clone());
-        let handle = move |request| outbound.proxy_request(request, of_requests.clone());
+        let handle = move |request, share| outbound.proxy_request(request, share, of_requests.clone());
         let served = serve::serve(io, &self.0.limits, &self.0.config.life, Box::new(handle));
         if let Some(why) = served.await {
             Box::pin(self.0.record_malformed_stream(&ingress, why)).await;
@@ -99,10 +104,15 @@ impl Engine {
         self.config.recorder.http1_parse_error(record, why);
     }
 
-    async fn decide_and_open_flow(&self, io: &mut Rewind<BoxedStream>, ingress: IngressKind) -> Box<OpaqueFlow> {
+    async fn decide_and_open_flow(
+        &self,
+        io: &mut Rewind<BoxedStream>,
+        source: Source,
+        ingress: IngressKind,
+    ) -> Box<OpaqueFlow> {
         let mut view = self.view();
         let decision = self.decide_connection(&mut view, &ingress.host(), ingress.port(), &ingress).await;
-        self.open_flow(view, decision, &ingress, EarlyData::of(&mut || io.peek_now())).await
+        self.open_flow(view, decision, (&ingress, source), EarlyData::of(&mut || io.peek_now())).await
     }
 
     /// Connects to a target of the decision, which was made on `view`.
@@ -110,7 +120,7 @@ impl Engine {
         &self,
         view: Arc<View>,
         decision: RouteDecision,
-        ingress: &IngressKind,
+        (ingress, source): (&IngressKind, Source),
         mut early: EarlyData<'_>,
     ) -> Box<OpaqueFlow> {
         let host = ingress.host();
@@ -119,9 +129,10 @@ impl Engine {
         self.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), ingress.remote_ip());
-        let established = Box::pin(self.establish((&view, &decision), &host, ingress, &mut early)).await;
+        let share = Share::default();
+        let established = self.establish_within((&share, source), (&view, &decision), ingress, &mut early).await;
         record.retriable = established.is_err() && !early.is_in_doubt;
-        Box::new(OpaqueFlow { established, of_server: Bytes::new(), record, decision })
+        Box::new(OpaqueFlow { established, of_server: Bytes::new(), record, decision, share })
     }
 
     /// Records that a flow could not be opened.
@@ -133,7 +144,7 @@ impl Engine {
 
     /// Relays bytes both ways.
     pub(super) async fn relay_flow(&self, io: Rewind<BoxedStream>, flow: OpaqueFlow, denied: UntilDenied) {
-        let OpaqueFlow { established, of_server, mut record, decision } = flow;
+        let OpaqueFlow { established, of_server, mut record, decision, share } = flow;
         let Established { connected, chosen, permit, attempts } = match established {
             Ok(established) => established,
             Err(error) => {
@@ -143,7 +154,7 @@ impl Engine {
             }
         };
         record.attempts = attempts;
-        self.relay(io, (connected, of_server), record, &decision, denied).await;
+        self.relay(io, (connected, of_server), record, (&decision, &share), denied).await;
         // The target counted as busy until this point.
         drop((chosen, permit));
     }
@@ -153,7 +164,7 @@ impl Engine {
         mut io: Rewind<BoxedStream>,
         (connected, first): (Connected, Bytes),
         mut record: Record,
-        decision: &RouteDecision,
+        (decision, share): (&RouteDecision, &Share),
         denied: UntilDenied,
     ) {
         let Connected { upstream, server, hold, .. } = connected;
@@ -163,7 +174,7 @@ impl Engine {
         let report = |moved| self.config.recorder.connection_progress(&mut record, moved);
         let pool = &decision.policy.pool;
         let idle = idle_timeout(decision);
-        let copy = copy_reporting(&mut io, &mut upstream, idle, report, denied);
+        let copy = copy_reporting(&mut io, &mut upstream, share, idle, report, denied);
         let outcome = match pool.max_connection_duration {
             None => Some(copy.await),
             Some(most) => tokio::time::timeout(most, copy).await.ok(),
@@ -175,7 +186,7 @@ impl Engine {
         drop((io, upstream, hold));
         match outcome {
             Some((outcome, denied)) => {
-                note_copy(&mut record, &outcome);
+                note_copy(&mut record, &outcome, share);
                 if let Some(denied) = denied {
                     denied.record(&mut record);
                 }
@@ -200,11 +211,13 @@ pub(super) fn authority_of(host: &str, port: u16) -> String {
 }
 
 /// Adds the outcome of a copy between client (first) and server (second) to a record.
-pub(crate) fn note_copy(record: &mut Record, outcome: &CopyOutcome) {
+pub(crate) fn note_copy(record: &mut Record, outcome: &CopyOutcome, share: &Share) {
     record.bytes_received = outcome.a_to_b;
     record.bytes_sent = outcome.b_to_a;
     record.closed_by = ClosedBy::of_copy(outcome.closed_by);
-    if let Some(error) = &outcome.error {
+    if share.is_shed() && outcome.error.is_some() {
+        record.set_overloaded(SHED.to_owned());
+    } else if let Some(error) = &outcome.error {
         record.error = Some(error.to_string());
         record.flags = match record.closed_by {
             ClosedBy::Downstream => flag::DOWNSTREAM_CONNECTION_TERMINATION,

@@ -1,10 +1,10 @@
 //! The HTTP/2 client and server of a proxy, and all their windows and limits. Flows of many applications share a connection
 //! between proxies, so no limit of such a connection may be within the reach of an application (ADR 18).
 
-mod backlog;
 mod client;
 mod keep_alive;
 mod peer_io;
+mod queued_frames;
 mod receiver;
 mod server;
 mod settings;
@@ -15,10 +15,12 @@ mod window;
 pub(crate) use client::{Client, ClientState};
 pub(crate) use keep_alive::KEEP_ALIVE;
 pub use keep_alive::{IsRemoved, Pings};
+pub(crate) use queued_frames::QueuedFrames;
 pub(crate) use receiver::Receiver;
-pub(crate) use server::{Server, shed_reason};
+pub(crate) use server::{Server, ServerState, shed_reason};
 pub(crate) use settings::{CONNECTION_WINDOW, STREAM_WINDOW};
 pub use settings::{LOCAL_FRAME, PeerKind, Settings, WAN_FRAME, WAN_STREAM_WINDOW};
 pub(crate) use stream_counter::{StreamCounter, StreamGuard};
+pub(crate) use window::ReadMeter;
 #[cfg(test)]
 pub(crate) use {settings::STREAMS_MAX, unanswered::PENDING_RESETS_MAX};

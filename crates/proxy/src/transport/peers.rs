@@ -8,7 +8,6 @@ use std::sync::Arc;
 use http::{Method, Request, Response};
 use identity::{Credentials, PeerIdentity, PeerPolicy};
 use tokio::io::{AsyncRead, AsyncWrite};
-use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
@@ -16,8 +15,9 @@ use crate::http::body::{Body, chain};
 use crate::http::h2body;
 use crate::http::timing::report_duration;
 use crate::io::batch::ReadAhead;
-use crate::io::listen::{ListenerLimits, run_in_cpu_slot};
+use crate::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, run_in_cpu_slot};
 use crate::io::stream::BoxFuture;
+use crate::overload::{Cost, Share, Source};
 use crate::transport::hbone::{self, Incoming, Settings};
 use crate::transport::http2::STREAM_WINDOW;
 use crate::transport::pool::http::END_GRACE;
@@ -26,18 +26,23 @@ use crate::transport::renewal;
 /// Handles what peers send.
 pub trait PeerHandler: Send + Sync + 'static {
     /// A request, still with the mesh's internal headers.
-    fn request(self: Arc<Self>, request: Request<Body>, peer: Arc<PeerIdentity>) -> BoxFuture<'static, Response<Body>>;
+    fn request(
+        self: Arc<Self>,
+        request: Request<Body>,
+        share: Share,
+        peer: Arc<PeerIdentity>,
+    ) -> BoxFuture<'static, Response<Body>>;
     /// A flow, to be accepted or rejected.
     fn flow(self: Arc<Self>, incoming: Incoming, peer: Arc<PeerIdentity>) -> BoxFuture<'static, ()>;
 }
 
-/// Terminates mTLS and serves the peer until it closes, until its last certificate expires, or, after `draining`, until
+/// Terminates mTLS and serves the peer until it closes, until its last certificate expires, or, after draining, until
 /// all requests in flight have ended.
 pub async fn serve<P: PeerHandler>(
-    stream: TcpStream,
+    AcceptedConnection { stream, share, .. }: AcceptedConnection,
     credentials: &Credentials,
     (limits, handshakes): (&ListenerLimits, &Semaphore),
-    draining: &CancellationToken,
+    life: &Lifecycle,
     handler: Arc<P>,
 ) {
     let handshake = async {
@@ -51,8 +56,11 @@ pub async fn serve<P: PeerHandler>(
         accepted.inspect_err(refused).ok()
     };
     let Some(Some((stream, peer))) = run_in_cpu_slot(handshakes, handshake).await else { return };
+    if !limits.admit(&life.shares, &share, Source::Workload(peer.id.clone(), None), Cost::PEER_CONNECTION) {
+        return;
+    }
     let peer = Arc::new(peer);
-    let drain = draining.child_token();
+    let drain = life.draining.child_token();
     let serving = serve_streams(stream, limits, drain.clone(), peer.clone(), handler);
     tokio::pin!(serving);
     tokio::select! {
@@ -95,5 +103,6 @@ async fn handle<P: PeerHandler>(incoming: Incoming, handler: Arc<P>, peer: Arc<P
     if incoming.request.method() == Method::CONNECT {
         return handler.flow(incoming, peer).await;
     }
-    h2body::serve(incoming, |request| report_duration(request, |request| handler.request(request, peer))).await;
+    h2body::serve(incoming, |request, share| report_duration(request, |request| handler.request(request, share, peer)))
+        .await;
 }

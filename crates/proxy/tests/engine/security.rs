@@ -115,7 +115,7 @@ async fn handshakes_beyond_the_limit_per_source_queue() {
     let view = ViewBuilder::cluster("east").workload("reviews", Protocol::Http, MtlsMode::Permissive);
     let credentials = world.credentials("east", &id("east", "reviews"));
     // One source gets four.
-    let limits = ListenerLimits { max_connections: 16, max_connections_per_source: 16, ..ListenerLimits::default() };
+    let limits = ListenerLimits { max_pending_handshakes: 8, ..ListenerLimits::default() };
     let server = Server::start_with_limits(limits, credentials, view, http_app("one").await, address()).await;
     let mut streams = Vec::new();
     for _ in 0..12 {

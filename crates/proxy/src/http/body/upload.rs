@@ -13,6 +13,10 @@ use mesh::request::{Upload, UploadFailure};
 use tokio::time::Instant;
 
 use super::{Body, BodyError};
+use crate::overload::{Direction, Share};
+
+/// A body of up to this many bytes is part of its request's fixed cost.
+const SMALL_BODY: u64 = 4 * 1024;
 
 /// Reports the state of one request's body. The default is for a request without a body.
 #[derive(Clone, Default)]
@@ -26,12 +30,14 @@ struct State {
 
 impl UploadWatch {
     /// Wraps a body. The watch knows of a failure before the reader of the body does.
-    pub(crate) fn wrap(inner: Body) -> (Body, Self) {
+    pub(crate) fn wrap(inner: Body, share: Option<&Share>) -> (Body, Self) {
         if inner.is_end_stream() {
             return (inner, Self(None));
         }
         let state = Arc::default();
-        (WatchedBody { inner, state: Arc::clone(&state) }.boxed_unsync(), Self(Some(state)))
+        let share = share.filter(|_| inner.size_hint().upper().is_none_or(|most| most > SMALL_BODY)).cloned();
+        share.as_ref().inspect(|share| share.set_blocked(Direction::ToServer, true));
+        (WatchedBody { inner, share, state: Arc::clone(&state) }.boxed_unsync(), Self(Some(state)))
     }
 
     pub(crate) fn state(&self) -> Upload {
@@ -50,7 +56,15 @@ fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
 
 struct WatchedBody {
     inner: Body,
+    /// Blocked from each frame until the server is ready for the next one.
+    share: Option<Share>,
     state: Arc<Mutex<State>>,
+}
+
+impl Drop for WatchedBody {
+    fn drop(&mut self) {
+        self.share.as_ref().inspect(|share| share.set_blocked(Direction::ToServer, false));
+    }
 }
 
 impl HttpBody for WatchedBody {
@@ -59,6 +73,12 @@ impl HttpBody for WatchedBody {
 
     fn poll_frame(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<Option<Result<Frame<Bytes>, BodyError>>> {
         let polled = Pin::new(&mut self.inner).poll_frame(cx);
+        if let Some(share) = &self.share {
+            share.set_blocked(Direction::ToServer, false);
+            if matches!(polled, Poll::Ready(Some(Ok(_)))) && !self.inner.is_end_stream() {
+                share.set_blocked(Direction::ToServer, true);
+            }
+        }
         let mut state = lock(&self.state);
         match &polled {
             Poll::Pending => _ = state.awaited_since.get_or_insert_with(Instant::now),

@@ -14,6 +14,7 @@ use tokio::time::{Sleep, sleep};
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
+use super::current_request::CurrentRequest;
 use super::outbox::Outbox;
 use crate::http::target::RawTarget;
 use crate::io::batch::Corked;
@@ -51,6 +52,7 @@ pub(super) struct ClientStream<T> {
     unread: Bytes,
     pub(super) raw_targets: RawTargets,
     pub(super) outbox: Outbox,
+    pub(super) current: CurrentRequest,
     activity: Activity,
     head_timeout: Duration,
     /// With the number of the head that it is for.
@@ -62,7 +64,7 @@ pub(super) struct ClientStream<T> {
 
 impl<T> ClientStream<T> {
     pub(super) fn new(inner: T, head_timeout: Duration, activity: Activity) -> Self {
-        let (scanner, partial_target, unread, raw_targets, outbox) = Default::default();
+        let (scanner, partial_target, unread, raw_targets, outbox, current) = Default::default();
         Self {
             inner: Corked::open(inner),
             scanner,
@@ -70,6 +72,7 @@ impl<T> ClientStream<T> {
             unread,
             raw_targets,
             outbox,
+            current,
             activity,
             head_timeout,
             head_deadline: None,
@@ -182,10 +185,11 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
 
 impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        match self.outbox.suppressed(buf) {
+        let written = match self.outbox.suppressed(buf) {
             Some(count) => Poll::Ready(Ok(count)),
             None => Pin::new(&mut self.inner).poll_write(cx, buf),
-        }
+        };
+        self.current.note_write(written)
     }
 
     fn poll_write_vectored(
@@ -193,10 +197,11 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
         cx: &mut Context<'_>,
         bufs: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        match bufs.iter().find(|buf| !buf.is_empty()).and_then(|first| self.outbox.suppressed(first)) {
+        let written = match bufs.iter().find(|buf| !buf.is_empty()).and_then(|first| self.outbox.suppressed(first)) {
             Some(count) => Poll::Ready(Ok(count)),
             None => Pin::new(&mut self.inner).poll_write_vectored(cx, bufs),
-        }
+        };
+        self.current.note_write(written)
     }
 
     fn is_write_vectored(&self) -> bool {
@@ -204,8 +209,8 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
     }
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let Self { outbox, inner, .. } = self.get_mut();
-        outbox.poll_flush(cx, inner)
+        let Self { outbox, inner, current, .. } = self.get_mut();
+        current.note_write(outbox.poll_flush(cx, inner))
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

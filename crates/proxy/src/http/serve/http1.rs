@@ -22,6 +22,7 @@ use crate::http::body::{self, Body, BodyError};
 use crate::http::interim::InterimRelay;
 use crate::io::detect::Rewind;
 use crate::io::stream::BoxedStream;
+use crate::overload::Share;
 
 /// Serves requests until the client closes, or until the request in flight is answered after `drain` has resolved.
 pub(super) async fn serve(
@@ -30,24 +31,30 @@ pub(super) async fn serve(
     handle: Handler,
     drain: impl Future,
 ) -> hyper::Result<()> {
-    let (raw_targets, outbox) = (io.raw_targets.clone(), io.outbox.clone());
+    let (raw_targets, outbox, current) = (io.raw_targets.clone(), io.outbox.clone(), io.current.clone());
+    let (of_requests, begun) = (activity.clone(), current.clone());
     let service = service_fn(move |mut request: Request<Incoming>| {
         if let Some(raw) = raw_targets.pop() {
             request.extensions_mut().insert(raw);
         }
-        respond(request.map(body::incoming), &handle, activity.begin(), outbox.clone())
+        respond(request.map(body::incoming), &handle, (of_requests.begin(), begun.begin()), outbox.clone())
     });
     let mut builder = Builder::new();
     // hyper's timeout for heads also runs between requests, so `ClientStream` has its own.
     builder.header_read_timeout(None).max_buf_size(mesh::request::HEAD_MAX);
     let mut connection = pin!(builder.serve_connection(TokioIo::new(io), service).with_upgrades());
-    tokio::select! {
-        result = connection.as_mut() => result,
-        _ = drain => {
+    let (mut drain, mut is_draining) = (pin!(drain), false);
+    poll_fn(|cx| {
+        if !is_draining && drain.as_mut().poll(cx).is_ready() {
+            is_draining = true;
             connection.as_mut().graceful_shutdown();
-            connection.await
         }
-    }
+        match connection.as_mut().poll(cx) {
+            Poll::Pending => current.poll_shed(cx, || activity.is_busy()).map(Ok),
+            ended => ended,
+        }
+    })
+    .await
 }
 
 /// The stream that was served, after an upgrade or CONNECT on it; `None` if it was served by something else.
@@ -61,12 +68,12 @@ pub fn upgraded_stream(upgraded: hyper::upgrade::Upgraded) -> Option<BoxedStream
 fn respond(
     mut request: Request<Body>,
     handle: &Handler,
-    mut active: ActiveRequest,
+    (mut active, share): (ActiveRequest, Share),
     outbox: Outbox,
 ) -> impl Future<Output = Result<Response<ResponseBody>, Infallible>> + use<> {
     let mut relay = InterimRelay::of(&request);
     let request_body = RequestBody::share(&mut request);
-    let mut handler = handle(request);
+    let mut handler = handle(request, share);
     async move {
         if relay.awaits_continue() {
             // The server decides on the body. An earlier response may still be in hyper's buffer.

@@ -20,7 +20,8 @@ use crate::http::h2body::{self, H2Body};
 use crate::http::interim::InterimRelay;
 use crate::io::listen::ListenerLimits;
 use crate::io::stream::BoxedStream;
-use crate::transport::http2::{PeerKind, Server, Settings};
+use crate::overload::Share;
+use crate::transport::http2::{PeerKind, ReadMeter, Receiver, Server, ServerState, Settings};
 
 /// Serves requests until the client closes, or until the last stream has ended after `drain` has resolved.
 pub(super) async fn serve(
@@ -37,29 +38,36 @@ pub(super) async fn serve(
         ..Settings::for_application(peer)
     };
     let server = Server::handshake(Box::new(io), &settings).await?;
-    server.run(drain, |request, respond, _| spawn_stream(request, respond, &handle, activity.begin())).await
+    let accept = |request, respond, connection: &ServerState| {
+        spawn_stream(request, respond, (peer, &connection.reads), &handle, activity.begin());
+    };
+    server.run(drain, accept).await
 }
 
 fn spawn_stream(
     request: Request<RecvStream>,
     mut respond: SendResponse<Bytes>,
+    (peer, reads): (PeerKind, &ReadMeter),
     handle: &Handler,
     mut active: ActiveRequest,
 ) {
     let (mut head, received) = request.into_parts();
     let (body, websocket) = match extended_connect::is_websocket(&head) {
-        true => (body::empty(), Some(PendingWebSocket::translate(&mut head, received))),
-        false => (H2Body::wrap(received, &head.headers), None),
+        true => (body::empty(), Some(PendingWebSocket::translate(&mut head, Receiver::of_flow(received, reads)))),
+        false => (H2Body::wrap(received, &head.headers, reads), None),
     };
     let request = Request::from_parts(head, body);
     let relay = InterimRelay::of(&request);
-    let mut handler = handle(request);
+    let share = Share::default();
+    let mut handler = handle(request, share.clone());
     // Reset streams do not count against the stream limit, so one read could otherwise start thousands of tasks.
     if respond.poll_reset(&mut Context::from_waker(Waker::noop())).is_ready() {
         return;
     }
     tokio::spawn(async move {
-        let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut()).await else { return };
+        let Some(mut response) = h2body::await_response(&mut respond, relay, handler.as_mut(), &share).await else {
+            return;
+        };
         drop(handler);
         active.mark_answered();
         if let Some(websocket) = websocket {
@@ -68,7 +76,7 @@ fn spawn_stream(
         }
         complete_head(&mut response);
         if let Some((stream, body)) = h2body::send_head(&mut respond, response) {
-            h2body::send_response_body(stream, body).await;
+            h2body::send_response_body(stream, body, &share, peer).await;
         }
     });
 }

@@ -10,6 +10,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use super::spare_buffers::{self, CAPACITY};
+use crate::overload::pressure::poll_may_read;
 
 /// So many bytes are worth a write of their own, and are not copied.
 const LARGE_WRITE: usize = CAPACITY / 2;
@@ -97,7 +98,10 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for Corked<T> {
             return Poll::Pending;
         }
         let before = buf.filled().len();
-        let read = Pin::new(&mut self.inner).poll_read(cx, buf);
+        let read = match poll_may_read(cx) {
+            Poll::Ready(()) => Pin::new(&mut self.inner).poll_read(cx, buf),
+            Poll::Pending => Poll::Pending,
+        };
         if read.is_pending() {
             self.read_in_turn = 0;
             ready!(self.poll_due_flush(cx))?;

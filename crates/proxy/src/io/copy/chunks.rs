@@ -7,6 +7,7 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use crate::overload::pressure::poll_may_read;
 use crate::transport::http2::LOCAL_FRAME;
 
 /// A buffer's first size in bytes; most flows never need more.
@@ -49,6 +50,7 @@ impl ChunkBuffer {
     where
         R: AsyncRead + Unpin + ?Sized,
     {
+        ready!(poll_may_read(cx));
         self.size = self.size.max(BUFFER_MIN);
         if !self.room.try_reclaim(self.size) && self.room.capacity() < self.size / 4 {
             self.room = BytesMut::with_capacity(self.size);

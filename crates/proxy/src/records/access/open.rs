@@ -3,17 +3,19 @@
 use std::sync::Arc;
 
 use http::header::CONTENT_LENGTH;
-use http::{HeaderMap, Method, Response, Version};
+use http::{HeaderMap, HeaderValue, Method, Response, StatusCode, Version};
 use http_body::Body as _;
-use mesh::model::View;
+use mesh::model::{Denial, View};
 use mesh::request::{Blame, Culprit, Failure, FailureFacts, HeadRefusal, UploadFailure};
 
 use super::grpc_messages::MessageCount;
 use super::{AttemptedServer, ClosedBy, Record, Recorder};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, UploadWatch};
-use crate::http::reply;
+use crate::http::{headers, reply};
+use crate::overload::{Cost, OverShare, SHED, Share, Shares, Source};
 use crate::records::trace::OpenSpan;
+use crate::transport::http2::WAN_STREAM_WINDOW;
 
 type Received = Box<dyn Fn() -> u64 + Send>;
 
@@ -25,6 +27,8 @@ pub struct OpenRecord {
     received: Option<Received>,
     attempted: AttemptedServer,
     upload: UploadWatch,
+    /// Set once the request is admitted.
+    share: Option<Share>,
     /// Of a gRPC request and its response, until their series are known.
     messages: Option<[MessageCount; 2]>,
 }
@@ -33,7 +37,7 @@ impl OpenRecord {
     pub(super) fn new(record: Box<Record>, recorder: Recorder) -> Self {
         let messages = (record.protocol == "grpc").then(Default::default);
         let (attempted, upload) = Default::default();
-        Self { record: Some(record), recorder, messages, received: None, attempted, upload }
+        Self { record: Some(record), recorder, messages, received: None, attempted, upload, share: None }
     }
 
     /// Changes the record.
@@ -41,6 +45,29 @@ impl OpenRecord {
         if let Some(record) = &mut self.record {
             change(record);
         }
+    }
+
+    /// Charges the request to its source for as long as the record is open. After an error, use [`Self::refuse_overload`].
+    pub fn admit(&mut self, shares: &Shares, share: Share, source: Source) -> Result<(), OverShare> {
+        shares.admit(self.share.insert(share), source, Cost::FLOW)
+    }
+
+    /// Responds to a request whose source is over its share. The source's name goes only into the record.
+    pub fn refuse_overload(mut self, error: &OverShare, grpc: bool) -> Response<Body> {
+        self.update(|record| record.set_overloaded(error.to_string()));
+        let mut response = reply::denied(StatusCode::SERVICE_UNAVAILABLE, Denial::Overloaded, SHED, grpc);
+        response.headers_mut().insert(headers::OVERLOADED, HeaderValue::from_static("true"));
+        self.local_reply(response)
+    }
+
+    /// The request's share, which continues as the share of its tunnel.
+    pub(crate) fn share(&self) -> Share {
+        self.share.clone().unwrap_or_default()
+    }
+
+    /// Notes that the request crosses clusters, where windows are larger.
+    pub(crate) fn set_across_clusters(&self) {
+        self.share.as_ref().inspect(|share| share.set_window(WAN_STREAM_WINDOW));
     }
 
     /// Adds the request to its trace if tracing is on, and sets its trace headers for the next hop.
@@ -62,7 +89,7 @@ impl OpenRecord {
 
     /// Watches the request's body as it is forwarded, after all checks and translations.
     pub(crate) fn watch_upload(&mut self, body: Body) -> Body {
-        let (body, upload) = UploadWatch::wrap(body);
+        let (body, upload) = UploadWatch::wrap(body, self.share.as_ref());
         self.upload = upload;
         body
     }
@@ -165,6 +192,9 @@ impl OpenRecord {
 
     /// Records why the client did not get a whole response.
     fn set_incomplete(&mut self, failure: Failure, error: Option<&str>) {
+        if self.share.as_ref().is_some_and(Share::is_shed) {
+            return self.update(|record| record.set_overloaded(SHED.to_owned()));
+        }
         let blame = self.blame(failure.into());
         let cause = blame.upload.map(UpstreamError::of_upload);
         let (flag, closed_by) = match (&cause, blame.culprit) {

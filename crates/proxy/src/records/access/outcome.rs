@@ -28,6 +28,13 @@ impl Record {
         })
     }
 
+    /// Notes that this proxy refused or shed the request or connection, because its source is over its share.
+    pub(crate) fn set_overloaded(&mut self, error: String) {
+        self.set_response_flag(flag::UPSTREAM_OVERFLOW);
+        self.response_code_details = Denial::Overloaded.as_str().into();
+        (self.error, self.closed_by) = (Some(error), ClosedBy::Us);
+    }
+
     /// Whether this proxy denied the request or connection because of a policy.
     pub fn is_denied(&self) -> bool {
         self.denial().is_some()

@@ -219,7 +219,7 @@ async fn await_answer(
             connection.unanswered.count_response();
             let (parts, received) = response.into_parts();
             if parts.status.is_success() {
-                let _ = body.send(Receiver::of_flow(received));
+                let _ = body.send(Receiver::of_flow(received, &connection.reads));
                 Ok(parts)
             } else {
                 Err(ResponseError::Refused(Box::new(parts)))

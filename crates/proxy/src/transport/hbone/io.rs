@@ -8,15 +8,13 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
-use h2::{Reason, RecvStream, SendStream};
+use h2::{Reason, SendStream};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::sync::oneshot;
-use tokio_util::task::TaskTracker;
-use tokio_util::task::task_tracker::TaskTrackerToken;
 
 use crate::io::copy::{ChunkBuffer, ChunkStream};
 use crate::io::stream::AbortableStream;
-use crate::transport::http2::{Receiver, StreamCounter, StreamGuard};
+use crate::transport::http2::{QueuedFrames, Receiver, StreamCounter, StreamGuard};
 
 /// A frame of so many bytes is worth a write of its own. Smaller ones are copied together.
 const LARGE_FRAME: usize = 32 * 1024;
@@ -39,7 +37,7 @@ impl H2Io {
     }
 
     /// An accepted stream of a connection that is not HBONE.
-    pub(crate) fn of_stream(received: RecvStream, sent: SendStream<Bytes>) -> Self {
+    pub(crate) fn of_stream(received: Receiver, sent: SendStream<Bytes>) -> Self {
         Self::join(H2Reader::open(received, Arc::new(StreamCounter::default().enter())), H2Writer::new(sent))
     }
 
@@ -132,8 +130,8 @@ pub struct H2Reader {
 
 impl H2Reader {
     /// Reads a body that is there already.
-    pub(super) fn open(body: RecvStream, in_use: Arc<StreamGuard>) -> Self {
-        Self { source: Source::Open(Receiver::of_flow(body)), chunk: Bytes::new(), _in_use: in_use }
+    pub(super) fn open(body: Receiver, in_use: Arc<StreamGuard>) -> Self {
+        Self { source: Source::Open(body), chunk: Bytes::new(), _in_use: in_use }
     }
 
     /// Reads the body of a response that is yet to come.
@@ -209,8 +207,7 @@ impl AsyncRead for H2Reader {
 pub struct H2Writer {
     /// Taken on drop.
     stream: Option<SendStream<Bytes>>,
-    /// Has a token for each frame that waits in `h2`, where a reset would discard it.
-    queued: TaskTracker,
+    queued: QueuedFrames,
     /// `END_STREAM` or `RST_STREAM` was sent.
     ended: bool,
     /// So many of the next bytes were sent already.
@@ -219,7 +216,7 @@ pub struct H2Writer {
 
 impl H2Writer {
     pub(super) fn new(stream: SendStream<Bytes>) -> Self {
-        Self { stream: Some(stream), queued: TaskTracker::new(), ended: false, sent_early: 0 }
+        Self { stream: Some(stream), queued: QueuedFrames::default(), ended: false, sent_early: 0 }
     }
 
     fn stream(&mut self) -> io::Result<&mut SendStream<Bytes>> {
@@ -228,7 +225,7 @@ impl H2Writer {
 
     /// Queues a frame; false if the stream takes none.
     fn send(&mut self, bytes: Bytes, is_last: bool) -> bool {
-        let frame = Bytes::from_owner(QueuedFrame { bytes, _token: self.queued.token() });
+        let frame = self.queued.track(bytes);
         self.stream().is_ok_and(|stream| stream.send_data(frame, is_last).is_ok())
     }
 
@@ -317,22 +314,10 @@ impl Drop for H2Writer {
         };
         // What an application sent just before its reset is often the reason for it.
         let queued = self.queued.clone();
-        queued.close();
         runtime.spawn(async move {
-            let _ = tokio::time::timeout(RESET_DELAY_MAX, queued.wait()).await;
+            let _ = tokio::time::timeout(RESET_DELAY_MAX, queued.written()).await;
             end();
         });
-    }
-}
-
-struct QueuedFrame {
-    bytes: Bytes,
-    _token: TaskTrackerToken,
-}
-
-impl AsRef<[u8]> for QueuedFrame {
-    fn as_ref(&self) -> &[u8] {
-        &self.bytes
     }
 }
 

@@ -13,7 +13,7 @@ use super::peer_io::PeerIo;
 use super::settings::{STREAMS_MAX, Settings};
 use super::stream_counter::StreamCounter;
 use super::unanswered::Unanswered;
-use super::window::StreamWindow;
+use super::window::{ReadMeter, StreamWindow};
 use crate::io::batch::Corked;
 use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
@@ -31,6 +31,7 @@ pub(crate) struct Client {
 /// What the handles and the connection's task share. Holding it does not keep the connection open.
 pub(crate) struct ClientState {
     pub(crate) liveness: Arc<Liveness>,
+    pub(crate) reads: ReadMeter,
     pub(crate) unanswered: Unanswered,
     /// The open flows. A connection without any is pinged less often.
     pub(crate) flows: StreamCounter,
@@ -55,8 +56,17 @@ impl Client {
         let io = Corked::new(PeerIo::boxed(io, Arc::clone(&liveness), settings.linger));
         let (requests, mut connection) = builder.handshake(io).await?;
         let (unanswered, flows, has_settings, ended, is_retired, abort, abort_reason) = Default::default();
-        let state =
-            Arc::new(ClientState { liveness, unanswered, flows, has_settings, ended, is_retired, abort, abort_reason });
+        let state = Arc::new(ClientState {
+            liveness,
+            reads: window.reads.clone(),
+            unanswered,
+            flows,
+            has_settings,
+            ended,
+            is_retired,
+            abort,
+            abort_reason,
+        });
         let (of_task, ping) = (Arc::clone(&state), connection.ping_pong());
         tokio::spawn(async move {
             let state = of_task;

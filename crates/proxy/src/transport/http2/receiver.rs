@@ -1,7 +1,7 @@
 //! The receiving direction of a stream, whose unread bytes take little more memory than their number.
 //!
 //! `h2` keeps a few hundred bytes for each frame that waits, and the whole buffer into which it was read. So a task moves the
-//! frames of a longer stream into a compact queue while they wait, and counts them against the [budget](super::backlog).
+//! frames of a longer stream into a compact queue while they wait.
 
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
@@ -14,7 +14,7 @@ use http::HeaderMap;
 use tokio::sync::Notify;
 use tokio_util::task::AbortOnDropHandle;
 
-use super::backlog::Backlog;
+use super::window::ReadMeter;
 
 /// How long frames may wait in `h2`. A reader that keeps up takes them sooner, without a copy.
 const COMPACT_AFTER: Duration = Duration::from_millis(100);
@@ -31,6 +31,7 @@ pub(crate) struct Receiver {
     stream: Option<RecvStream>,
     has_read: bool,
     compacted: Option<Compacted>,
+    reads: ReadMeter,
 }
 
 #[derive(Debug)]
@@ -51,7 +52,6 @@ struct Queue {
     /// What follows all of them.
     error: Option<h2::Error>,
     has_ended: bool,
-    backlog: Backlog,
 }
 
 /// `h2` wakes one task for a stream. This wakes the reader, and the task that compacts.
@@ -75,13 +75,13 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 impl Receiver {
     /// For the body of a request or response.
-    pub(crate) fn of_body(stream: RecvStream) -> Self {
-        Self { stream: Some(stream), has_read: false, compacted: None }
+    pub(crate) fn of_body(stream: RecvStream, reads: &ReadMeter) -> Self {
+        Self { stream: Some(stream), has_read: false, compacted: None, reads: reads.clone() }
     }
 
     /// For a flow of bytes.
-    pub(crate) fn of_flow(stream: RecvStream) -> Self {
-        Self { stream: None, has_read: false, compacted: Some(Compacted::start(stream)) }
+    pub(crate) fn of_flow(stream: RecvStream, reads: &ReadMeter) -> Self {
+        Self { stream: None, has_read: false, compacted: Some(Compacted::start(stream)), reads: reads.clone() }
     }
 
     pub(crate) fn poll_data(&mut self, cx: &mut Context<'_>) -> Poll<Data> {
@@ -124,6 +124,7 @@ impl Receiver {
 
     /// Lets the peer send so many more bytes. That fails only on a stream that is gone, which the next read reports.
     pub(crate) fn release(&mut self, count: usize) {
+        self.reads.add(count);
         let _ = match (&mut self.stream, &self.compacted) {
             (Some(stream), _) => stream.flow_control().release_capacity(count),
             (None, Some(compacted)) => lock(&compacted.queue).stream.flow_control().release_capacity(count),
@@ -135,9 +136,9 @@ impl Receiver {
 impl Compacted {
     fn start(stream: RecvStream) -> Self {
         let wakers = Arc::new(Wakers::default());
-        let (chunks, tail, backlog) = Default::default();
+        let (chunks, tail) = Default::default();
         let waker = Waker::from(Arc::clone(&wakers));
-        let queue = Arc::new(Mutex::new(Queue { stream, waker, chunks, tail, error: None, has_ended: false, backlog }));
+        let queue = Arc::new(Mutex::new(Queue { stream, waker, chunks, tail, error: None, has_ended: false }));
         let task = tokio::spawn(compact(Arc::downgrade(&queue), Arc::clone(&wakers)));
         Self { queue, wakers, _task: AbortOnDropHandle::new(task) }
     }
@@ -180,7 +181,6 @@ impl Queue {
             self.finish_tail();
         }
         let Some(chunk) = self.chunks.pop_front() else { return self.poll_stream() };
-        self.backlog.remove(chunk.len());
         Poll::Ready(Some(Ok(chunk)))
     }
 
@@ -190,19 +190,12 @@ impl Queue {
 
     /// Ready at the end of the stream.
     fn take_waiting_frames(&mut self) -> Poll<()> {
-        let mut taken = 0;
         while !self.has_ended {
             match self.poll_stream() {
-                Poll::Ready(Some(Ok(frame))) => {
-                    taken += frame.len();
-                    self.push(frame);
-                }
+                Poll::Ready(Some(Ok(frame))) => self.push(frame),
                 Poll::Ready(Some(Err(error))) => self.error = Some(error),
                 Poll::Ready(None) | Poll::Pending => break,
             }
-        }
-        if taken > 0 {
-            self.backlog.add(taken);
         }
         if self.has_ended { Poll::Ready(()) } else { Poll::Pending }
     }
@@ -246,7 +239,7 @@ mod tests {
             let (request, mut respond) = server.accept().await.unwrap().unwrap();
             let _response = respond.send_response(Response::new(()), false).unwrap();
             tokio::spawn(async move { server.accept().await.map(drop) });
-            let mut receiver = Receiver::of_flow(request.into_body());
+            let mut receiver = Receiver::of_flow(request.into_body(), &ReadMeter::default());
             let sent: Vec<u8> = (0..=255).cycle().take(20_000).collect();
             for message in sent.chunks(20) {
                 sender.send_data(Bytes::copy_from_slice(message), false).unwrap();

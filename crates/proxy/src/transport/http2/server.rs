@@ -13,7 +13,7 @@ use super::peer_io::PeerIo;
 use super::settings::{PeerKind, Settings};
 use super::stream_counter::StreamCounter;
 use super::unanswered::PENDING_RESETS_MAX;
-use super::window::StreamWindow;
+use super::window::{ReadMeter, StreamWindow};
 use crate::io::batch::Corked;
 use crate::io::stream::BoxedIo;
 use crate::io::when_woken::when_woken;
@@ -30,6 +30,7 @@ pub(crate) struct Server {
 /// What the streams of a connection can use of it.
 pub(crate) struct ServerState {
     pub(crate) liveness: Arc<Liveness>,
+    pub(crate) reads: ReadMeter,
     /// The streams that their handlers count as open.
     pub(crate) streams: StreamCounter,
 }
@@ -44,7 +45,8 @@ impl Server {
         let io = if settings.peer == PeerKind::Proxy { Corked::new(io) } else { Corked::open(io) };
         let connection = settings.server_builder(&window).handshake(io).await?;
         let streams_max = (settings.max_concurrent_streams as usize).saturating_add(PENDING_RESETS_MAX);
-        Ok(Self { connection, window, streams_max, state: ServerState { liveness, streams: StreamCounter::default() } })
+        let state = ServerState { liveness, reads: window.reads.clone(), streams: StreamCounter::default() };
+        Ok(Self { connection, window, streams_max, state })
     }
 
     /// Passes on streams until the client closes or stops answering pings, or until the last stream has ended after `drain`

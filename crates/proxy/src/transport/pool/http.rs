@@ -165,7 +165,8 @@ impl HttpConnection {
         self.client.state.unanswered.count_request();
         let turn = Arc::clone(&self.opening).lock_owned().await;
         let mut requests = self.client.requests.clone();
-        let response = h2body::open(&mut requests, request).map_err(|error| failed(error, true))?;
+        let response =
+            h2body::open(&mut requests, request, &self.client.state.reads).map_err(|error| failed(error, true))?;
         if requests.poll_ready(&mut Context::from_waker(Waker::noop())).is_pending() {
             // The task keeps the turn if this request is cancelled. The response reports a failure.
             let _opened = tokio::spawn(async move { drop((requests.ready().await, turn)) }).await;

@@ -1,0 +1,290 @@
+//! One flow's part of a capacity, and the capacity that flows share.
+
+use std::fmt;
+use std::future::poll_fn;
+use std::pin::Pin;
+use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
+use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::task::{Context, Poll};
+use std::time::{Duration, Instant};
+
+use atomic_waker::AtomicWaker;
+use mesh::request::{FlowMemory, Source};
+
+use super::ledger::{Ledger, WHOLE};
+use super::report::{OverShare, OverloadReport, Resource};
+
+/// The error in the record of a flow that was shed.
+pub const SHED: &str = "the proxy is overloaded, and the client is over its share";
+
+/// What may wait for a blocked reader besides the flow-control window: a chunk, a send buffer and a socket's buffer.
+const BLOCKED_BYTES: u64 = 512 << 10;
+
+/// What an idle flow takes, or what a capacity has. `docs/benchmarks.md` has the measurements.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Cost {
+    /// Memory.
+    pub bytes: u64,
+    /// File descriptors, or the streams of a link.
+    pub handles: u64,
+}
+
+impl Cost {
+    /// A connection that a listener has accepted.
+    pub const CONNECTION: Self = Self { bytes: 16 << 10, handles: 1 };
+    /// A connection with mutual TLS and HTTP/2.
+    pub const PEER_CONNECTION: Self = Self { bytes: 64 << 10, handles: 1 };
+    /// A request, a WebSocket, or a TCP or UDP flow, with its socket to the server.
+    pub const FLOW: Self = Self { bytes: 12 << 10, handles: 1 };
+    /// A flow on a connection to another proxy that it shares with other flows.
+    pub const MULTIPLEXED_FLOW: Self = Self { handles: 0, ..Self::FLOW };
+    /// A flow with a TLS and an HTTP/2 connection of its own to another cluster.
+    pub const DEDICATED_FLOW: Self = Self { bytes: Self::PEER_CONNECTION.bytes + Self::FLOW.bytes, handles: 0 };
+    /// A stream between two gateways.
+    pub const TUNNEL: Self = Self { bytes: 24 << 10, handles: 1 };
+}
+
+/// The way that bytes take through a flow.
+#[derive(Debug, Clone, Copy)]
+pub(crate) enum Direction {
+    ToServer,
+    ToClient,
+}
+
+/// One connection, request or flow; clones are the same one. Its charge ends with the last clone.
+#[derive(Clone, Default)]
+pub struct Share(Arc<Flow>);
+
+#[derive(Default)]
+pub(super) struct Flow {
+    /// The account that charges it, and its index there.
+    place: OnceLock<(Arc<Account>, usize)>,
+    is_shed: AtomicBool,
+    /// Of the task that can end the flow.
+    waker: AtomicWaker,
+    /// By [`Direction`]: since when bytes wait for a reader, as [`now`]; 0 if none wait.
+    blocked_since: [AtomicU64; 2],
+    /// Bytes of a flow-control window that is larger than usual.
+    window: AtomicU32,
+}
+
+/// Milliseconds of the process's life, from 1.
+fn now() -> u64 {
+    static START: LazyLock<Instant> = LazyLock::new(Instant::now);
+    u64::try_from(START.elapsed().as_millis()).unwrap_or(u64::MAX).saturating_add(1)
+}
+
+impl fmt::Debug for Share {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Share").field("is_shed", &self.is_shed()).finish()
+    }
+}
+
+impl Share {
+    /// Whether the flow must end.
+    pub fn is_shed(&self) -> bool {
+        self.0.is_shed.load(Ordering::Acquire)
+    }
+
+    /// Ready when the flow must end. Only the task that called it last is woken.
+    pub fn poll_shed(&self, cx: &Context<'_>) -> Poll<()> {
+        self.0.waker.register(cx.waker());
+        if self.is_shed() { Poll::Ready(()) } else { Poll::Pending }
+    }
+
+    /// Resolves when the flow must end.
+    pub fn shed(&self) -> impl Future<Output = ()> {
+        poll_fn(|cx| self.poll_shed(cx))
+    }
+
+    /// Runs `work` until it ends or the flow is shed. It is polled first, so it can end in its own way.
+    pub fn unless_shed<F: Future + Unpin>(&self, mut work: F) -> impl Future<Output = Option<F::Output>> {
+        poll_fn(move |cx| match Pin::new(&mut work).poll(cx) {
+            Poll::Ready(output) => Poll::Ready(Some(output)),
+            Poll::Pending => self.poll_shed(cx).map(|()| None),
+        })
+    }
+
+    /// Notes whether bytes wait for a reader. The time runs from the first call that says so.
+    pub(crate) fn set_blocked(&self, direction: Direction, is_blocked: bool) {
+        let since = &self.0.blocked_since[direction as usize];
+        if !is_blocked {
+            since.store(0, Ordering::Relaxed);
+        } else if since.load(Ordering::Relaxed) == 0 {
+            since.store(now(), Ordering::Relaxed);
+        }
+    }
+
+    /// Notes that a peer may send this many bytes that nobody has read.
+    pub fn set_window(&self, bytes: u32) {
+        self.0.window.store(bytes, Ordering::Relaxed);
+    }
+
+    /// Corrects the cost of an admitted flow.
+    pub(crate) fn set_cost(&self, cost: Cost) {
+        let Some((account, index)) = self.0.place.get() else { return };
+        let mut ledger = account.ledger();
+        if ledger.release(*index).map(|entry| entry.value.bytes = cost.bytes).is_some() {
+            ledger.charge(*index, account.parts(cost));
+        }
+    }
+}
+
+impl Drop for Flow {
+    fn drop(&mut self) {
+        if let Some((account, index)) = self.place.get() {
+            account.ledger().remove(*index);
+        }
+    }
+}
+
+/// A capacity; clones share it. The default has no limit.
+#[derive(Clone, Default)]
+pub struct Shares(pub(super) Option<Arc<Account>>);
+
+pub(super) struct Account {
+    /// The parts of [`WHOLE`] that one byte and one handle take.
+    unit: Cost,
+    resource: Resource,
+    report: OverloadReport,
+    /// A [`Flow`] locks it when it is dropped, so no strong reference to one may be dropped under this lock.
+    ledger: Mutex<Ledger<Charged>>,
+}
+
+pub(super) struct Charged {
+    flow: Weak<Flow>,
+    bytes: u64,
+}
+
+impl fmt::Debug for Shares {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Shares").field("is_limited", &self.0.is_some()).finish()
+    }
+}
+
+impl Shares {
+    /// A capacity that is reported as `resource`.
+    pub fn new(capacity: Cost, resource: Resource, report: OverloadReport) -> Self {
+        let unit = Cost { bytes: WHOLE / capacity.bytes.max(1), handles: WHOLE / capacity.handles.max(1) };
+        Self(Some(Arc::new(Account { unit, resource, report, ledger: Mutex::default() })))
+    }
+
+    /// A separate capacity for the streams of one link, with the same report.
+    pub fn for_link(&self, streams: usize) -> Self {
+        let report = self.0.as_ref().map(|account| account.report.clone()).unwrap_or_default();
+        Self::new(Cost { bytes: u64::MAX, handles: streams as u64 }, Resource::Streams, report)
+    }
+
+    /// Charges a new flow to its source.
+    pub fn open(&self, source: Source, cost: Cost) -> Result<Share, OverShare> {
+        let share = Share::default();
+        self.admit(&share, source, cost).map(|()| share)
+    }
+
+    /// Charges a flow to its source, in place of any earlier charge in this capacity. The caller ends a refused flow.
+    pub fn admit(&self, share: &Share, source: Source, cost: Cost) -> Result<(), OverShare> {
+        let Some(account) = &self.0 else { return Ok(()) };
+        let (mut ledger, mut displaced) = (account.ledger(), Vec::new());
+        let index = match share.0.place.get() {
+            None => {
+                let charged = Charged { flow: Arc::downgrade(&share.0), bytes: cost.bytes };
+                let index = ledger.insert(source.clone(), charged);
+                share.0.place.get_or_init(|| (Arc::clone(account), index)).1
+            }
+            Some((_, index)) => {
+                if let Some(entry) = ledger.release(*index) {
+                    (entry.source, entry.value.bytes) = (source.clone(), cost.bytes);
+                }
+                *index
+            }
+        };
+        let is_admitted = ledger.admit(index, account.parts(cost), |entry| {
+            displaced.push((entry.source.clone(), Weak::clone(&entry.value.flow)));
+        });
+        drop(ledger);
+        displaced.iter().for_each(|(source, flow)| account.shed(flow, source, account.resource));
+        if is_admitted { Ok(()) } else { Err(account.report.refused(source, account.resource)) }
+    }
+}
+
+impl Account {
+    pub(super) fn ledger(&self) -> MutexGuard<'_, Ledger<Charged>> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A flow counts with the resource of which it takes the larger part, so one sum keeps both within their limits.
+    fn parts(&self, cost: Cost) -> u64 {
+        let parts = cost.bytes.saturating_mul(self.unit.bytes).max(cost.handles.saturating_mul(self.unit.handles));
+        parts.clamp(1, WHOLE)
+    }
+
+    /// The estimated memory of each open flow, and the flows in the same order.
+    pub(super) fn estimates(&self) -> (Vec<FlowMemory>, Vec<Weak<Flow>>) {
+        let of_idle = |entry: &super::ledger::Entry<Charged>| {
+            let (source, fixed, sequence) = (entry.source.clone(), entry.value.bytes, entry.sequence);
+            let memory = FlowMemory { source, fixed, buffered: 0, blocked_for: Duration::ZERO, sequence };
+            (memory, Weak::clone(&entry.value.flow))
+        };
+        let (mut estimates, flows): (Vec<_>, Vec<_>) = self.ledger().charged().map(of_idle).unzip();
+        let now = now();
+        for (estimate, flow) in estimates.iter_mut().zip(&flows) {
+            let Some(flow) = flow.upgrade() else { continue };
+            for since in flow.blocked_since.iter().map(|since| since.load(Ordering::Relaxed)).filter(|it| *it > 0) {
+                estimate.buffered += BLOCKED_BYTES + u64::from(flow.window.load(Ordering::Relaxed));
+                estimate.blocked_for = estimate.blocked_for.max(Duration::from_millis(now.saturating_sub(since)));
+            }
+        }
+        (estimates, flows)
+    }
+
+    /// Tells a flow to end. Its room is free from now on.
+    pub(super) fn shed(&self, flow: &Weak<Flow>, source: &Source, resource: Resource) {
+        let Some(flow) = flow.upgrade() else { return };
+        flow.place.get().inspect(|(_, index)| _ = self.ledger().release(*index));
+        flow.is_shed.store(true, Ordering::Release);
+        flow.waker.wake();
+        self.report.shed(source, resource);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn shares(capacity: Cost) -> Shares {
+        Shares::new(capacity, Resource::Flows, OverloadReport::default())
+    }
+
+    fn flood(shares: &Shares, source: &Source, cost: Cost) -> Vec<Share> {
+        std::iter::from_fn(|| shares.open(source.clone(), cost).ok()).collect()
+    }
+
+    #[test]
+    fn the_scarcer_of_memory_and_descriptors_limits_a_source_until_its_flows_end() {
+        let shares = shares(Cost { bytes: 1600 * Cost::FLOW.bytes, handles: 160 });
+        for _ in 0..2 {
+            assert_eq!(flood(&shares, &Source::Own, Cost::FLOW).len(), 150);
+            assert_eq!(flood(&shares, &Source::Own, Cost::MULTIPLEXED_FLOW).len(), 1500);
+        }
+        let held = flood(&shares, &Source::Own, Cost::FLOW);
+        let refused = shares.open(Source::Own, Cost::FLOW).unwrap_err();
+        assert_eq!(refused.to_string(), "the local application is over its share of the proxy's flows");
+        held.iter().for_each(|share| share.set_cost(Cost::MULTIPLEXED_FLOW));
+        assert_eq!(flood(&shares, &Source::Own, Cost::FLOW).len(), 135);
+    }
+
+    #[tokio::test]
+    async fn a_displaced_flow_is_woken_and_a_transferred_one_counts_for_its_new_source() {
+        let shares = shares(Cost { bytes: u64::MAX, handles: 1000 });
+        let address = |last: u8| Source::Address([192, 0, 2, last].into());
+        let first = flood(&shares, &address(1), Cost::FLOW);
+        let newest = first.last().unwrap().clone();
+        let waiting = tokio::spawn(async move { newest.shed().await });
+        tokio::task::yield_now().await;
+        let _others = [2, 3].map(|last| flood(&shares, &address(last), Cost::FLOW));
+        waiting.await.unwrap();
+        assert!(!first[0].is_shed() && shares.open(address(1), Cost::FLOW).is_err());
+        first.iter().take(500).for_each(|share| shares.admit(share, Source::Own, Cost::FLOW).unwrap());
+        assert!(shares.open(address(1), Cost::FLOW).is_ok());
+    }
+}

@@ -1,0 +1,56 @@
+//! Fair shares of the streams between this gateway and each other cluster.
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
+use mesh::model::{ClusterName, Denial, SpiffeId};
+use proxy::overload::{Cost, Share, Shares, Source};
+
+/// Streams of a link that flows leave to probes and pod watches: one in so many.
+const RESERVED_ONE_IN: usize = 128;
+
+/// The links in one direction.
+pub(crate) struct Links {
+    process: Shares,
+    streams: usize,
+    /// Only clusters of the mesh get an entry, and one without flows is small.
+    by_cluster: Mutex<BTreeMap<ClusterName, Shares>>,
+}
+
+/// What one flow has of its gateway and of its link.
+pub(crate) struct TunnelShare {
+    pub(crate) of_process: Share,
+    of_link: Share,
+}
+
+impl Links {
+    /// Each link has this many streams.
+    pub(crate) fn new(process: Shares, streams: usize) -> Self {
+        Self { process, streams: streams - streams / RESERVED_ONE_IN, by_cluster: Mutex::default() }
+    }
+
+    /// Charges a flow to or from a cluster to the workload that opened it.
+    pub(crate) fn admit(&self, cluster: &ClusterName, client: &SpiffeId) -> Result<TunnelShare, (Denial, String)> {
+        let mut links = self.by_cluster.lock().unwrap_or_else(PoisonError::into_inner);
+        let link = links.entry(cluster.clone()).or_insert_with(|| self.process.for_link(self.streams)).clone();
+        drop(links);
+        let open = |shares: &Shares| {
+            let share = shares.open(Source::Workload(client.clone(), None), Cost::TUNNEL);
+            share.map_err(|error| (Denial::Overloaded, error.to_string()))
+        };
+        let of_link = open(&link)?;
+        let of_process = open(&self.process)?;
+        of_process.set_window(proxy::transport::http2::WAN_STREAM_WINDOW);
+        Ok(TunnelShare { of_process, of_link })
+    }
+}
+
+impl TunnelShare {
+    /// Resolves when the flow must end.
+    pub(crate) async fn shed(&self) {
+        tokio::select! {
+            () = self.of_process.shed() => {}
+            () = self.of_link.shed() => {}
+        }
+    }
+}
