@@ -1,6 +1,7 @@
 //! One HTTP/1.1 connection to a server.
 
 mod head_scanner;
+mod reads_first;
 
 use std::future::poll_fn;
 use std::io;
@@ -22,6 +23,7 @@ use crate::io::delegate::delegate_async_write;
 use crate::io::stream::BoxedIo;
 use crate::overload::pressure::poll_may_read;
 use head_scanner::HeadScanner;
+pub(crate) use reads_first::ReadsFirst;
 
 /// Sends requests on one connection, one at a time.
 pub(crate) struct Http1Client {

@@ -14,7 +14,7 @@ use super::policy::idle_of;
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body, chain};
 use crate::http::framing;
-use crate::http::http1_client::Http1Client;
+use crate::http::http1_client::{Http1Client, ReadsFirst};
 use crate::io::workers;
 
 /// Unused connections are closed sooner than common servers do (Node: 5 s), which avoids the race between a request and the
@@ -145,7 +145,7 @@ async fn handshake<T>(
 where
     T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
 {
-    let requests = Http1Client::handshake(Box::new(io.await?))
+    let requests = Http1Client::handshake(Box::new(ReadsFirst::new(io.await?)))
         .await
         .map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     Ok(Connection { requests, opened_at: Instant::now(), request_count: 0 })
