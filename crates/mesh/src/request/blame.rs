@@ -13,7 +13,7 @@ use super::outlier::Outcome;
 use super::stale_target::propagation_time;
 use crate::model::Denial;
 
-/// A server that fails after its client has sent nothing for this long may only have stopped waiting for the body.
+/// A server that fails after it has waited this long for its client, in all pauses together, may only have stopped waiting.
 const STALLED_AFTER: Duration = Duration::from_secs(1);
 
 /// Who caused a failure.
@@ -33,8 +33,10 @@ pub enum Upload {
     /// The proxy does not wait for the client: the body is absent or complete, or the server has yet to take more of it.
     #[default]
     NotAwaited,
-    /// The proxy has waited this long for the client's next bytes.
+    /// The proxy waits for the client's next bytes, and has waited this long in total.
     Awaited(Duration),
+    /// Like `NotAwaited`, but the proxy has waited this long for earlier bytes.
+    Delayed(Duration),
     /// The body will never be complete.
     Failed(UploadFailure),
 }
@@ -61,6 +63,8 @@ pub struct FailureFacts {
     pub upload: Upload,
     /// The [deadline that the client chose](super::RouteDecision::client_deadline) has passed.
     pub is_past_deadline: bool,
+    /// The head of the response has arrived. The client's reading sets the pace from then on.
+    pub has_response: bool,
     /// The target is in another cluster, behind gateways.
     pub is_remote: bool,
 }
@@ -68,7 +72,14 @@ pub struct FailureFacts {
 impl From<Failure> for FailureFacts {
     /// A failure at a local target, with a client that has done nothing wrong.
     fn from(failure: Failure) -> Self {
-        Self { failure, denial: None, upload: Upload::NotAwaited, is_past_deadline: false, is_remote: false }
+        Self {
+            failure,
+            denial: None,
+            upload: Upload::NotAwaited,
+            is_past_deadline: false,
+            has_response: false,
+            is_remote: false,
+        }
     }
 }
 
@@ -104,8 +115,12 @@ pub fn blame(facts: &FailureFacts) -> Blame {
     // The server enforces the client's deadline too, with an error or a reset.
     let is_clients = upload.is_some() || (facts.is_past_deadline && may_be_processed);
     let culprit = if is_clients { Culprit::Client } else { culprit(facts) };
-    let is_stalled = may_be_processed && matches!(facts.upload, Upload::Awaited(time) if time >= STALLED_AFTER);
+    let is_stalled = may_be_processed
+        && matches!(facts.upload, Upload::Awaited(time) | Upload::Delayed(time) if time >= STALLED_AFTER);
     let propagation = denial.filter(|_| !may_be_processed).and_then(|denial| propagation_time(denial, facts.is_remote));
+    let may_be_slow_reader = facts.has_response && failure == Failure::Timeout;
+    // A sidecar rejects the client that is over its share, and keeps serving the others.
+    let says_nothing = is_stalled || may_be_slow_reader || propagation.is_some() || denial == Some(Denial::Overloaded);
     Blame {
         failure,
         propagation,
@@ -113,7 +128,7 @@ pub fn blame(facts: &FailureFacts) -> Blame {
         upload,
         may_be_processed,
         is_unreachable: culprit != Culprit::Client && is_unreachable(failure, denial),
-        outcome: (culprit == Culprit::Server && !is_stalled && propagation.is_none()).then(|| outcome(failure)),
+        outcome: (culprit == Culprit::Server && !says_nothing).then(|| outcome(failure)),
     }
 }
 
@@ -200,6 +215,21 @@ mod tests {
             ("a closed port, whatever the deadline", late(Connect), (Server, false, failed)),
             ("a crash during an upload", awaited(Broken, Duration::ZERO), (Server, true, failed)),
             ("a server that drops a stalled upload", awaited(Broken, STALLED_AFTER), (Server, true, None)),
+            (
+                "a failure after a slow upload",
+                FailureFacts { upload: Upload::Delayed(STALLED_AFTER), ..local(Broken) },
+                (Server, true, None),
+            ),
+            (
+                "a timeout during the response",
+                FailureFacts { has_response: true, ..local(Timeout) },
+                (Server, true, None),
+            ),
+            (
+                "a client over its share",
+                FailureFacts { denial: Some(Denial::Overloaded), ..local(Refused) },
+                (Server, false, None),
+            ),
             ("a closed port, whatever the upload", awaited(Connect, STALLED_AFTER), (Server, false, failed)),
         ];
         for (name, facts, expected) in cases {

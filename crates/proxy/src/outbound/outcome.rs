@@ -64,7 +64,9 @@ impl DeferredOutcome {
         let Self { destination, observed, key, metrics, client } = self;
         let grpc = ending.grpc_status.as_ref().and_then(|status| status.parse().ok());
         let outcome = match (&ending.outcome, grpc) {
-            (BodyOutcome::Broken(failure, _), None) => client.blame(&key, (*failure).into()).outcome,
+            (BodyOutcome::Broken(failure, _), None) => {
+                client.blame(&key, FailureFacts { has_response: true, ..(*failure).into() }).outcome
+            }
             (BodyOutcome::Abandoned, None) => client.blame(&key, Failure::Cancelled.into()).outcome,
             _ => client.outcome_of(&key, ResponseStatus { status: 200, grpc, rate_limited: false }),
         };

@@ -5,6 +5,7 @@ use std::io;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll};
+use std::time::Duration;
 
 use bytes::Bytes;
 use http_body::{Body as HttpBody, Frame, SizeHint};
@@ -25,6 +26,8 @@ pub(crate) struct UploadWatch(Option<Arc<Mutex<State>>>);
 #[derive(Default)]
 struct State {
     awaited_since: Option<Instant>,
+    /// The sum of the client's earlier pauses. A client that trickles its body has only short ones.
+    waited: Duration,
     failure: Option<UploadFailure>,
 }
 
@@ -44,8 +47,9 @@ impl UploadWatch {
         let Some(state) = self.0.as_deref().map(lock) else { return Upload::NotAwaited };
         match (state.failure, state.awaited_since) {
             (Some(why), _) => Upload::Failed(why),
-            (None, Some(since)) => Upload::Awaited(since.elapsed()),
-            (None, None) => Upload::NotAwaited,
+            (None, Some(since)) => Upload::Awaited(state.waited + since.elapsed()),
+            (None, None) if state.waited.is_zero() => Upload::NotAwaited,
+            (None, None) => Upload::Delayed(state.waited),
         }
     }
 }
@@ -83,7 +87,10 @@ impl HttpBody for WatchedBody {
         match &polled {
             Poll::Pending => _ = state.awaited_since.get_or_insert_with(Instant::now),
             Poll::Ready(Some(Err(error))) => state.failure = Some(failure_of(error)),
-            Poll::Ready(_) => state.awaited_since = None,
+            Poll::Ready(_) => {
+                let pause = state.awaited_since.take().map_or(Duration::ZERO, |since| since.elapsed());
+                state.waited += pause;
+            }
         }
         polled
     }
@@ -107,5 +114,24 @@ fn failure_of(error: &BodyError) -> UploadFailure {
         BodyError::TrailersTooLarge | BodyError::Base64 => UploadFailure::Malformed,
         BodyError::Hyper(error) if is_bad_chunk(error) => UploadFailure::Malformed,
         _ => UploadFailure::Aborted,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use http_body_util::StreamBody;
+    use tokio_stream::StreamExt;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn the_pauses_of_a_trickled_body_add_up() {
+        let parts = tokio_stream::iter([(); 5]).then(|()| async {
+            tokio::time::sleep(Duration::from_millis(300)).await;
+            Ok(Frame::data(Bytes::from("x")))
+        });
+        let (body, watch) = UploadWatch::wrap(StreamBody::new(parts).boxed_unsync(), None);
+        body.collect().await.unwrap();
+        assert_eq!(watch.state(), Upload::Delayed(Duration::from_millis(1500)));
     }
 }
