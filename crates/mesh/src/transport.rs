@@ -18,7 +18,8 @@ pub use choice::{
     RECOVERY_WAIT, RETURN_AFTER, RETURN_AFTER_MAX, TCP_DELAY, Transport, TransportChoice, TransportObservation,
 };
 pub use connection::{
-    ConnectionLoad, STREAMS_PER_CONNECTION, max_queued_datagram_bytes, pick_connection, window_share,
+    ConnectionLoad, STREAMS_PER_CONNECTION, flows_per_connection, max_queued_datagram_bytes, pick_connection,
+    window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};

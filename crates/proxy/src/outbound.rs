@@ -25,6 +25,7 @@ mod probe;
 mod proxy_requests;
 mod refusing_pods;
 mod remote_dialer;
+mod remote_flows;
 mod spillover;
 mod stream;
 
@@ -36,7 +37,7 @@ use std::time::Duration;
 use ::http::HeaderValue;
 use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
-use identity::{Credentials, KeyedSemaphore, PeerIdentity};
+use identity::{Credentials, PeerIdentity};
 use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 use tokio::sync::watch;
@@ -65,6 +66,7 @@ use mirror::Mirrors;
 use paths::{Paths, on_path_event};
 use refusing_pods::RefusingPods;
 use remote_dialer::RemoteDialer;
+use remote_flows::RemoteFlows;
 
 /// Where views come from; the sidecar's discovery client, or a fixed view in tests.
 pub trait Directory: Send + Sync + 'static {
@@ -138,6 +140,8 @@ struct Engine {
     local: Pool<LocalKey, HttpConnection>,
     /// HTTP to sidecars in other clusters.
     remote: Arc<Pool<RemoteKey, HttpConnection>>,
+    /// Opaque flows to sidecars in other clusters.
+    remote_flows: RemoteFlows,
     remote_dialer: RemoteDialer,
     /// Opaque flows to sidecars in the local cluster.
     opaque: Pool<LocalKey, HboneConnection>,
@@ -209,14 +213,15 @@ impl Outbound {
     pub fn start(config: OutboundConfig) -> Self {
         let (paths, backoff) = (Paths::default(), Backoff::default());
         let (remote, directory) = (Arc::new(Pool::new(Policy::REMOTE)), config.directory.clone());
-        let on_path_event = on_path_event(paths.clone(), backoff.clone(), Arc::downgrade(&remote));
+        let remote_flows = RemoteFlows::new();
+        let pools = (Arc::downgrade(&remote), Arc::downgrade(&remote_flows.shared));
+        let on_path_event = on_path_event(paths.clone(), backoff.clone(), pools);
         let view = Arc::new(move || directory.view());
         let remotes = RemoteDialer {
             credentials: config.credentials.clone(),
             directory: config.directory.clone(),
             gateways: Arc::new(Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)),
             paths,
-            opening_slots: KeyedSemaphore::new(remote_dialer::OPENING_FLOWS_MAX),
         };
         let engine = Arc::new(Engine {
             limits: ListenerLimits::for_own_workload(),
@@ -225,6 +230,7 @@ impl Outbound {
             refusing_pods: RefusingPods::default(),
             local: Pool::new(Policy::SHARED),
             remote,
+            remote_flows,
             remote_dialer: remotes,
             opaque: Pool::new(Policy::SHARED),
             direct: DirectPool::new(config.credentials.clone(), OriginConnector::new(config.dialer)),
@@ -329,6 +335,7 @@ impl Engine {
     fn sweep(&self) {
         self.local.sweep();
         self.remote.sweep();
+        self.remote_flows.shared.sweep();
         self.opaque.sweep();
         self.remote_dialer.gateways.sweep();
         self.direct.sweep();

@@ -1,17 +1,19 @@
 //! Connections for opaque flows: to sidecars, through gateways, to servers without either.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use mesh::model::{Endpoint, Protocol, View};
+use mesh::model::{Endpoint, Protocol, SpiffeId, View};
 use mesh::request::{RouteDecision, RouteOutcome, Target};
 use tokio_util::sync::CancellationToken;
 
 use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::context::IngressKind;
-use super::exchange::{Origin, server_party, unmeshed_server_label};
+use super::exchange::{Origin, is_pod_ending, server_party, unmeshed_server_label};
+use super::remote_flows::FlowRequest;
 use super::{Engine, TargetKey, remote_key};
 use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
@@ -23,7 +25,7 @@ use crate::records::access::{INTRODUCTION, Party, Server};
 use crate::records::metrics::MetricEvent;
 use crate::transport::hbone::{H2Io, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, KEEP_ALIVE, Pings, WAN_STREAM_WINDOW};
-use crate::transport::pool::dial::{self, LocalKey};
+use crate::transport::pool::dial::{self, LocalKey, RemoteKey};
 use crate::transport::pool::expiry::end_with_identity;
 use crate::transport::pool::origin::{self, DialTarget};
 use crate::udp::side_channel::DatagramChannel;
@@ -52,7 +54,8 @@ impl Connected {
 
 /// What a UDP flow to another cluster has besides its stream.
 pub(super) struct RemoteDatagrams {
-    pub(super) channel: DatagramChannel,
+    /// `None` for a later flow on a shared connection, whose datagrams go on its stream.
+    pub(super) channel: Option<DatagramChannel>,
     /// The pod that the other cluster's gateway chose.
     pub(super) pod: String,
     pub(super) pod_unready: Arc<CancellationToken>,
@@ -257,43 +260,59 @@ impl Engine {
             }
             Target::Remote { expected, .. } => {
                 let key = remote_key(decision, target).ok_or_else(|| UpstreamError::connect("no service"))?;
-                let avoided = self.refusing_pods.of(&TargetKey::Remote(key.clone()));
-                let remote = self.remote_dialer.open_opaque(&key, expected, &avoided, decision.connect_timeout).await?;
-                let host = key.service.clusterset_host();
-                let authority = format!("{host}:{}", key.port);
-                let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
-                let settings = Settings::default().across_clusters();
-                let settings = Settings { pings: pings.or(settings.pings), ..settings };
-                let opening = async {
-                    let hbone = HboneConnection::handshake(remote.io, &settings)
-                        .await
-                        .map_err(|error| UpstreamError::connect(chain(&error)))?;
-                    let io = send_connect(&hbone, (&host, key.port), (view, decision), ingress, pings, early).await?;
-                    Ok((hbone, io))
-                };
-                let (hbone, io) = tokio::select! {
-                    biased;
-                    () = remote.lost.cancelled() => return Err(dial::path_lost(&authority)),
-                    opened = opening => opened?,
-                };
-                end_with_identity(hbone.state(), &self.config.credentials, remote.peer.clone());
-                let party = server_party(view, decision, target, &remote.endpoint, Some(&remote.peer.id));
-                let unmeshed = unmeshed_server_label(target, Some(&remote.via));
-                let server = Server {
-                    party,
-                    upstream: authority.into(),
-                    via: Some(remote.via.into()),
-                    mutual_tls: true,
-                    unmeshed,
-                };
-                let datagrams = remote.datagrams.map(|channel| {
-                    let pod_unready = self.remote_dialer.paths.unready_token(&key, &remote.endpoint);
-                    Box::new(RemoteDatagrams { channel, pod: remote.endpoint, pod_unready, path_down: remote.lost })
-                });
-                let hold = Box::new((hbone, remote.hold));
-                Ok(Connected { upstream: Box::new(io), datagrams, server, cost: Cost::DEDICATED_FLOW, hold })
+                Box::pin(self.connect_remote((view, decision), (target, &key), expected, ingress, early)).await
             }
         }
+    }
+
+    async fn connect_remote(
+        &self,
+        (view, decision): (&View, &RouteDecision),
+        (target, key): (&Target, &RemoteKey),
+        expected: &BTreeSet<SpiffeId>,
+        ingress: &IngressKind,
+        early: &mut EarlyData<'_>,
+    ) -> Result<Connected, UpstreamError> {
+        let avoided_pods = &self.refusing_pods.of(&TargetKey::Remote(key.clone()));
+        let pings = decision.policy.pool.keep_alive.as_ref().and_then(Pings::for_tcp_keep_alive);
+        let request = FlowRequest { key, expected, avoided_pods, timeout: decision.connect_timeout, pings };
+        let lease = self.remote_flows.lease(&self.remote_dialer, request).await?;
+        let host = key.service.clusterset_host();
+        let authority = format!("{host}:{}", key.port);
+        let opening = async {
+            let mut first = Some(lease.datagrams.lock().await).filter(|channel| channel.is_some());
+            let channel = first.as_mut().and_then(|channel| channel.take());
+            let io = send_connect(&lease.hbone, (&host, key.port), (view, decision), ingress, pings, early).await?;
+            Ok((io, channel))
+        };
+        let opened: Result<_, UpstreamError> = tokio::select! {
+            biased;
+            () = lease.lost.cancelled() => Err(dial::path_lost(&authority)),
+            opened = opening => opened,
+        };
+        let (io, channel) = opened.inspect_err(|error| {
+            if is_pod_ending(error) {
+                self.remote_flows.avoid(key, std::slice::from_ref(&lease.pod));
+            }
+        })?;
+        let server = Server {
+            party: server_party(view, decision, target, &lease.pod, Some(&lease.server)),
+            upstream: authority.into(),
+            via: Some(Arc::clone(&lease.via)),
+            mutual_tls: true,
+            unmeshed: unmeshed_server_label(target, Some(&lease.via)),
+        };
+        let datagrams = key.udp.then(|| {
+            let pod_unready = self.remote_dialer.paths.unready_token(key, &lease.pod);
+            Box::new(RemoteDatagrams {
+                channel,
+                pod: lease.pod.clone(),
+                pod_unready,
+                path_down: Arc::clone(&lease.lost),
+            })
+        });
+        let cost = if lease.is_dedicated() { Cost::DEDICATED_FLOW } else { Cost::MULTIPLEXED_FLOW };
+        Ok(Connected { upstream: Box::new(io), datagrams, server, cost, hold: Box::new(lease) })
     }
 
     async fn dial_opaque(&self, decision: &RouteDecision, key: &LocalKey) -> Result<HboneConnection, UpstreamError> {

@@ -101,11 +101,19 @@ impl Engine {
             let Some(RemoteDatagrams { channel, pod_unready, path_down, .. }) = datagrams.as_deref_mut() else {
                 return Ok(flow::relay(&mut local, &mut upstream, flow::IDLE, &counts, report).await);
             };
+            let relay = async {
+                match channel {
+                    Some(channel) => {
+                        flow::relay_protected(&mut local, (&mut upstream, channel), flow::IDLE, &counts, report).await
+                    }
+                    None => flow::relay(&mut local, &mut upstream, flow::IDLE, &counts, report).await,
+                }
+            };
             tokio::select! {
                 biased;
                 () = when_woken(pod_unready.cancelled()) => Err("its pod is no longer a ready endpoint"),
                 () = when_woken(path_down.cancelled()) => Err("its path between the gateways went down"),
-                end = flow::relay_protected(&mut local, (&mut upstream, channel), flow::IDLE, &counts, report) => Ok(end),
+                end = relay => Ok(end),
             }
         };
         let end = tokio::select! {

@@ -91,7 +91,7 @@ impl OutgoingRequest<'_> {
 }
 
 /// Whether the server's sidecar said that its application is gone, or that it takes no more requests for this port.
-fn is_pod_ending(error: &UpstreamError) -> bool {
+pub(super) fn is_pod_ending(error: &UpstreamError) -> bool {
     error.denial.map_or(error.failure == Failure::Refused, |denial| {
         matches!(denial, Denial::EndpointUnreachable | Denial::NotExported | Denial::UnknownPort | Denial::Draining)
     })

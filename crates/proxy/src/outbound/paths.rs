@@ -7,18 +7,21 @@ use std::time::{Duration, Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::TargetKey;
+use super::remote_flows::FlowConnection;
 use crate::transport::balance::Backoff;
 use crate::transport::pool::Pool;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::gateways::OnPathEvent;
 use crate::transport::pool::http::HttpConnection;
 
+type WeakPool<C> = Weak<Pool<RemoteKey, C>>;
+
 /// Notifies the connections on a path that went down; when a path is usable again, the backoff of its cluster ends.
-/// Connections to a pod that is no longer ready leave the `pool`, and UDP flows to it end.
+/// Connections to a pod that is no longer ready leave their pools, and UDP flows to it end.
 pub(super) fn on_path_event(
     paths: Paths,
     backoff: Backoff<TargetKey>,
-    pool: Weak<Pool<RemoteKey, HttpConnection>>,
+    (requests, flows): (WeakPool<HttpConnection>, WeakPool<FlowConnection>),
 ) -> OnPathEvent {
     Arc::new(move |gateway, event| {
         if let Some(pod) = &event.withdrawn {
@@ -26,7 +29,8 @@ pub(super) fn on_path_event(
                 (cluster.as_str(), service.namespace().as_str(), service.name())
                     == (pod.cluster.as_str(), pod.namespace.as_str(), pod.service.as_str())
             };
-            pool.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.endpoint == pod.name));
+            requests.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.endpoint == pod.name));
+            flows.upgrade().inspect(|pool| pool.evict(is_its_service, |connection| connection.pod == pod.name));
             paths.mark_unready(&[&pod.cluster, &pod.namespace, &pod.service, &pod.name].map(String::clone));
         } else if event.usable {
             paths.mark_up(gateway, &event.path);
@@ -152,7 +156,7 @@ mod tests {
     #[tokio::test]
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
         let (paths, backoff) = (Paths::default(), Backoff::default());
-        let on_event = on_path_event(paths.clone(), backoff.clone(), Weak::new());
+        let on_event = on_path_event(paths.clone(), backoff.clone(), (Weak::new(), Weak::new()));
         let event = |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, withdrawn: None };
         let requested_at = Instant::now();
         let token_through = |gateway| paths.down_token(gateway, "to-west", requested_at);

@@ -72,6 +72,22 @@ impl Policy {
     };
 }
 
+impl Policy {
+    /// For flows to another cluster, of which this many share a connection. As with [`Policy::REMOTE`], a connection gets new
+    /// flows only for a short time, so that they reach new pods.
+    pub(crate) fn for_remote_flows(flows: usize) -> Self {
+        Self {
+            max_connections: usize::MAX,
+            soft_max_streams: flows,
+            max_streams: Some(flows),
+            max_dials: 16,
+            idle: Duration::from_secs(5),
+            preconnect: None,
+            ..Self::REMOTE
+        }
+    }
+}
+
 /// Few, because a lost packet delays all of them.
 const SHORT_REQUESTS_PER_CONNECTION: usize = 11;
 
