@@ -2,12 +2,12 @@
 
 use std::io;
 use std::pin::Pin;
-use std::task::{Context, Poll};
+use std::task::{Context, Poll, ready};
 
 use http::header::{CONNECTION, HeaderValue};
 use http::{Method, Request, Response, Uri};
 use hyper::body::Incoming;
-use tokio::io::{AsyncRead, AsyncWrite, AsyncWriteExt, BufWriter, ReadBuf};
+use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::error::UpstreamError;
 use crate::http::body::Body;
@@ -27,45 +27,64 @@ pub(crate) async fn send(
         // The side that closes first keeps its port in TIME_WAIT, and the server needs only one.
         request.headers_mut().entry(CONNECTION).or_insert(HeaderValue::from_static("close"));
     }
-    // The method and the target wait in the buffer for the rest of the head; hyper's own are dropped.
-    let mut inner = BufWriter::new(io);
-    let start = [request.method().as_str().as_bytes(), b" ", &target::on_the_wire(&request)].concat();
-    inner.write_all(&start).await.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
+    // hyper's own method and target are dropped.
+    let unsent = [request.method().as_str().as_bytes(), b" ", &target::on_the_wire(&request)].concat();
     *request.uri_mut() = Uri::from_static("/");
-    let io: BoxedIo = Box::new(SkipWritten { inner, skip: request.method().as_str().len() + " /".len() });
+    let io: BoxedIo = Box::new(ReplacedStart { inner: io, unsent, skip: request.method().as_str().len() + " /".len() });
     let broken = |error: &hyper::Error| UpstreamError::from_hyper(error, false, upstream);
     let mut client = Http1Client::handshake(io).await.map_err(|error| broken(&error))?;
     let response = client.send(request).await.map_err(|error| broken(error.error()))?;
     framing::reframe_http1_response(response, upstream)
 }
 
-/// Drops the first bytes that are written.
-struct SkipWritten<T> {
+/// Sends other bytes in place of the first ones that are written. It keeps no buffer afterwards: a WebSocket may stay for days.
+struct ReplacedStart<T> {
     inner: T,
+    /// The replacement, and what followed the replaced bytes in the same write.
+    unsent: Vec<u8>,
     skip: usize,
 }
 
-impl<T: AsyncRead + Unpin> AsyncRead for SkipWritten<T> {
+impl<T: AsyncWrite + Unpin> ReplacedStart<T> {
+    fn poll_send_start(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        while !self.unsent.is_empty() {
+            match ready!(Pin::new(&mut self.inner).poll_write(cx, &self.unsent))? {
+                0 => return Poll::Ready(Err(io::ErrorKind::WriteZero.into())),
+                count => self.unsent = self.unsent.split_off(count),
+            }
+        }
+        Poll::Ready(Ok(()))
+    }
+}
+
+impl<T: AsyncRead + Unpin> AsyncRead for ReplacedStart<T> {
     fn poll_read(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &mut ReadBuf<'_>) -> Poll<io::Result<()>> {
         Pin::new(&mut self.inner).poll_read(cx, buf)
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for SkipWritten<T> {
+impl<T: AsyncWrite + Unpin> AsyncWrite for ReplacedStart<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         if self.skip == 0 {
+            ready!(self.poll_send_start(cx))?;
             return Pin::new(&mut self.inner).poll_write(cx, buf);
         }
-        let count = self.skip.min(buf.len());
-        self.skip -= count;
-        Poll::Ready(Ok(count))
+        let (skipped, rest) = buf.split_at(self.skip.min(buf.len()));
+        self.skip -= skipped.len();
+        self.unsent.extend_from_slice(rest);
+        Poll::Ready(Ok(buf.len()))
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        // hyper also flushes before it has written a request.
+        if self.skip == 0 {
+            ready!(self.poll_send_start(cx))?;
+        }
         Pin::new(&mut self.inner).poll_flush(cx)
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
+        ready!(self.as_mut().poll_flush(cx))?;
         Pin::new(&mut self.inner).poll_shutdown(cx)
     }
 }

@@ -1,5 +1,6 @@
 //! Reads and writes of owned bytes. HTTP/2 and QUIC queue what they send and receive, so a slice costs them a copy.
 
+use std::cell::RefCell;
 use std::io;
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -14,6 +15,11 @@ use crate::transport::http2::LOCAL_FRAME;
 const BUFFER_MIN: usize = LOCAL_FRAME as usize / 4;
 /// A buffer's last size in bytes, whole frames; it doubles towards it while reads fill it.
 const BUFFER_MAX: usize = LOCAL_FRAME as usize * 4;
+
+thread_local! {
+    /// An unused buffer of each size. A flow holds none while it waits for bytes.
+    static SPARE: RefCell<[Option<BytesMut>; 5]> = const { RefCell::new([const { None }; 5]) };
+}
 
 /// A stream that can be relayed. The provided methods copy; streams that need not, and their wrappers, override them.
 pub trait ChunkStream: AsyncRead + AsyncWrite + Unpin + Send {
@@ -38,7 +44,6 @@ impl ChunkStream for hyper_util::rt::TokioIo<hyper::upgrade::Upgraded> {}
 /// more than their own bytes.
 #[derive(Debug, Default)]
 pub struct ChunkBuffer {
-    /// Nothing before the first read.
     room: BytesMut,
     /// Chunk size in bytes.
     size: usize,
@@ -52,10 +57,20 @@ impl ChunkBuffer {
     {
         ready!(poll_may_read(cx));
         self.size = self.size.max(BUFFER_MIN);
-        if !self.room.try_reclaim(self.size) && self.room.capacity() < self.size / 4 {
-            self.room = BytesMut::with_capacity(self.size);
+        let class = (self.size / BUFFER_MIN).ilog2() as usize;
+        let mut is_whole = self.room.try_reclaim(self.size);
+        if !is_whole && self.room.capacity() < self.size / 4 {
+            let spare = SPARE.with_borrow_mut(|spare| spare.get_mut(class)?.take());
+            (self.room, is_whole) = (spare.unwrap_or_else(|| BytesMut::with_capacity(self.size)), true);
         }
-        ready!(tokio_util::io::poll_read_buf(Pin::new(reader), cx, &mut self.room))?;
+        if tokio_util::io::poll_read_buf(Pin::new(reader), cx, &mut self.room)?.is_pending() {
+            // A buffer that queued chunks still point into stays until the next poll, or other flows would keep it filled.
+            if is_whole {
+                let room = std::mem::take(&mut self.room);
+                SPARE.with_borrow_mut(|spare| spare.get_mut(class).map(|spare| spare.replace(room)));
+            }
+            return Poll::Pending;
+        }
         if self.room.len() >= self.size {
             self.size = (self.size * 2).min(BUFFER_MAX);
         }
@@ -74,6 +89,15 @@ mod tests {
             panic!("a slice is ready")
         };
         chunk.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_flow_that_waits_holds_no_buffer() {
+        let (mut buffer, (mut quiet, _peer)) = (ChunkBuffer::default(), tokio::io::duplex(1));
+        let first = read(&mut buffer, b"hello").as_ptr();
+        assert!(buffer.poll_read(&mut Context::from_waker(Waker::noop()), &mut quiet).is_pending());
+        assert_eq!(buffer.room.capacity(), 0);
+        assert_eq!(read(&mut ChunkBuffer::default(), b"another flow").as_ptr(), first);
     }
 
     #[test]

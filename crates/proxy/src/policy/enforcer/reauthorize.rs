@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use http::Request;
+use http::{HeaderValue, Request};
 use mesh::model::{AuthorizationAction, Denial, InboundPolicy, Reason, TokenRule, View, Workload, WorkloadPort};
 use mesh::request::{Claims, InboundPeer};
 use tokio::sync::watch;
@@ -36,7 +36,18 @@ pub enum FlowContent {
 impl FlowContent {
     /// The tunnel that an admitted request opens, with the claims of its verified token.
     pub fn tunnel<B>(request: &Request<B>, claims: Option<Arc<Claims>>) -> Self {
-        Self::Tunnel(Box::new(clone_head(request)), claims)
+        // The parts of a parsed head point into the connection's read buffer, which the tunnel would keep for days.
+        let mut head = clone_head(request);
+        for value in head.headers_mut().values_mut() {
+            if let Ok(mut copy) = HeaderValue::from_bytes(value.as_bytes()) {
+                copy.set_sensitive(value.is_sensitive());
+                *value = copy;
+            }
+        }
+        if let Ok(copy) = head.uri().to_string().parse() {
+            *head.uri_mut() = copy;
+        }
+        Self::Tunnel(Box::new(head), claims)
     }
 }
 
