@@ -167,7 +167,7 @@ fn next_capsule(capsules: &mut CapsuleDecoder) -> io::Result<Option<Capsule>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::side_channel::QUEUE_CAPACITY;
+    use proxy::udp::flow::QUEUE_CAPACITY;
 
     #[tokio::test]
     async fn datagrams_that_came_before_the_end_go_before_it() {

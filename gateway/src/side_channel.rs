@@ -2,22 +2,26 @@
 //! wire format and relays UDP flows over these channels.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use bytes::{Bytes, BytesMut};
 use proxy::udp::capsule::{put_varint, take_varint};
 use proxy::udp::drop_oldest::DropOldestQueue;
+use proxy::udp::flow::QUEUE_CAPACITY;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::transport::{DATAGRAMS_UNSENT, congestion_window};
 
-/// Datagrams of one flow that wait for its local side; the oldest is dropped.
-pub(crate) const QUEUE_CAPACITY: usize = 64;
 /// How long a datagram may wait for its connection to send it; a packet of a voice call is useless later.
 const MAX_QUEUE_DELAY: Duration = Duration::from_millis(200);
 /// Bytes that may wait however slow the connection is.
 const MIN_QUEUED_BYTES: u64 = 4096;
+
+/// How long a new flow may use its stream for datagrams that would be dropped. Those that a workload sent while the flow was
+/// being opened come all at once, before the congestion window has grown.
+const FIRST_BURST: Duration = Duration::from_secs(1);
 
 /// The datagrams of one QUIC connection, by the stream that they belong to.
 #[derive(Debug)]
@@ -48,7 +52,13 @@ impl DatagramDemux {
     pub(crate) fn register(self: &Arc<Self>, stream: u64) -> FlowDatagrams {
         let queue = Arc::new(DropOldestQueue::new(QUEUE_CAPACITY));
         self.flows().insert(stream, Arc::clone(&queue));
-        FlowDatagrams { demux: Arc::clone(self), stream, queue }
+        FlowDatagrams {
+            demux: Arc::clone(self),
+            stream,
+            queue,
+            opened: Instant::now(),
+            is_bursting: AtomicBool::new(false),
+        }
     }
 
     /// Drops datagrams of unknown streams.
@@ -70,6 +80,9 @@ pub(crate) struct FlowDatagrams {
     demux: Arc<DatagramDemux>,
     stream: u64,
     queue: Arc<DropOldestQueue>,
+    opened: Instant,
+    /// The rest of the first burst goes on the stream too, so that it stays in order.
+    is_bursting: AtomicBool,
 }
 
 impl FlowDatagrams {
@@ -80,6 +93,10 @@ impl FlowDatagrams {
 
     /// Sends a datagram on the side channel, if it fits.
     pub(crate) fn send(&self, payload: &[u8]) -> SendOutcome {
+        let is_new = || self.opened.elapsed() < FIRST_BURST;
+        if self.is_bursting.load(Ordering::Relaxed) && is_new() {
+            return SendOutcome::UseStream;
+        }
         let connection = &self.demux.connection;
         let Some(most) = connection.max_datagram_size() else { return SendOutcome::UseStream };
         let mut datagram = BytesMut::with_capacity(payload.len() + 8);
@@ -94,6 +111,10 @@ impl FlowDatagrams {
             mesh::transport::max_queued_datagram_bytes(window, rtt, MAX_QUEUE_DELAY, MIN_QUEUED_BYTES)
         };
         // The first test saves the connection's locks in the second.
+        if waiting > MIN_QUEUED_BYTES && is_new() {
+            self.is_bursting.store(true, Ordering::Relaxed);
+            return SendOutcome::UseStream;
+        }
         if waiting > MIN_QUEUED_BYTES && waiting > most_waiting() {
             return SendOutcome::Dropped;
         }
@@ -117,6 +138,6 @@ pub(crate) enum SendOutcome {
     Sent,
     /// The queue is so long that it would arrive too late.
     Dropped,
-    /// It is too long for the path, or the peer accepts none.
+    /// It is too long for the path, the peer accepts none, or it is part of a new flow's first burst.
     UseStream,
 }

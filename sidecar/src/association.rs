@@ -14,10 +14,10 @@ use proxy::outbound::{OriginalDestination, Outbound};
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpStream, UdpSocket};
 
-use crate::flow_table::{FlowTable, NewFlow};
+use crate::flow_table::{FlowTable, NewFlow, enlarge_receive_buffer};
 use crate::socks::{self, Destination};
 
-/// The maximum number of destinations of one association; one more ends the one that was idle for longest.
+/// The maximum number of destinations of one association.
 const MAX_FLOWS: usize = 256;
 
 /// One association.
@@ -41,6 +41,7 @@ impl Association {
         // The client reached this address, so it can reach a socket there too, and responses are not captured.
         let (own, peer) = (stream.local_addr()?, stream.peer_addr()?);
         let socket = Dialer::unmarked().bind_udp(SocketAddr::new(own.ip(), 0)).await?;
+        enlarge_receive_buffer(&socket)?;
         socks::reply_associated(&mut stream, socket.local_addr()?).await?;
         let shared = Arc::new(AssociationSocket { socket, client: Mutex::default() });
         let mut flows = FlowTable::new(self.outbound.clone(), MAX_FLOWS);

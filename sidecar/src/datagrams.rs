@@ -16,12 +16,11 @@ use socket2::{Domain, Protocol, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
-use crate::flow_table::{FlowTable, NewFlow};
+use crate::flow_table::{FlowTable, NewFlow, enlarge_receive_buffer};
 
-/// The maximum number of flows of a workload in each family; one more ends the one that was idle for longest.
-const MAX_FLOWS: usize = 1024;
-/// The receive buffer in bytes; the kernel may grant less.
-const BUFFER: usize = 1 << 20;
+/// The maximum number of flows of a workload in each family. At 2,000 new sockets a second, each has two seconds for its
+/// answer.
+const MAX_FLOWS: usize = 4096;
 
 /// The handler of captured datagrams; clones share the engine.
 #[derive(Clone)]
@@ -150,7 +149,7 @@ fn listen_on(address: IpAddr, port: u16) -> io::Result<UdpSocket> {
     socket.set_ip_transparent_v4(true)?;
     // Captured datagrams arrive there; nothing else can send to this socket.
     socket.bind_device(Some(b"lo"))?;
-    socket.set_recv_buffer_size(BUFFER)?;
+    enlarge_receive_buffer(&socket)?;
     socket.set_nonblocking(true)?;
     socket.bind(&SocketAddr::new(address, port).into())?;
     UdpSocket::from_std(socket.into())

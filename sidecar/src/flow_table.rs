@@ -2,17 +2,38 @@
 
 use std::collections::HashMap;
 use std::hash::Hash;
+use std::io;
+use std::os::fd::AsFd;
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use nix::sys::socket::{setsockopt, sockopt};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::udp::flow::{Deliver, QUEUE_CAPACITY};
 use tokio::sync::mpsc::{self, error::TrySendError};
+use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
 /// How long flows may take to end after their owner.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// A datagram is dropped if its flow's queue would exceed this many bytes with datagrams of its size.
+const QUEUED_BYTES_MAX: usize = 1 << 20;
+/// Bytes that may wait in the long queues of all flows together.
+const BURST_BYTES_MAX: usize = 16 << 20;
+/// Datagrams that a flow can queue whatever the other flows have queued.
+const SHORT_QUEUE: usize = 4;
+/// Requested size of a socket's receive buffer, in bytes. The kernel counts about 1 KiB for a small datagram.
+const RECEIVE_BUFFER: usize = 2 << 20;
+
+/// Makes room for a burst on a socket that receives the workload's datagrams.
+pub(crate) fn enlarge_receive_buffer(socket: &impl AsFd) -> io::Result<()> {
+    // Without `CAP_NET_ADMIN`, the kernel grants at most `net.core.rmem_max`.
+    let forced = setsockopt(socket, sockopt::RcvBufForce, &RECEIVE_BUFFER);
+    Ok(forced.or_else(|_| setsockopt(socket, sockopt::RcvBuf, &RECEIVE_BUFFER))?)
+}
 
 /// The destination of a flow, and where its responses go.
 pub(crate) struct NewFlow {
@@ -20,12 +41,36 @@ pub(crate) struct NewFlow {
     pub(crate) deliver: Deliver,
 }
 
-/// A limited number of flows by key `K`. One more ends the one whose workload was idle for longest.
+/// A limited number of flows by key `K`. One more ends those whose workload was idle for longest.
 pub(crate) struct FlowTable<K> {
     outbound: Outbound,
     max_flows: usize,
     open: HashMap<K, Flow>,
     tasks: JoinSet<()>,
+    burst_bytes: Arc<Semaphore>,
+}
+
+/// A datagram in a long queue.
+struct BurstDatagram {
+    payload: Vec<u8>,
+    _bytes: OwnedSemaphorePermit,
+}
+
+impl AsRef<[u8]> for BurstDatagram {
+    fn as_ref(&self) -> &[u8] {
+        &self.payload
+    }
+}
+
+/// A copy of a datagram for a queue that holds `waiting` others; `None` if it must be dropped.
+fn queued(payload: &[u8], waiting: usize, burst_bytes: &Arc<Semaphore>) -> Option<Bytes> {
+    if waiting < SHORT_QUEUE {
+        return Some(Bytes::copy_from_slice(payload));
+    }
+    // An empty datagram takes memory too.
+    let size = Some(payload.len() + 128).filter(|size| waiting * size <= QUEUED_BYTES_MAX)?;
+    let _bytes = Arc::clone(burst_bytes).try_acquire_many_owned(size.try_into().ok()?).ok()?;
+    Some(Bytes::from_owner(BurstDatagram { payload: payload.to_vec(), _bytes }))
 }
 
 struct Flow {
@@ -36,16 +81,25 @@ struct Flow {
 
 impl<K: Eq + Hash + Clone> FlowTable<K> {
     pub(crate) fn new(outbound: Outbound, max_flows: usize) -> Self {
-        Self { outbound, max_flows, open: HashMap::new(), tasks: JoinSet::new() }
+        Self {
+            outbound,
+            max_flows,
+            open: HashMap::new(),
+            tasks: JoinSet::new(),
+            burst_bytes: Arc::new(Semaphore::new(BURST_BYTES_MAX)),
+        }
     }
 
     /// Queues a datagram for its flow, which begins if there is none. Never blocks: a datagram for a full queue is
     /// dropped.
     pub(crate) fn send(&mut self, key: &K, payload: &[u8], begin: impl FnOnce() -> Option<NewFlow>) {
-        let payload = Bytes::copy_from_slice(payload);
         let sent = self.open.get_mut(key).map(|flow| {
             flow.last_sent = Instant::now();
-            flow.queue.try_send(payload.clone())
+            let waiting = QUEUE_CAPACITY - flow.queue.capacity();
+            let place = flow.queue.try_reserve()?;
+            queued(payload, waiting, &self.burst_bytes)
+                .map(|datagram| place.send(datagram))
+                .ok_or(TrySendError::Full(()))
         });
         match sent {
             Some(Ok(())) => return,
@@ -59,7 +113,7 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
         self.make_room();
         let (queue, from) = mpsc::channel(QUEUE_CAPACITY);
         // The queue has capacity for the first.
-        let _ = queue.try_send(payload);
+        let _ = queue.try_send(Bytes::copy_from_slice(payload));
         let outbound = self.outbound.clone();
         self.tasks.spawn(async move { outbound.datagrams(from, deliver, original_destination).await });
         self.open.insert(key.clone(), Flow { queue, last_sent: Instant::now() });
@@ -86,10 +140,28 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
             return;
         }
         self.open.retain(|_, flow| !flow.queue.is_closed());
-        if self.open.len() >= self.max_flows
-            && let Some(oldest) = self.open.iter().min_by_key(|(_, flow)| flow.last_sent).map(|(key, _)| key.clone())
-        {
-            self.open.remove(&oldest);
-        }
+        // A sixteenth at once, so that a workload with a new socket for each query does not cause a search for each.
+        let excess = self.open.len().saturating_sub(self.max_flows - self.max_flows.div_ceil(16));
+        let mut by_age: Vec<_> = self.open.iter().map(|(key, flow)| (flow.last_sent, key.clone())).collect();
+        by_age.sort_unstable_by_key(|(last_sent, _)| *last_sent);
+        by_age.iter().take(excess).for_each(|(_, key)| drop(self.open.remove(key)));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_queue_takes_a_burst_of_small_datagrams_and_all_queues_together_are_bounded() {
+        let burst_bytes = Arc::new(Semaphore::new(BURST_BYTES_MAX));
+        let fill = |size: usize| -> Vec<Bytes> {
+            (0..QUEUE_CAPACITY).map_while(|waiting| queued(&vec![0; size], waiting, &burst_bytes)).collect()
+        };
+        assert_eq!([100, 900, 65_000].map(|size| fill(size).len()), [2048, 1021, 17]);
+        let stalled: Vec<_> = (0..40).map(|_| fill(65_000)).collect();
+        assert_eq!(stalled[39].len(), SHORT_QUEUE);
+        drop(stalled);
+        assert_eq!(fill(100).len(), 2048);
     }
 }

@@ -6,8 +6,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use bytes::Bytes;
 use tokio::sync::Notify;
 
-/// Maximum of waiting bytes, whoever sends them: four of the longest datagrams.
-const BYTES_MAX: usize = 256 * 1024;
+/// Maximum of waiting bytes, whoever sends them: a burst of 1,000 log lines.
+const BYTES_MAX: usize = 512 * 1024;
 
 /// The queue; one task takes from it.
 #[derive(Debug)]

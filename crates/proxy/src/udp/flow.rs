@@ -21,10 +21,12 @@ use crate::udp::side_channel::DatagramChannel;
 
 /// A flow without datagrams for this long ends; later ones begin another flow. NATs forget UDP flows after 30 s to 2 min.
 pub const IDLE: Duration = Duration::from_secs(60);
-/// Datagrams of a workload that wait for the stream; more are dropped.
-pub const QUEUE_CAPACITY: usize = 64;
+/// Datagrams of one flow that wait in a proxy: a burst that a workload sends while the flow is being opened.
+pub const QUEUE_CAPACITY: usize = 2048;
 /// Bytes of capsules that are written at once.
 const BATCH: usize = 16 * 1024;
+/// Bytes of capsules that are read at once until a read fills them. Many flows carry one short query.
+const FIRST_READ: usize = 512;
 /// How often a flow reports its progress.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -293,9 +295,11 @@ fn append_datagram(payload: &[u8], capsules: &mut BytesMut, counts: &DatagramCou
 }
 
 async fn incoming(mut reader: impl AsyncRead + Unpin, sink: Sink<'_>, counts: &DatagramCounters) -> FlowEnd {
-    let (mut capsules, mut chunk) = (CapsuleDecoder::default(), BytesMut::with_capacity(BATCH));
+    let (mut capsules, mut chunk) = (CapsuleDecoder::default(), BytesMut::with_capacity(FIRST_READ));
     loop {
+        let has_filled = chunk.len() == chunk.capacity();
         chunk.clear();
+        chunk.reserve(if has_filled { BATCH } else { 0 });
         match reader.read_buf(&mut chunk).await {
             Ok(0) => return FlowEnd::Stream(None),
             Ok(_) => capsules.push(&chunk),
