@@ -69,4 +69,4 @@ build_binaries() {
 
 # The tests of the heavier tiers that .ci/run has. .ci/full skips them.
 # shellcheck disable=SC2034 # both scripts read them
-run_load=(isolation:: routine::) run_netns=(capture:: privacy::) run_kind=(everyday::)
+run_load=(isolation:: routine::) run_netns=(capture:: privacy:: overload::quick_) run_kind=(everyday::)

@@ -43,6 +43,10 @@ async fn routine_changes_cost_no_request() {
                 mesh = next;
             }
         }
+        let resident =
+            |process| format!("{process} {:.1}", scenario.memory(process).resident as f64 / f64::from(1 << 20));
+        let processes = ["east/gateway-1", "west/gateway-1", "east/agent", "west/agent"];
+        step(&format!("resident MiB: {}", processes.map(resident).join(", ")));
     }
     clients.finish().await;
 }

@@ -6,7 +6,7 @@ use hyper::body::Incoming;
 use hyper_util::rt::TokioIo;
 use tokio_tungstenite::WebSocketStream;
 use tokio_tungstenite::tungstenite::handshake::derive_accept_key;
-use tokio_tungstenite::tungstenite::protocol::Role;
+use tokio_tungstenite::tungstenite::protocol::{Role, WebSocketConfig};
 use tonic::body::Body;
 
 /// The key of a client that requests a WebSocket (RFC 6455 §4.2.1).
@@ -24,7 +24,9 @@ pub(super) fn accept(request: Request<Incoming>, key: &HeaderValue) -> Response<
     };
     tokio::spawn(async move {
         let Ok(upgraded) = hyper::upgrade::on(request).await else { return };
-        let mut socket = WebSocketStream::from_raw_socket(TokioIo::new(upgraded), Role::Server, None).await;
+        // The default buffer of 128 KiB would limit how many idle WebSockets a test can open.
+        let config = WebSocketConfig::default().read_buffer_size(4096);
+        let mut socket = WebSocketStream::from_raw_socket(TokioIo::new(upgraded), Role::Server, Some(config)).await;
         while let Some(Ok(message)) = socket.next().await {
             // The library responds to pings and close frames.
             let echoed = message.is_text() || message.is_binary();

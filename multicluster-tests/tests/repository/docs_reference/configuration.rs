@@ -160,6 +160,8 @@ pub(crate) fn page() -> String {
          | `{}` | all | Log filter for standard error, such as `info,gateway=debug`. The default is `info` |\n\
          | `{}` | sidecar, gateway | Number of worker threads, like Envoy's `concurrency`: 1 to 64. \
          The default is 2 |\n\
+         | `{}` | sidecar, gateway | The [memory that the proxy stays below](../concepts/overload.md#the-memory-limit), \
+         such as `512Mi`. The default is the limit of its cgroup |\n\
          | `ISTHMUS_CLUSTER_PROFILES` | hub | Namespace in which the hub publishes member clusters as \
          [ClusterProfiles](../conformance/README.md#clusterprofiles) |\n\
          | `SSL_CERT_FILE`, `SSL_CERT_DIR` | sidecar, gateway | Root certificates for servers outside the mesh, \
@@ -170,6 +172,7 @@ pub(crate) fn page() -> String {
          This page is generated from the code; {}.",
         telemetry::LOG_VARIABLE,
         telemetry::WORKERS_VARIABLE,
+        telemetry::MEMORY_LIMIT_VARIABLE,
         identity::bootstrap::POD_NAMESPACE_VARIABLE,
         identity::bootstrap::POD_NAME_VARIABLE,
         crate::docs_reference::COMMAND

@@ -32,7 +32,7 @@ struct Section {
     files: &'static [&'static str],
 }
 
-const SECTIONS: [Section; 9] = [
+const SECTIONS: [Section; 10] = [
     Section {
         title: "All processes",
         introduction: "",
@@ -54,6 +54,11 @@ const SECTIONS: [Section; 9] = [
             "crates/proxy/src/records/export.rs",
             "crates/telemetry/src/access_log.rs",
         ],
+    },
+    Section {
+        title: "Overload",
+        introduction: "Sidecars and gateways report their [limits and shares](../concepts/overload.md).",
+        files: &["crates/proxy/src/overload/memory_guard.rs", "crates/proxy/src/overload/report.rs"],
     },
     Section {
         title: "Configuration and certificates",
