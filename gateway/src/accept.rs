@@ -68,7 +68,7 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
             match share.unless_shed(Box::pin(pending.run(handshake(&context, stream, spec)))).await.flatten() {
                 None => {}
                 Some(Ok((stream, peer))) => {
-                    match context.shares.admit(&share, Source::Workload(peer.id.clone(), None), Cost::PEER_CONNECTION) {
+                    match context.shares.admit(&share, Source::ProxyOf(peer.id.clone()), Cost::PEER_CONNECTION) {
                         Ok(()) => _ = share.unless_shed(Box::pin(serve(context, stream, peer))).await,
                         Err(_) => context.metrics.refuse(spec.name, "limit"),
                     }

@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
 use mesh::model::{ClusterName, Denial, SpiffeId};
-use proxy::overload::{Cost, Share, Shares, Source};
+use proxy::overload::{Cost, Direction, Share, Shares, Source};
+use proxy::transport::http2::WAN_STREAM_WINDOW;
 
 /// Streams of a link that flows leave to probes and pod watches: one in so many.
 const RESERVED_ONE_IN: usize = 128;
@@ -13,6 +14,8 @@ const RESERVED_ONE_IN: usize = 128;
 pub(crate) struct Links {
     process: Shares,
     streams: usize,
+    /// The direction of the bytes that come over the link.
+    received: Direction,
     /// Only clusters of the mesh get an entry, and one without flows is small.
     by_cluster: Mutex<BTreeMap<ClusterName, Shares>>,
 }
@@ -25,8 +28,8 @@ pub(crate) struct TunnelShare {
 
 impl Links {
     /// Each link has this many streams.
-    pub(crate) fn new(process: Shares, streams: usize) -> Self {
-        Self { process, streams: streams - streams / RESERVED_ONE_IN, by_cluster: Mutex::default() }
+    pub(crate) fn new(process: Shares, streams: usize, received: Direction) -> Self {
+        Self { process, streams: streams - streams / RESERVED_ONE_IN, received, by_cluster: Mutex::default() }
     }
 
     /// Charges a flow to or from a cluster to the workload that opened it.
@@ -40,7 +43,7 @@ impl Links {
         };
         let of_link = open(&link)?;
         let of_process = open(&self.process)?;
-        of_process.set_window(proxy::transport::http2::WAN_STREAM_WINDOW);
+        of_process.set_window(self.received, WAN_STREAM_WINDOW);
         Ok(TunnelShare { of_process, of_link })
     }
 }

@@ -15,7 +15,7 @@ use mesh::model::{Namespace, SYSTEM_NAMESPACE, TrustDomain, View};
 use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{Outbound, OutboundConfig};
-use proxy::overload::{Shares, shares_of_process};
+use proxy::overload::{Direction, Shares, shares_of_process};
 use proxy::records::access::Recorder;
 use proxy::records::live::Live;
 use proxy::records::redact::without_credentials;
@@ -149,8 +149,8 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         dial,
         peer_connections: Quota::new(quotas.connections_per_gateway),
         cluster_streams: Quota::new(quotas.streams_per_cluster),
-        outbound_links: Links::new(parts.shares.clone(), link_streams),
-        inbound_links: Links::new(parts.shares.clone(), link_streams),
+        outbound_links: Links::new(parts.shares.clone(), link_streams, Direction::ToClient),
+        inbound_links: Links::new(parts.shares.clone(), link_streams, Direction::ToServer),
         shares: parts.shares,
         pods_in_use: Quota::new(usize::MAX),
         pod_watches: Quota::new(quotas.connections_per_gateway),

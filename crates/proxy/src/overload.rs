@@ -14,5 +14,4 @@ mod share;
 pub use memory_guard::shares_of_process;
 pub use mesh::request::Source;
 pub use report::{OverShare, OverloadReport, Resource};
-pub(crate) use share::Direction;
-pub use share::{Cost, SHED, Share, Shares};
+pub use share::{Cost, Direction, SHED, Share, Shares};

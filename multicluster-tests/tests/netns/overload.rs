@@ -16,7 +16,7 @@ use multicluster_tests::{Scenario, eventually, metric, require_netns, step};
 use tokio_util::sync::CancellationToken;
 
 use cgroup::Cgroup;
-use clients::{Neighbour, Visitor, leak_connections};
+use clients::{Neighbour, Visitor, hold_http1_connections, leak_connections};
 
 /// `shop` misbehaves or is visited, and `bank/web` is the client of another namespace.
 const FLEET: &str = "
@@ -84,13 +84,15 @@ async fn total(admin: SocketAddr, name: &str) -> u64 {
 
 /// Every kind of misbehaviour at once, each from another source. The result keeps the flows open.
 async fn misbehave(scenario: &Scenario, edge: SocketAddr) -> impl Sized {
-    let visitor = async |number: u8| Visitor::new(edge, [127, 9, number, 1]);
+    let visitor = |number: u8| Visitor::new(edge, [127, 9, number, 1]);
     let leaky = |host: &str| Dial::Service(scenario.proxy("east/leaky"), host.to_owned(), 9000);
-    let (mut sockets, mut near, mut far) = (visitor(1).await, visitor(2).await, visitor(3).await);
+    let (mut sockets, mut near, mut far) = (visitor(1), visitor(2), visitor(3));
     let opened = tokio::join!(
         sockets.open_websockets("far", 17_000),
         near.start_downloads("near", "/bytes/262144", 3000),
         far.start_downloads("far", "/bytes/1000000000", 300),
+        hold_http1_connections(edge, [127, 9, 4, 1], "GET /bytes/1000000000 HTTP/1.1\r\nhost: near\r\n\r\n", 300),
+        hold_http1_connections(edge, [127, 9, 5, 1], "", 2000),
         leak_connections(leaky(FAR), 1000, false),
         leak_connections(leaky(NEAR), 100, true),
         leak_connections(leaky(FAR), 100, true),

@@ -29,6 +29,8 @@ pub enum Source {
     Own,
     /// An authenticated workload, with the outside client on whose behalf it says that it acts.
     Workload(SpiffeId, Option<IpAddr>),
+    /// A connection of a workload's proxy. It carries the flows of many clients, so it is shed only after all of them.
+    ProxyOf(SpiffeId),
     /// A client without a mesh identity.
     Address(IpAddr),
 }
@@ -37,7 +39,7 @@ impl fmt::Display for Source {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Own => f.write_str("the local application"),
-            Self::Workload(id, None) => id.fmt(f),
+            Self::Workload(id, None) | Self::ProxyOf(id) => id.fmt(f),
             Self::Workload(id, Some(client)) => write!(f, "{client} through {id}"),
             Self::Address(address) => address.fmt(f),
         }
@@ -61,14 +63,16 @@ enum Group {
 impl Source {
     /// The groups of a source, from the root to the source itself.
     fn path(&self) -> Vec<Group> {
+        let of_workload = |id: &SpiffeId| {
+            let namespace = Group::Namespace(id.trust_domain().clone(), id.namespace().clone());
+            [Group::All, namespace, Group::Workload(id.clone())].into_iter()
+        };
         match self {
             Self::Own => vec![Group::All, Group::Own],
-            Self::Workload(id, client) => vec![
-                Group::All,
-                Group::Namespace(id.trust_domain().clone(), id.namespace().clone()),
-                Group::Workload(id.clone()),
-                Group::ClientOf(id.clone(), client.map(source_network)),
-            ],
+            Self::ProxyOf(id) => of_workload(id).collect(),
+            Self::Workload(id, client) => {
+                of_workload(id).chain([Group::ClientOf(id.clone(), client.map(source_network))]).collect()
+            }
             Self::Address(address) => {
                 let address = source_network(*address);
                 let network = match address {

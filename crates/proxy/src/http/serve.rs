@@ -116,6 +116,7 @@ mod tests {
 
     use super::*;
     use crate::http::body::{self, Body};
+    use crate::overload::{Cost, Resource, Shares, Source};
 
     #[tokio::test(start_paused = true)]
     async fn an_idle_connection_is_closed_and_one_with_a_slow_response_is_not() {
@@ -185,6 +186,35 @@ mod tests {
         tokio::spawn(async { serve(Box::new(io), &ListenerLimits::default(), &Lifecycle::default(), handle).await });
         for _ in 0..2000 {
             assert_eq!(reports.recv().await, Some(0), "handlers of earlier requests");
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_response_that_is_not_read_keeps_its_share_and_a_rejection_is_reset() {
+        for is_admitted in [true, false] {
+            let (client_io, server_io) = tokio::io::duplex(64 * 1024);
+            let shares = Shares::new(Cost { bytes: u64::MAX, handles: 2 }, Resource::Flows, Default::default());
+            let of_server = shares.clone();
+            let handle: Handler = Box::new(move |_, share| {
+                if is_admitted {
+                    of_server.admit(&share, Source::Own, Cost::FLOW).unwrap();
+                }
+                Box::pin(async { Response::new(body::full("complete")) })
+            });
+            tokio::spawn(async {
+                serve(Box::new(server_io), &ListenerLimits::default(), &Lifecycle::default(), handle).await
+            });
+            let handshake = h2::client::Builder::new().initial_window_size(0).handshake::<_, bytes::Bytes>(client_io);
+            let (mut requests, connection) = handshake.await.unwrap();
+            tokio::spawn(connection);
+            let (response, _) = requests.send_request(Request::get("http://a/").body(()).unwrap(), true).unwrap();
+            let mut body = response.await.unwrap().into_body();
+            let is_reset = tokio::time::timeout(Duration::from_secs(30), body.data()).await.is_ok();
+            let has_room = shares.open(Source::Own, Cost::FLOW).is_ok();
+            assert_eq!((is_reset, has_room), (!is_admitted, !is_admitted));
+            drop(body);
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            assert!(shares.open(Source::Own, Cost::FLOW).is_ok(), "the client has cancelled the request");
         }
     }
 

@@ -22,7 +22,7 @@ use crate::io::listen::AcceptedConnection;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::io::when_woken::when_woken;
 use crate::outbound::note_copy;
-use crate::overload::{Cost, Share, Source};
+use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{EVADES_AUTHORIZER, FlowContent, evades_authorizer};
 use crate::policy::open_flow::{GRACE, UntilDenied};
@@ -127,7 +127,7 @@ impl Engine {
         let InboundConnection { share, source, record, view, caller, .. } = &mut connection;
         let Err(error) = self.config.life.shares.admit(share, source.clone(), Cost::FLOW) else {
             if self.ends(view, caller).is_remote() {
-                share.set_window(WAN_STREAM_WINDOW);
+                share.set_window(Direction::ToServer, WAN_STREAM_WINDOW);
             }
             return Some(connection);
         };

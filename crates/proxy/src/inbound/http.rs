@@ -19,7 +19,7 @@ use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
-use crate::overload::{Share, Source};
+use crate::overload::{Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::policy::enforcer::{Admission, DownstreamInfo, FlowContent, Refusal};
 use crate::policy::open_flow::TunnelWatch;
@@ -86,7 +86,7 @@ impl Engine {
             return Box::pin(ready(record.refuse_overload(&error, grpc)));
         }
         if ends.is_remote() {
-            record.set_across_clusters();
+            record.set_across_clusters(Direction::ToServer);
         }
         if let Some(span) = record.span() {
             span.set_port(admitted.port.number);

@@ -75,7 +75,7 @@ impl Engine {
         };
         let Some(Some((stream, peer, datagrams))) = pending.run(handshake).await else { return };
         // From here on the connection counts for the client, and not for the gateway that brought it.
-        let client = Source::Workload(peer.id.clone(), None);
+        let client = Source::ProxyOf(peer.id.clone());
         if share.is_some_and(|share| !limits.admit(&self.config.life.shares, &share, client, Cost::PEER_CONNECTION)) {
             return;
         }

@@ -19,7 +19,7 @@ use crate::error::UpstreamError;
 use crate::http::body::{UploadWatch, chain};
 use crate::http::headers::CLIENT;
 use crate::io::stream::BoxedStream;
-use crate::overload::{Cost, Share, Source};
+use crate::overload::{Cost, Direction, Share, Source};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::{INTRODUCTION, Party, Server};
 use crate::records::metrics::MetricEvent;
@@ -47,7 +47,7 @@ impl Connected {
     pub(super) fn adjust(&self, share: &Share) {
         share.set_cost(self.cost);
         if self.server.via.is_some() {
-            share.set_window(WAN_STREAM_WINDOW);
+            share.set_window(Direction::ToClient, WAN_STREAM_WINDOW);
         }
     }
 }

@@ -26,7 +26,7 @@ use crate::http::reply;
 use crate::http::target;
 use crate::http::upgrade::{self, Switch, Upgrade};
 use crate::io::stream::BoxFuture;
-use crate::overload::{Share, Source};
+use crate::overload::{Direction, Share, Source};
 use crate::records::access::{OpenRecord, Record, Reporter, host_of};
 use crate::records::metrics::MetricEvent;
 use crate::request::{Entry, Sender, StartedRequest};
@@ -272,7 +272,7 @@ fn forward_response(mut answered: ForwardedResponse, mut record: OpenRecord, sen
     let (flag, attempts, server) = (*flag, *attempts, server.clone());
     let error = why.map(|why| format!("the server is not available; not retried: {why}"));
     if server.via.is_some() {
-        record.set_across_clusters();
+        record.set_across_clusters(Direction::ToClient);
     }
     let deferred_outcome = answered.deferred_outcome.take();
     let (response, hold) = answered.into_parts();

@@ -23,7 +23,7 @@ const INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from
 /// How long reading may pause for the flows that were shed to end.
 const PAUSE_MAX: Duration = Duration::from_millis(250);
 /// How often freed memory is returned to the kernel, and shedding is tried again, while the memory does not grow.
-const RETRY_INTERVAL: Duration = Duration::from_secs(2);
+const RETRY_INTERVAL: Duration = Duration::from_secs(5);
 /// File descriptors for listeners, the agent, logs and idle pooled connections, besides a 32nd of the limit.
 const RESERVED_DESCRIPTORS: u64 = 128;
 
@@ -63,7 +63,7 @@ impl MemoryGuard {
             let level = MemoryLevel::of(limit, used);
             let has_grown = level >= MemoryLevel::Scarce && used > settled + limit / 64;
             if has_grown || (level >= MemoryLevel::Tight && settled_at.elapsed() >= RETRY_INTERVAL) {
-                used = self.free_memory(&account, level);
+                used = self.free_memory(&account, has_grown.then(ReadPause::begin));
                 (settled, settled_at) = (used, Instant::now());
             }
             settled = settled.min(used);
@@ -79,8 +79,8 @@ impl MemoryGuard {
     }
 
     /// Sheds flows until memory is no longer scarce or no flow qualifies. Returns the memory that is then in use.
-    fn free_memory(&self, account: &Account, level: MemoryLevel) -> u64 {
-        let (_pause, began) = ((level >= MemoryLevel::Scarce).then(ReadPause::begin), Instant::now());
+    fn free_memory(&self, account: &Account, mut pause: Option<ReadPause>) -> u64 {
+        let began = Instant::now();
         loop {
             telemetry::return_free_memory();
             let used = self.limit.used();
@@ -89,13 +89,17 @@ impl MemoryGuard {
             }
             let (estimates, flows) = account.estimates();
             let selected = flows_to_shed(self.limit.bytes, used, &estimates);
+            if selected.is_empty() {
+                return used;
+            }
+            pause.get_or_insert_with(ReadPause::begin);
             let mut ending: Vec<_> = selected.iter().filter_map(|at| flows.get(*at).zip(estimates.get(*at))).collect();
             ending.iter().for_each(|(flow, estimate)| account.shed(flow, &estimate.source, Resource::Memory));
             while !ending.is_empty() && began.elapsed() < PAUSE_MAX {
                 park_timeout(INTERVAL.0);
                 ending.retain(|(flow, _)| flow.strong_count() > 0);
             }
-            if selected.is_empty() || began.elapsed() >= PAUSE_MAX {
+            if began.elapsed() >= PAUSE_MAX {
                 return used;
             }
         }

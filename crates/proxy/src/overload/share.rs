@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use atomic_waker::AtomicWaker;
 use mesh::request::{FlowMemory, Source};
 
-use super::ledger::{Ledger, WHOLE};
+use super::ledger::{Entry, Ledger, WHOLE};
 use super::report::{OverShare, OverloadReport, Resource};
 
 /// The error in the record of a flow that was shed.
@@ -46,8 +46,10 @@ impl Cost {
 
 /// The way that bytes take through a flow.
 #[derive(Debug, Clone, Copy)]
-pub(crate) enum Direction {
+pub enum Direction {
+    /// Requests and uploads.
     ToServer,
+    /// Responses and downloads.
     ToClient,
 }
 
@@ -59,13 +61,14 @@ pub struct Share(Arc<Flow>);
 pub(super) struct Flow {
     /// The account that charges it, and its index there.
     place: OnceLock<(Arc<Account>, usize)>,
+    is_admitted: AtomicBool,
     is_shed: AtomicBool,
     /// Of the task that can end the flow.
     waker: AtomicWaker,
     /// By [`Direction`]: since when bytes wait for a reader, as [`now`]; 0 if none wait.
     blocked_since: [AtomicU64; 2],
-    /// Bytes of a flow-control window that is larger than usual.
-    window: AtomicU32,
+    /// By [`Direction`]: bytes of a flow-control window that is larger than usual.
+    windows: [AtomicU32; 2],
 }
 
 /// Milliseconds of the process's life, from 1.
@@ -81,6 +84,11 @@ impl fmt::Debug for Share {
 }
 
 impl Share {
+    /// Whether the flow counts for a source. A request that was rejected before that, or refused, does not.
+    pub(crate) fn is_admitted(&self) -> bool {
+        self.0.is_admitted.load(Ordering::Relaxed)
+    }
+
     /// Whether the flow must end.
     pub fn is_shed(&self) -> bool {
         self.0.is_shed.load(Ordering::Acquire)
@@ -116,8 +124,8 @@ impl Share {
     }
 
     /// Notes that a peer may send this many bytes that nobody has read.
-    pub fn set_window(&self, bytes: u32) {
-        self.0.window.store(bytes, Ordering::Relaxed);
+    pub fn set_window(&self, direction: Direction, bytes: u32) {
+        self.0.windows[direction as usize].store(bytes, Ordering::Relaxed);
     }
 
     /// Corrects the cost of an admitted flow.
@@ -183,6 +191,12 @@ impl Shares {
 
     /// Charges a flow to its source, in place of any earlier charge in this capacity. The caller ends a refused flow.
     pub fn admit(&self, share: &Share, source: Source, cost: Cost) -> Result<(), OverShare> {
+        let admitted = self.charge(share, source, cost);
+        share.0.is_admitted.store(admitted.is_ok(), Ordering::Relaxed);
+        admitted
+    }
+
+    fn charge(&self, share: &Share, source: Source, cost: Cost) -> Result<(), OverShare> {
         let Some(account) = &self.0 else { return Ok(()) };
         let (mut ledger, mut displaced) = (account.ledger(), Vec::new());
         let index = match share.0.place.get() {
@@ -220,7 +234,7 @@ impl Account {
 
     /// The estimated memory of each open flow, and the flows in the same order.
     pub(super) fn estimates(&self) -> (Vec<FlowMemory>, Vec<Weak<Flow>>) {
-        let of_idle = |entry: &super::ledger::Entry<Charged>| {
+        let of_idle = |entry: &Entry<Charged>| {
             let (source, fixed, sequence) = (entry.source.clone(), entry.value.bytes, entry.sequence);
             let memory = FlowMemory { source, fixed, buffered: 0, blocked_for: Duration::ZERO, sequence };
             (memory, Weak::clone(&entry.value.flow))
@@ -229,8 +243,9 @@ impl Account {
         let now = now();
         for (estimate, flow) in estimates.iter_mut().zip(&flows) {
             let Some(flow) = flow.upgrade() else { continue };
-            for since in flow.blocked_since.iter().map(|since| since.load(Ordering::Relaxed)).filter(|it| *it > 0) {
-                estimate.buffered += BLOCKED_BYTES + u64::from(flow.window.load(Ordering::Relaxed));
+            for (since, window) in flow.blocked_since.iter().zip(&flow.windows) {
+                let since @ 1.. = since.load(Ordering::Relaxed) else { continue };
+                estimate.buffered += BLOCKED_BYTES + u64::from(window.load(Ordering::Relaxed));
                 estimate.blocked_for = estimate.blocked_for.max(Duration::from_millis(now.saturating_sub(since)));
             }
         }

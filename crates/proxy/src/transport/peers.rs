@@ -56,7 +56,7 @@ pub async fn serve<P: PeerHandler>(
         accepted.inspect_err(refused).ok()
     };
     let Some(Some((stream, peer))) = run_in_cpu_slot(handshakes, handshake).await else { return };
-    if !limits.admit(&life.shares, &share, Source::Workload(peer.id.clone(), None), Cost::PEER_CONNECTION) {
+    if !limits.admit(&life.shares, &share, Source::ProxyOf(peer.id.clone()), Cost::PEER_CONNECTION) {
         return;
     }
     let peer = Arc::new(peer);

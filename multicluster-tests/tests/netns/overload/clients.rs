@@ -94,6 +94,23 @@ impl Visitor {
     }
 }
 
+/// Sends `head` on each of many connections, and never reads.
+pub(super) async fn hold_http1_connections(
+    edge: SocketAddr,
+    address: [u8; 4],
+    head: &str,
+    count: usize,
+) -> Vec<TcpStream> {
+    let mut streams = Vec::new();
+    for _ in 0..count {
+        if let Ok(mut stream) = connect_from(address, edge).await {
+            let _is_refused = stream.write_all(head.as_bytes()).await;
+            streams.push(stream);
+        }
+    }
+    streams
+}
+
 /// Opens connections to an echo server and never reads. If `fills`, it sends on each until nothing more is taken.
 pub(super) async fn leak_connections(dial: Dial, count: usize, fills: bool) -> Vec<TcpStream> {
     let one = async |_| {

@@ -86,6 +86,16 @@ fn a_newcomer_displaces_the_newest_flow_of_the_largest_source() {
 }
 
 #[test]
+fn the_clients_of_a_full_workload_do_not_displace_its_shared_connections() {
+    let mut proxy = Proxy::default();
+    let connections = Source::ProxyOf("spiffe://east.demo/ns/edge/sa/ingress".parse().unwrap());
+    (0..500).for_each(|_| assert!(proxy.open(&connections)));
+    let clients = (0..CAPACITY as u32).map(|number| workload("edge", "ingress", Some(number.to_be_bytes())));
+    assert!(clients.filter(|client| !proxy.open(client)).count() > 1000);
+    assert_eq!(proxy.count(&connections), 500);
+}
+
+#[test]
 fn invented_clients_and_neighbouring_addresses_win_nothing_from_others() {
     let of_workload = |number: u32| workload("shop", "cart", Some(number.to_be_bytes()));
     let of_network = |number: u32| address(&format!("2001:db8:1:{number:x}::1"));

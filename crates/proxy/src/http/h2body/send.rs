@@ -9,6 +9,7 @@ use bytes::Bytes;
 use h2::{Reason, SendStream};
 use http_body::Body as _;
 use http_body_util::BodyExt;
+use tokio::time::{sleep, timeout};
 
 use crate::http::body::{Body, BodyError, chain};
 use crate::overload::{Direction, Share};
@@ -22,6 +23,9 @@ pub(super) const SHED_REASON: Reason = Reason::ENHANCE_YOUR_CALM;
 const SMALL: usize = 16 * 1024;
 /// A response of up to this many bytes to a client in the mesh is over when h2 has it, which saves a wake of its task.
 const UNTRACKED_MAX: usize = 2 * 1024;
+
+/// How long the body of a rejection may wait for its client. It counts for no source, so nothing else would free it.
+const REJECTION_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Delay between a failure of a response's body and the reset of its stream. A reset discards the frames that h2 has not
 /// written yet, the head included, and h2 does not report when it has written them.
@@ -68,7 +72,7 @@ impl Sender<'_> {
                     tracing::debug!(error = chain(&error), "a body was aborted");
                     drop(body);
                     if self.share.is_some() {
-                        Box::pin(tokio::time::sleep(RESET_DELAY)).await;
+                        Box::pin(sleep(RESET_DELAY)).await;
                     }
                     return self.stream.send_reset(reset_reason(&error));
                 }
@@ -93,7 +97,12 @@ impl Sender<'_> {
         drop(body);
         if let Some(queued) = self.queued.take().filter(|_| is_complete) {
             self.set_blocked(true);
-            Box::pin(queued.written()).await;
+            let written = Box::pin(queued.written());
+            if self.share.is_none_or(Share::is_admitted) {
+                written.await;
+            } else if Box::pin(timeout(REJECTION_TIMEOUT, written)).await.is_err() {
+                self.stream.send_reset(SHED_REASON);
+            }
         }
     }
 

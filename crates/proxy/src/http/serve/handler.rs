@@ -4,15 +4,18 @@ use http::{Request, Response};
 
 use crate::http::body::Body;
 use crate::io::stream::BoxFuture;
-use crate::overload::Share;
+use crate::overload::{Cost, Share, Shares, Source};
 
 /// Answers the requests of one connection. The listener ends a request whose [`Share`] is shed.
 pub type Handler = Box<dyn Fn(Request<Body>, Share) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
 
-/// The handler of a function whose futures are not boxed yet, and which charges its requests to nobody.
+/// The handler of a function whose futures are not boxed yet, and which admits every request.
 pub fn handler<F>(handle: impl Fn(Request<Body>) -> F + Send + Sync + 'static) -> Handler
 where
     F: Future<Output = Response<Body>> + Send + 'static,
 {
-    Box::new(move |request, _| Box::pin(handle(request)))
+    Box::new(move |request, share| {
+        let _is_unlimited = Shares::default().admit(&share, Source::Own, Cost::FLOW);
+        Box::pin(handle(request))
+    })
 }

@@ -13,7 +13,7 @@ use super::{AttemptedServer, ClosedBy, Record, Recorder};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, BodyOutcome, TrackedBody, UploadWatch};
 use crate::http::{headers, reply};
-use crate::overload::{Cost, OverShare, SHED, Share, Shares, Source};
+use crate::overload::{Cost, Direction, OverShare, SHED, Share, Shares, Source};
 use crate::records::trace::OpenSpan;
 use crate::transport::http2::WAN_STREAM_WINDOW;
 
@@ -65,9 +65,9 @@ impl OpenRecord {
         self.share.clone().unwrap_or_default()
     }
 
-    /// Notes that the request crosses clusters, where windows are larger.
-    pub(crate) fn set_across_clusters(&self) {
-        self.share.as_ref().inspect(|share| share.set_window(WAN_STREAM_WINDOW));
+    /// Notes that the request crosses clusters, where the window for this direction is larger.
+    pub(crate) fn set_across_clusters(&self, received: Direction) {
+        self.share.as_ref().inspect(|share| share.set_window(received, WAN_STREAM_WINDOW));
     }
 
     /// Adds the request to its trace if tracing is on, and sets its trace headers for the next hop.
