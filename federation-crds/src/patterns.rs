@@ -1,8 +1,8 @@
-//! Bounds the work of compiling the regular expressions of one object, which every proxy that uses the object does.
+//! Bounds the work of compiling and matching the regular expressions of one object, which every proxy that uses the object does.
 
 use std::collections::BTreeMap;
 
-use mesh::model::{Expression, Pattern};
+use mesh::model::{Expression, Pattern, PatternCost, PatternError};
 
 use crate::istio::telemetry::TelemetrySpec;
 use crate::istio::virtual_service::{StringMatch, VirtualServiceSpec};
@@ -11,6 +11,8 @@ use crate::rate_limit_policy::RateLimitPolicySpec;
 
 /// The highest total cost of the regular expressions of one VirtualService or RateLimitPolicy.
 const OBJECT_COST_MAX: u64 = 10 * mesh::model::PATTERN_COST_MAX;
+/// The most steps of them together, because one request can be compared with all of them.
+const OBJECT_STEPS_MAX: u64 = 4 * mesh::model::PATTERN_STEPS_MAX;
 
 /// A field whose regular expression exceeds a limit.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -23,16 +25,19 @@ pub struct CostlyPattern {
 
 impl CostlyPattern {
     /// How to make it cheaper.
-    pub const HINT: &str = "use smaller repetition counts, `.` instead of a class of all characters, and no (?i) with \
-                            large classes; or match a prefix instead";
+    pub const HINT: &str = "use smaller repetition counts, or + and * instead of counts, `.` instead of a class of all \
+                            characters, and no (?i) with large classes; or match a prefix instead";
 }
 
 const ONE: &str = "the regular expression is too costly to compile";
 const ALL: &str = "together with the earlier ones of this object, the regular expression is too costly to compile";
+const ONE_SLOW: &str = "the regular expression is too costly to match";
+const ALL_SLOW: &str = "together with the earlier ones of this object, the regular expression is too costly to match";
+const IN_EXPRESSION: &str = "the regular expression is too costly to compile or to match";
 
 /// The first field of an object that exceeds the limit of one regular expression, or of all of the object's together.
 pub fn costly_pattern(manifest: &Manifest) -> Option<CostlyPattern> {
-    let mut budget = Budget { used: 0 };
+    let mut budget = Budget { used: PatternCost::default() };
     match manifest {
         Manifest::VirtualService(object) => budget.virtual_service(&object.spec).err(),
         Manifest::RateLimitPolicy(object) => budget.rate_limit_policy(&object.spec).err(),
@@ -44,7 +49,7 @@ pub fn costly_pattern(manifest: &Manifest) -> Option<CostlyPattern> {
 type Checked = Result<(), CostlyPattern>;
 
 struct Budget {
-    used: u64,
+    used: PatternCost,
 }
 
 impl Budget {
@@ -57,7 +62,8 @@ impl Budget {
                 self.conditions(&fields, maps, || format!("spec.http[{rule}].match[{index}]"))?;
             }
             if let Some(rewrite) = route.rewrite.as_ref().and_then(|rewrite| rewrite.uri_regex_rewrite.as_ref()) {
-                self.charge(Some(&rewrite.pattern), || format!("spec.http[{rule}].rewrite.uriRegexRewrite.match"))?;
+                let cost = Pattern::new(rewrite.pattern.as_str()).and_then(|pattern| pattern.rewrite_cost());
+                self.add(cost, || format!("spec.http[{rule}].rewrite.uriRegexRewrite.match"))?;
             }
             for (index, origin) in route.cors_policy.iter().flat_map(|cors| &cors.allow_origins).enumerate() {
                 let path = || format!("spec.http[{rule}].corsPolicy.allowOrigins[{index}].regex");
@@ -96,19 +102,29 @@ impl Budget {
     }
 
     fn charge(&mut self, source: Option<&String>, path: impl FnOnce() -> String) -> Checked {
-        match source.map(|source| Pattern::new(source.as_str())) {
-            Some(Ok(pattern)) => self.used += pattern.cost(),
-            Some(Err(error)) if error.is_too_costly() => return Err(CostlyPattern { path: path(), message: ONE }),
-            _ => {}
+        source.map_or(Ok(()), |source| self.add(Pattern::new(source.as_str()).map(|pattern| pattern.cost()), path))
+    }
+
+    fn add(&mut self, cost: Result<PatternCost, PatternError>, path: impl FnOnce() -> String) -> Checked {
+        if let Ok(cost) = &cost {
+            self.used.states += cost.states;
+            self.used.steps += cost.steps;
         }
-        if self.used > OBJECT_COST_MAX { Err(CostlyPattern { path: path(), message: ALL }) } else { Ok(()) }
+        let message = match cost {
+            Err(error) if error.is_too_slow() => ONE_SLOW,
+            Err(error) if error.is_too_costly() => ONE,
+            _ if self.used.states > OBJECT_COST_MAX => ALL,
+            _ if self.used.steps > OBJECT_STEPS_MAX => ALL_SLOW,
+            _ => return Ok(()),
+        };
+        Err(CostlyPattern { path: path(), message })
     }
 }
 
 /// The number of a namespace's regular expressions in Telemetry objects is limited when they are compiled.
 fn telemetry(spec: &TelemetrySpec) -> Checked {
     let check = |expression: &str, path: &dyn Fn() -> String| match Expression::has_costly_pattern(expression) {
-        true => Err(CostlyPattern { path: path(), message: ONE }),
+        true => Err(CostlyPattern { path: path(), message: IN_EXPRESSION }),
         false => Ok(()),
     };
     for (rule, tracing) in spec.tracing.iter().enumerate() {

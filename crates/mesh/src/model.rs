@@ -39,7 +39,7 @@ pub use names::*;
 pub(crate) use policy::optional_millis;
 pub use policy::*;
 pub use reason::{Denial, Reason};
-pub use regular_expression::PATTERN_COST_MAX;
+pub use regular_expression::{PATTERN_COST_MAX, PATTERN_STEPS_MAX, PatternCost, STEPS_PER_PASS};
 pub use services::*;
 pub use topology::TopologyLabels;
 pub(crate) use topology::locality_parts;

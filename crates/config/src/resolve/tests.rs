@@ -163,3 +163,24 @@ fn costly_patterns_are_rejected_at_admission_and_have_no_effect_if_stored() {
         assert!(!format!("{:?}", (found.entries, found.workloads)).contains("(?i)"), "{spec}");
     }
 }
+
+#[test]
+fn patterns_that_are_slow_to_match_are_rejected_at_admission() {
+    let error = |rules: Vec<String>| {
+        let rules: Vec<_> = rules.iter().map(|it| format!("{{{it}, route: [{{destination: {{host: a}}}}]}}")).collect();
+        let spec = format!("spec: {{hosts: [a.example], http: [{}]}}", rules.join(", "));
+        parse_manifests(&object("VirtualService", "shop/a", &spec), "a.yaml").err().map(|error| error.to_string())
+    };
+    let header = |regex: String| format!("match: [{{headers: {{x: {{regex: '{regex}'}}}}}}]");
+    let rewrite = |regex: String| format!("rewrite: {{uriRegexRewrite: {{match: '{regex}', rewrite: a}}}}");
+    let cases = [
+        (vec![header(format!("[ab]*a{}c", "[ab]{1000}".repeat(15)))], r#"http[0].match[0].headers["x"].regex"#),
+        ((0..10).map(|number| header(format!("[ab]*a[ab]{{450}}c{number}"))).collect(), "http[4].match[0]"),
+        (vec![rewrite("(a?)".repeat(240) + "(?:[a-z]{1,1000}){1,2}")], "uriRegexRewrite.match"),
+    ];
+    for (rules, field) in cases {
+        let error = error(rules).unwrap();
+        assert!(error.contains(field) && error.contains("too costly to match") && error.contains("hint:"), "{error}");
+    }
+    assert_eq!(error((0..500).map(|number| header(format!("/api/{number}/[^/]+/items/[^/]+"))).collect()), None);
+}

@@ -12,7 +12,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::attribute::{Attribute, ValueType};
-use crate::model::regular_expression::{RegexError, RegularExpression};
+use crate::model::regular_expression::{RegularExpression, Usage};
 
 pub(crate) use node::{Arithmetic, Comparison, Function, Node};
 
@@ -49,7 +49,7 @@ impl Expression {
         }
     }
 
-    /// Whether a text passes `matches()` a regular expression that would take too long to compile.
+    /// Whether a text passes `matches()` a regular expression that would take too long to compile or to match.
     pub fn has_costly_pattern(source: &str) -> bool {
         let Some(Ok(tokens)) = (source.len() <= LENGTH_MAX).then(|| tokens::read(source)) else { return false };
         let calls = tokens.split(|token| matches!(token, tokens::Token::Name("matches"))).skip(1);
@@ -57,7 +57,9 @@ impl Expression {
             let end = arguments.iter().position(|token| matches!(token, tokens::Token::Symbol(")")))?;
             if let Some(tokens::Token::Text(pattern)) = arguments[..end].last() { Some(pattern) } else { None }
         });
-        patterns.map(|pattern| RegularExpression::new(pattern)).any(|it| it.err() == Some(RegexError::TooCostly))
+        patterns
+            .map(|pattern| RegularExpression::new(pattern, Usage::Find))
+            .any(|it| it.is_err_and(|why| why.exceeds_limit()))
     }
 
     /// Its source text.

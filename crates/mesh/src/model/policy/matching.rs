@@ -4,10 +4,9 @@ use std::fmt;
 use std::str::FromStr;
 use std::sync::{Arc, OnceLock};
 
-use regex::Regex;
 use serde::{Deserialize, Serialize};
 
-use crate::model::regular_expression::{RegexError, RegularExpression};
+use crate::model::regular_expression::{PatternCost, RegexError, RegularExpression, Usage};
 
 /// A regular expression in RE2 syntax that must match the whole text, as Envoy's `safe_regex` does. Matching takes time
 /// linear in the text.
@@ -17,22 +16,28 @@ pub struct Pattern {
     source: String,
     anchored: Arc<RegularExpression>,
     /// Checked at the first search; most patterns are only matched as a whole.
-    searching: OnceLock<Option<Arc<RegularExpression>>>,
+    searching: OnceLock<Result<Arc<RegularExpression>, RegexError>>,
 }
 
 impl Pattern {
     /// Checks it without compiling it.
     pub fn new(source: impl Into<String>) -> Result<Self, PatternError> {
         let source = source.into();
-        match RegularExpression::new(&format!("^(?:{source})$")) {
+        match RegularExpression::new(&source, Usage::Whole) {
             Ok(anchored) => Ok(Self { source, anchored, searching: OnceLock::new() }),
             Err(why) => Err(PatternError { source_text: source, why }),
         }
     }
 
-    /// The work of compiling it, at most [`PATTERN_COST_MAX`](crate::model::PATTERN_COST_MAX).
-    pub fn cost(&self) -> u64 {
+    /// What it costs as a condition.
+    pub fn cost(&self) -> PatternCost {
         self.anchored.cost()
+    }
+
+    /// What it costs in `uriRegexRewrite`, which can exceed a limit that a condition does not.
+    pub fn rewrite_cost(&self) -> Result<PatternCost, PatternError> {
+        let error = |why: &RegexError| PatternError { source_text: self.source.clone(), why: why.clone() };
+        self.searching().map(RegularExpression::cost).map_err(error)
     }
 
     /// Whether the whole text matches.
@@ -41,8 +46,8 @@ impl Pattern {
     }
 
     /// The expression without anchors, which `uriRegexRewrite` searches for.
-    pub(crate) fn searching(&self) -> Option<&Regex> {
-        self.searching.get_or_init(|| RegularExpression::new(&self.source).ok()).as_ref()?.compiled()
+    pub(crate) fn searching(&self) -> Result<&RegularExpression, &RegexError> {
+        self.searching.get_or_init(|| RegularExpression::new(&self.source, Usage::Replace)).as_deref()
     }
 
     /// Its source text.
@@ -60,9 +65,14 @@ pub struct PatternError {
 }
 
 impl PatternError {
-    /// Whether its syntax may be right, but compiling it would take too long.
+    /// Whether its syntax may be right, but compiling or matching it would take too long.
     pub fn is_too_costly(&self) -> bool {
-        self.why == RegexError::TooCostly
+        self.why.exceeds_limit()
+    }
+
+    /// Whether it could be compiled, but matching it would take too long.
+    pub fn is_too_slow(&self) -> bool {
+        self.why == RegexError::TooSlow
     }
 }
 
@@ -267,6 +277,9 @@ mod tests {
         let pattern = Pattern::new("a|b+").unwrap();
         assert!(pattern.matches("bbb") && !pattern.matches("abb") && !pattern.matches("xa"));
         assert!(Pattern::new("(").is_err());
+        assert!(Pattern::new("/a)|(/b").is_err(), "it would escape the anchors");
+        let quoted = Pattern::new(r"\Q/a.").unwrap();
+        assert!(quoted.matches("/a.") && !quoted.matches("/ab") && !quoted.matches("/a.)$"));
     }
 
     #[test]

@@ -6,15 +6,30 @@
 use regex_syntax::ast::{self, Ast, ClassSet, ClassSetItem, Span};
 use regex_syntax::hir::{self, HirKind};
 
+use super::steps::{self, PATTERN_STEPS_MAX};
+
 /// The highest cost of one regular expression.
 pub const PATTERN_COST_MAX: u64 = 50_000;
 
+/// The groups that a substitution can refer to, as `\1` to `\9`.
+const GROUPS_MAX: u32 = 9;
 /// The number of code points.
 const ALL_CHARACTERS: u64 = 0x11_0000;
 /// Characters whose case is folded for the cost of one state.
 const FOLDED_PER_STATE: u64 = 100;
 /// The states for the UTF-8 encodings of a range that goes beyond ASCII.
 const WIDE_RANGE: u64 = 10;
+
+/// How an expression is applied to a text.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Usage {
+    /// It must match the whole text.
+    Whole,
+    /// It must match any part of the text.
+    Find,
+    /// Its matches are replaced, by a text that can refer to its groups.
+    Replace,
+}
 
 /// Why a text cannot be used as a regular expression.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
@@ -23,35 +38,73 @@ pub(crate) enum RegexError {
     Syntax(String),
     #[error("it is too costly to compile")]
     TooCostly,
+    #[error("it is too costly to match")]
+    TooSlow,
+}
+
+impl RegexError {
+    pub(crate) fn exceeds_limit(&self) -> bool {
+        matches!(self, Self::TooCostly | Self::TooSlow)
+    }
+}
+
+/// What a regular expression costs the proxies that use it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
+pub struct PatternCost {
+    /// The work of compiling it and its memory, in states.
+    pub states: u64,
+    /// The work of matching the worst text.
+    pub steps: u64,
 }
 
 /// An expression that is valid and within the limit.
 pub(super) struct Analysis {
     /// The expression with RE2's meaning of `\d`, `\s`, `\w` and `\b`, which is ASCII only and far cheaper.
     pub(super) text: String,
-    pub(super) cost: u64,
+    pub(super) cost: PatternCost,
+    /// The most characters in a match.
+    pub(super) longest_match: u64,
 }
 
-pub(super) fn analyze(source: &str) -> Result<Analysis, RegexError> {
+pub(super) fn analyze(source: &str, usage: Usage) -> Result<Analysis, RegexError> {
     let ast = ast::parse::Parser::new().parse(source).map_err(|error| syntax(error.kind()))?;
-    let mut walk = Walk { source, ignores_case: false, has_byte_mode: false, preparation: 0, replacements: Vec::new() };
+    let mut walk = Walk {
+        source,
+        ignores_case: false,
+        has_byte_mode: false,
+        preparation: 0,
+        groups_max: if usage == Usage::Replace { GROUPS_MAX } else { 0 },
+        groups: 0,
+        replacements: Vec::new(),
+    };
     let cost = walk.states(&ast)?.saturating_add(walk.preparation);
     if cost > PATTERN_COST_MAX {
         return Err(RegexError::TooCostly);
     }
+    let steps = steps::estimate(&ast, usage != Usage::Whole);
+    if steps > PATTERN_STEPS_MAX {
+        return Err(RegexError::TooSlow);
+    }
+    // While it matches, the library keeps the offsets of every group for every state.
+    let cost = PatternCost { states: cost * (1 + walk.groups), steps };
     let (mut text, mut copied) = (String::with_capacity(source.len()), 0);
     for (span, replacement) in walk.replacements {
         text.extend([&source[copied..span.start.offset], replacement]);
         copied = span.end.offset;
     }
     text.push_str(&source[copied..]);
+    if usage == Usage::Whole {
+        // The anchors are added to an expression that is valid by itself, so `a)|(b` cannot escape them.
+        text = format!("^(?:{text})$");
+        ast::parse::Parser::new().parse(&text).map_err(|error| syntax(error.kind()))?;
+    }
     // Only with `(?-u)` can an expression whose parts are all valid be invalid.
     if walk.has_byte_mode
         && let Err(regex_syntax::Error::Translate(error)) = regex_syntax::parse(&text)
     {
         return Err(syntax(error.kind()));
     }
-    Ok(Analysis { text, cost })
+    Ok(Analysis { text, cost, longest_match: steps::longest_match(&ast) })
 }
 
 fn syntax(why: impl ToString) -> RegexError {
@@ -66,6 +119,9 @@ struct Walk<'a> {
     has_byte_mode: bool,
     /// The cost of building character classes, which a repetition does not multiply.
     preparation: u64,
+    /// How many groups may capture, and how many do.
+    groups_max: u32,
+    groups: u64,
     replacements: Vec<(Span, &'static str)>,
 }
 
@@ -111,7 +167,7 @@ impl Walk<'_> {
             Ast::ClassUnicode(class) => self.unicode(class)?.states,
             Ast::ClassBracketed(class) => self.bracketed(class)?.states,
             Ast::Repetition(repetition) => (self.states(&repetition.ast)? + 1).saturating_mul(copies(&repetition.op)),
-            Ast::Group(group) => group.flags().map_or(2, |flags| self.note_flags(flags)) + self.states(&group.ast)?,
+            Ast::Group(group) => self.group(group) + self.states(&group.ast)?,
             Ast::Alternation(alternation) => self.sum(&alternation.asts)? + 1,
             Ast::Concat(concat) => self.sum(&concat.asts)?,
         }
@@ -121,6 +177,23 @@ impl Walk<'_> {
 
     fn sum(&mut self, asts: &[Ast]) -> Result<u64, RegexError> {
         asts.iter().map(|ast| self.states(ast)).sum()
+    }
+
+    /// The states of a group's parentheses. A group that nothing can refer to stops capturing.
+    fn group(&mut self, group: &ast::Group) -> u64 {
+        let (index, last) = match &group.kind {
+            ast::GroupKind::NonCapturing(flags) => return self.note_flags(flags),
+            ast::GroupKind::CaptureIndex(index) => (*index, group.span.start),
+            ast::GroupKind::CaptureName { name, .. } => (name.index, name.span.end),
+        };
+        if index <= self.groups_max {
+            self.groups += 1;
+        } else {
+            // `last` is the `(`, or the `>` after the name.
+            let end = ast::Position { offset: last.offset + 1, ..last };
+            self.replacements.push((Span::new(group.span.start, end), "(?:"));
+        }
+        2
     }
 
     /// Flags have no states.

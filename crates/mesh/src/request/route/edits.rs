@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::RouteDecision;
-use crate::model::{HeaderEdits, HttpAction, HttpRule, RegexRewrite, StringMatch};
+use crate::model::{HeaderEdits, HttpAction, HttpRule, PATTERN_STEPS_MAX, RegexRewrite, StringMatch};
 use crate::request::HttpRequest;
 
 /// Changes of path and authority; `None` leaves them as they are.
@@ -56,28 +56,53 @@ pub(super) fn replace_matched(rule: &HttpRule, matched: Option<usize>, path: &st
     format!("{uri}{}", path.get(prefix..).unwrap_or_default())
 }
 
-/// Replaces every match; `\1` is the first group, `\0` the whole match (RE2's rewrite).
+/// The most steps of all searches in one path. Each match starts another search, so their work can be quadratic.
+const SUBSTITUTION_STEPS_MAX: u64 = 2 * PATTERN_STEPS_MAX;
+/// The most bytes in a path after a substitution; no request head is that large.
+const SUBSTITUTED_MAX: usize = 128 * 1024;
+
+/// Whether the rule's `uriRegexRewrite` exceeds a limit for this request, which must then not be forwarded.
+pub(super) fn exceeds_rewrite_limits(rule: &HttpRule, request: &HttpRequest<'_>) -> bool {
+    let Some(rewrite) = rule.rewrite.as_ref().and_then(|rewrite| rewrite.regex.as_ref()) else { return false };
+    let Ok(expression) = rewrite.pattern.searching() else { return true };
+    let (path, _) = split_path(request.path_and_query);
+    // Most paths are within the limits even with a match at every offset.
+    let matches = path.len() + 1;
+    let is_short = matches as u64 * expression.steps_of_search(path.len()) <= SUBSTITUTION_STEPS_MAX
+        && matches * (2 * rewrite.substitution.len() + 1) <= SUBSTITUTED_MAX;
+    !is_short && substitute(rewrite, path).is_none()
+}
+
+/// Replaces every match; `\1` is the first group, `\0` the whole match (RE2's rewrite). `None` if that exceeds a limit.
 fn substitute(rewrite: &RegexRewrite, path: &str) -> Option<String> {
-    let regex = rewrite.pattern.searching()?;
-    let replaced = regex.replace_all(path, |captures: &regex::Captures<'_>| {
-        let mut text = String::new();
+    let expression = rewrite.pattern.searching().ok()?;
+    let (mut text, mut copied, mut steps) = (String::new(), 0, 0);
+    for captures in expression.compiled()?.captures_iter(path) {
+        let found = captures.get(0)?;
+        steps += expression.steps_of_search(path.len() - copied);
+        text.push_str(&path[copied..found.start()]);
+        copied = found.end();
         let mut characters = rewrite.substitution.chars();
         while let Some(character) = characters.next() {
-            match (character, character == '\\') {
-                (_, true) => match characters.next() {
+            match character {
+                '\\' => match characters.next() {
                     Some(digit @ '0'..='9') => {
                         let group = usize::from(digit as u8 - b'0');
                         text.push_str(captures.get(group).map_or("", |group| group.as_str()));
                     }
-                    Some(other) => text.push(other),
-                    None => {}
+                    other => text.extend(other),
                 },
-                (plain, false) => text.push(plain),
+                plain => text.push(plain),
+            }
+            if text.len() > SUBSTITUTED_MAX {
+                return None;
             }
         }
-        text
-    });
-    Some(replaced.into_owned())
+        if steps > SUBSTITUTION_STEPS_MAX {
+            return None;
+        }
+    }
+    Some(text + &path[copied..])
 }
 
 /// A rewrite wins over a header operation of the rule, which wins over one of the destination (as in Istio).

@@ -95,6 +95,12 @@ pub(super) fn apply(
         inject_fault(fault, context.request.entropy, decision);
     }
     match &rule.action {
+        HttpAction::Route(_)
+            if context.request.http.is_some_and(|http| super::edits::exceeds_rewrite_limits(rule, http)) =>
+        {
+            decision.reasons.push(Reason::Note { text: "uriRegexRewrite is too costly for this path".to_owned() });
+            decision.refuse(Reason::Denied { denial: crate::model::Denial::Overloaded });
+        }
         HttpAction::Route(destinations) => {
             decision.destination = route_to_weighted_destination(context, destinations, requested_service, decision);
             draw_mirrors(context, rule, decision);

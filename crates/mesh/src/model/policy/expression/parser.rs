@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::node::Node;
 use super::tokens::Token;
 use crate::model::policy::attribute::{Attribute, ValueType};
-use crate::model::regular_expression::RegularExpression;
+use crate::model::regular_expression::{RegularExpression, Usage};
 
 /// Binary operators, from the loosest to the tightest.
 const PRECEDENCE: [&[&str]; 5] =
@@ -154,7 +154,7 @@ impl Parser<'_> {
         if self.patterns > PATTERNS_MAX {
             return Err(format!("the expression has more than {PATTERNS_MAX} regular expressions"));
         }
-        let regex = RegularExpression::new(&pattern);
+        let regex = RegularExpression::new(&pattern, Usage::Find);
         let regex = regex.map_err(|why| format!("invalid regular expression {pattern:?}: {why}"))?;
         Ok(Node::Matches(Box::new(text.of_type(ValueType::Text, "the receiver of matches()")?), regex))
     }

@@ -151,3 +151,15 @@ fn other_origins_get_nothing() {
     let expected = headers(&[("access-control-allow-origin", "https://e.example")]);
     assert_eq!(decide(&any, "GET", &[other]), CorsDecision::Headers(expected));
 }
+
+#[test]
+fn a_request_is_rejected_if_its_substitution_exceeds_a_limit() {
+    let long = format!("/{}", "a".repeat(20_000));
+    // Each search of the first expression reads the rest of the path.
+    for options in ["regex=a.*z|a=>b", "regex=a=>0123456789"] {
+        let config = format!("service reviews v1\nvs reviews\n  -> reviews ; {options}");
+        table(&config, &[(options, &format!("GET reviews{long}"), "refuse overloaded")]);
+    }
+    rewrites("", "regex=a=>b", &[(&long, &format!("path {}", long.replace('a', "b")))]);
+    rewrites("", r"regex=^/(.*)=>/v1/\1", &[(&long, &format!("path /v1{long}"))]);
+}
