@@ -26,6 +26,23 @@
       headers: ['authorization: bearer abc']
       status: 401
       differs: {Tokens that only Istio accepts: {client.status: ['200', '401']}}
+    - {name: an invalid token after another scheme, headers: ['authorization: Basic x, Bearer a.b.c'], status: 401}
+    - name: a valid token after another scheme
+      headers: ['authorization: Basic x, Bearer ${token}']
+      status: 401
+      differs: {Tokens that only Istio accepts: {client.status: ['200', '401']}}
+    - {name: a text in iat, token: {claims: {iat: x}}, headers: *bearer, status: 401}
+    - {name: a negative iat, token: {claims: {iat: -5}}, headers: *bearer, status: 401}
+    - {name: a negative nbf, token: {claims: {nbf: -5.5}}, headers: *bearer, status: 401}
+    - {name: a number in jti, token: {claims: {jti: 5}}, headers: *bearer, status: 401}
+    - {name: a number in iss, token: {claims: {iss: 5}}, headers: *bearer, status: 401}
+    - {name: a number among the audiences, token: {claims: {aud: [x, 1, app]}}, headers: *bearer, status: 401}
+    - {name: exp beyond 64 bits, token: {claims: {exp: 1.0e+30}}, headers: *bearer, status: 401}
+    - name: exp is zero
+      token: {claims: {exp: 0.0}}
+      headers: *bearer
+      status: 401
+      differs: {Tokens that only Istio accepts: {client.status: ['200', '401']}}
     - {name: a forged claim header, headers: ['x-user: root'], status: 200}
     - {name: a forged claim header and a token, headers: ['x-user: root', 'authorization: Bearer ${token}'], status: 200}
     - name: a CORS preflight with an invalid token
@@ -54,6 +71,21 @@
     - {name: cookies over HTTP/2, http2: true, headers: ['cookie: a=1', 'cookie: session=${token}'], status: 200}
     - {name: one of two is invalid, headers: ['x-bare: ${token}', 'cookie: session=abc'], status: 401}
     - {name: an invalid cookie, headers: ['cookie: session=abc'], status: 401}
+    - name: the prefix in the middle
+      headers: ['x-token: a=1,Token ${token},b=2']
+      status: 401
+      differs:
+        Texts of errors:
+          client.body: [Jwt signature is an invalid Base64url encoded, Jwt header is an invalid Base64url encoded]
+    - name: an empty cookie
+      headers: ['cookie: session=']
+      status: 200
+      differs: {Tokens that only Isthmus accepts: {client.status: ['401', '200']}}
+    - name: an invalid cookie after a valid one
+      headers: ['cookie: session=${token}; session=abc']
+      status: 401
+      differs: &only_the_first {Several tokens: {client.status: ['200', '401']}}
+    - {name: an invalid parameter after a valid one, path: '/a?jwt=${token}&jwt=abc', status: 401, differs: *only_the_first}
     - {name: the default location is not read, headers: ['authorization: Bearer abc'], status: 200}
 
 - name: forwarded tokens
@@ -80,6 +112,11 @@
   requests:
     - {name: a text, token: {claims: {value: Zoë}}, headers: *bearer, status: 200}
     - {name: an empty text, token: {claims: {value: ''}}, headers: *bearer, status: 200}
+    - name: a line break
+      token: {claims: {value: "a\nb"}}
+      headers: *bearer
+      status: 200
+      differs: {Claims in headers: {client.status: ['503', '200']}}
     - {name: an integer, token: {claims: {value: 1800000000123}}, headers: *bearer, status: 200}
     - name: a negative integer
       token: {claims: {value: -7}}

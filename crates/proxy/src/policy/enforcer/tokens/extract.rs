@@ -1,5 +1,6 @@
 //! Extracts tokens from requests.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use http::header::{AUTHORIZATION, COOKIE};
@@ -29,10 +30,10 @@ const PARAMETER: &str = "access_token";
 /// Every distinct token that a rule extracts.
 pub(super) fn extract_tokens<'a, B>(rules: &'a [Arc<TokenRule>], request: &Request<B>) -> Vec<ExtractedToken<'a>> {
     let mut found: Vec<ExtractedToken<'a>> = Vec::new();
+    let mut positions = BTreeMap::new();
     for rule in rules {
         for (location, text) in tokens_for_rule(rule, request) {
-            let known = found.iter().position(|known| known.text == text);
-            let known = known.unwrap_or_else(|| {
+            let known = *positions.entry(text.clone()).or_insert_with(|| {
                 found.push(ExtractedToken { text, rules: Vec::new(), locations: Vec::new() });
                 found.len() - 1
             });
@@ -65,13 +66,14 @@ fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocat
     }
     let query = request.uri().query().unwrap_or_default();
     let parameters = rule.from_params.iter().map(String::as_str).chain(default.then_some(PARAMETER));
+    // Applications differ in which of several parameters or cookies of one name they read, so all of them are tokens.
     for name in parameters {
-        let value = query_parameter(query, name).filter(|value| !value.is_empty());
-        found.extend(value.map(|value| (TokenLocation::Parameter(name.into()), value)));
+        let values = query.split('&').filter_map(|pair| query_parameter(pair, name)).filter(|value| !value.is_empty());
+        found.extend(values.map(|value| (TokenLocation::Parameter(name.into()), value)));
     }
     for name in &rule.from_cookies {
-        let value = cookie(request.headers(), name).filter(|value| !value.is_empty());
-        found.extend(value.map(|value| (TokenLocation::Cookie, value)));
+        let values = cookies(request.headers(), name).filter(|value| !value.is_empty());
+        found.extend(values.map(|value| (TokenLocation::Cookie, value)));
     }
     found
 }
@@ -79,17 +81,20 @@ fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocat
 /// All the text after the prefix: the application must not find more in the value than was verified.
 /// A value without the prefix holds no token.
 fn after_prefix(value: &str, prefix: &str) -> Option<String> {
-    let begins = value.get(..prefix.len()).is_some_and(|head| head.eq_ignore_ascii_case(prefix));
-    let token = value.get(prefix.len()..).filter(|_| begins)?.trim();
+    let token = match value.to_ascii_lowercase().find(&prefix.to_ascii_lowercase())? {
+        0 => value.get(prefix.len()..)?.trim(),
+        // An application may find a token after other text, or another one in that text. The whole value is no valid token.
+        _ => value,
+    };
     (!token.is_empty()).then(|| token.to_owned())
 }
 
-/// The first cookie of this name. Other cookies may have any bytes.
-fn cookie(headers: &HeaderMap, name: &str) -> Option<String> {
+/// The cookies of this name. Other cookies may have any bytes.
+fn cookies<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = String> {
     let crumbs = headers.get_all(COOKIE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
-    let value =
-        crumbs.map(<[u8]>::trim_ascii).find_map(|crumb| crumb.strip_prefix(name.as_bytes())?.strip_prefix(b"="))?;
-    Some(String::from_utf8_lossy(value).trim_matches('"').to_owned())
+    let values = crumbs
+        .filter_map(|crumb| crumb.trim_ascii().strip_prefix(name.as_bytes())?.trim_ascii_start().strip_prefix(b"="));
+    values.map(|value| String::from_utf8_lossy(value.trim_ascii_start()).trim_matches('"').to_owned())
 }
 
 /// Removes a token from the request. A cookie stays, as in Envoy: it is often the application's session as well.

@@ -364,3 +364,31 @@ async fn the_rule_that_names_the_issuer_says_why_a_token_is_rejected() {
     let token = key.token("one", &json!({"iss": "iss", "aud": "web"}));
     assert_eq!(check(rules, &mut bearer(&token)).await, Err(TokenError::audience()));
 }
+
+#[tokio::test]
+async fn a_valid_token_does_not_hide_a_forged_one() {
+    let key = Signer::p256();
+    let [valid, forged] = [&key, &Signer::p256()].map(|key| key.token("one", &json!({"iss": "iss"})));
+    let rule = TokenRule {
+        from_headers: vec![TokenHeader { name: "x-t".into(), prefix: "Bearer ".into() }],
+        from_params: vec!["t".into()],
+        from_cookies: vec!["s".into()],
+        ..rule("iss", inline(&[key.jwk("one")]))
+    };
+    let with = |name: &str, value: String| Request::get("/").header(name, value);
+    for (request, is_accepted) in [
+        (with("cookie", format!("s={valid}; s={valid}; s=; st=other")), true),
+        (with("cookie", format!("s={valid}; s={forged}")), false),
+        (with("cookie", format!("s={valid}; s = {forged}")), false),
+        (with("cookie", format!("s=; s={forged}")), false),
+        (with("cookie", format!("s={valid}")).header("cookie", format!("s={forged}")), false),
+        (Request::get(format!("/?t={valid}&t={valid}")), true),
+        (Request::get(format!("/?t={valid}&%74={forged}")), false),
+        (Request::get(format!("/?t=&t={forged}")), false),
+        (with("x-t", format!("Basic x, Bearer {forged}")), false),
+        (with("x-t", format!("{forged}, Bearer {valid}")), false),
+    ] {
+        let mut request = request.body(()).unwrap();
+        assert_eq!(check(vec![rule.clone()], &mut request).await.is_ok(), is_accepted, "{request:?}");
+    }
+}

@@ -58,6 +58,7 @@ impl Token {
             ENCODING.decode(payload).map_err(|_| wrong("Jwt payload is an invalid Base64url encoded"))?;
         let payload: Map<String, Value> =
             serde_json::from_slice(&payload_text).map_err(|_| wrong("Jwt payload is an invalid JSON"))?;
+        check_claim_types(&payload)?;
         let signature =
             ENCODING.decode(signature).map_err(|_| wrong("Jwt signature is an invalid Base64url encoded"))?;
         let issuer = payload.get("iss").and_then(Value::as_str).unwrap_or_default().to_owned();
@@ -73,18 +74,17 @@ impl Token {
     pub(super) fn check_time(&self, now: u64) -> Result<(), TokenError> {
         let now = now as f64;
         let leeway = LEEWAY as f64;
-        if self.seconds("nbf")?.is_some_and(|not_before| now + leeway < not_before) {
+        if self.seconds("nbf").is_some_and(|not_before| now + leeway < not_before) {
             return Err(TokenError::new("Jwt not yet valid"));
         }
-        if self.seconds("exp")?.is_some_and(|expires| now > expires + leeway) {
+        if self.seconds("exp").is_some_and(|expires| now > expires + leeway) {
             return Err(TokenError::new("Jwt is expired"));
         }
         Ok(())
     }
 
-    fn seconds(&self, name: &str) -> Result<Option<f64>, TokenError> {
-        let wrong = || TokenError::new(format!("Jwt payload [{name}] field is not an integer"));
-        self.payload.get(name).map(|value| value.as_f64().ok_or_else(wrong)).transpose()
+    fn seconds(&self, name: &str) -> Option<f64> {
+        self.payload.get(name)?.as_f64()
     }
 
     pub(super) fn check_audience(&self, allowed: &[String]) -> Result<(), TokenError> {
@@ -107,6 +107,26 @@ impl Token {
         let verified = candidates.into_iter().any(|key| key.verifies(&self.algorithm, message, &self.signature));
         if verified { Ok(()) } else { Err(TokenError::new("Jwt verification fails")) }
     }
+}
+
+/// Rejects registered claims (RFC 7519 §4.1) of the wrong type, as Envoy does. Some issuers send a numeric `sub`, so it may
+/// have any type.
+fn check_claim_types(payload: &Map<String, Value>) -> Result<(), TokenError> {
+    let is_list_of_strings = |value: &Value| value.as_array().is_some_and(|all| all.iter().all(Value::is_string));
+    for name in ["iss", "iat", "nbf", "exp", "jti", "aud"] {
+        let Some(value) = payload.get(name) else { continue };
+        let expected = match (name, value.as_f64()) {
+            ("iss" | "jti", _) if !value.is_string() => "a string",
+            ("aud", _) if !value.is_string() && !is_list_of_strings(value) => "a string or string list",
+            ("iat" | "nbf" | "exp", None) => "an integer",
+            ("iat" | "nbf" | "exp", Some(seconds)) if !(0.0..u64::MAX as f64).contains(&seconds) => {
+                "a positive 64 bit integer"
+            }
+            _ => continue,
+        };
+        return Err(TokenError::new(format!("Jwt payload [{name}] field is not {expected}")));
+    }
+    Ok(())
 }
 
 /// Envoy compares audiences without their scheme and the slash at their end.
