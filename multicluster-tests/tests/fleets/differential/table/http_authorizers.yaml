@@ -58,6 +58,11 @@
       status: 200
       differs: {Headers that Envoy drops: {application.header.x-auth-group: [b, a | b]}}
     - {name: an empty header for the application, headers: ['x-auth-user: root'], authorizer: {headers: ['x-auth-user:']}, status: 200}
+    - name: headers to remove
+      headers: ['x-a: 1', 'x-b: 1', 'x-kept: 1', 'cookie: a=1']
+      authorizer:
+        headers: ['x-auth-user: ann', 'x-envoy-auth-headers-to-remove: X-A , cookie,,host,:path', 'x-envoy-auth-headers-to-remove: x-b,x-auth-user']
+      status: 200
     - name: headers for the client
       authorizer: {headers: ['set-cookie: session_0=a', 'set-cookie: session_1=b', 'x-down-a: 1', 'x-down-a: 2', 'x-secret: 1']}
       application: {headers: ['set-cookie: cart=7', 'set-cookie: theme=dark', 'x-down-a: 0']}

@@ -11,6 +11,9 @@ use crate::calls::CallClient;
 use crate::policy::enforcer::downstream::DownstreamInfo;
 use crate::policy::enforcer::edits::{AppendAction, HeaderEdit, RequestEdits, is_framing};
 
+/// In an allowing response, the names of the request's headers to remove, separated by commas.
+const HEADERS_TO_REMOVE: &str = "x-envoy-auth-headers-to-remove";
+
 pub(super) async fn check(
     calls: &CallClient,
     authorizer: &ExternalAuthorizer,
@@ -54,7 +57,7 @@ pub(super) fn verdict(
     };
     // `first` is the action for the first value of each header; further values are appended.
     let chosen = |patterns: &[StringMatch], first: AppendAction| -> Vec<HeaderEdit> {
-        let names = headers.keys().filter(|name| is_listed(patterns, name));
+        let names = headers.keys().filter(|name| *name != HEADERS_TO_REMOVE && is_listed(patterns, name));
         let of = |name: &HeaderName| {
             let actions = std::iter::once(first).chain(std::iter::repeat(AppendAction::Append));
             let edit = |(value, action): (&HeaderValue, AppendAction)| HeaderEdit {
@@ -67,8 +70,11 @@ pub(super) fn verdict(
         names.flat_map(of).collect()
     };
     if status == StatusCode::OK {
+        let lists = headers.get_all(HEADERS_TO_REMOVE).iter();
+        let names = lists.flat_map(|list| list.as_bytes().split(|byte| *byte == b','));
         return Verdict::Allowed(Box::new(RequestEdits {
             set: chosen(upstream_headers, AppendAction::Overwrite),
+            remove: names.filter_map(|name| HeaderName::from_bytes(name.trim_ascii()).ok()).collect(),
             response: chosen(downstream_headers_on_allow, AppendAction::Append),
             ..RequestEdits::default()
         }));
