@@ -4,6 +4,7 @@
 //! module. Findings never change what is compiled.
 
 mod aliases;
+mod calls;
 mod candidate;
 mod captures;
 mod checks;

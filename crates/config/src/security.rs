@@ -32,12 +32,13 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
         if !plain_ports.is_empty() {
             compiled.plain_ports.insert(key.clone(), plain_ports);
         }
+        let for_caller = |policy| authorization::for_caller(resolved, policy, &workload.namespace);
         let inbound = InboundPolicy {
             mtls,
             port_mtls,
             tokens: selected(&tokens, key, workload),
             key_servers: selected(&key_servers, key, workload).into_iter().map(Arc::unwrap_or_clone).collect(),
-            authorization: selected(&access, key, workload),
+            authorization: selected(&access, key, workload).into_iter().map(for_caller).collect(),
             rate_limits: selected(&limits.rates, key, workload),
             body_limits: selected(&limits.bodies, key, workload),
             ..InboundPolicy::default()

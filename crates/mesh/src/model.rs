@@ -24,7 +24,7 @@ mod unmeshed_workload;
 mod view;
 mod virtual_port;
 
-pub use call::{CallTarget, ProviderAddress, UrlServer};
+pub use call::{CallTarget, ProviderAddress, UrlServer, has_top_level_domain, may_mean_service};
 pub use cluster::{ClusterState, cluster_state, drain_share};
 pub use clusterset_address::WithdrawnAddresses;
 pub(crate) use clusterset_address::is_in_clusterset_range;

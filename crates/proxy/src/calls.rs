@@ -6,12 +6,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use http::{Request, Response};
 use http_body_util::{BodyExt, LengthLimitError, Limited};
-use mesh::model::{CallTarget, Host, ProviderAddress, UrlServer};
+use mesh::model::{CallTarget, Host, ProviderAddress, UrlServer, has_top_level_domain};
 use mesh::request::{CallPurpose, OwnCall};
 
 use crate::error::UpstreamError;
 use crate::http::body::{self, Body};
 use crate::io::stream::BoxFuture;
+use crate::transport::resolve::{Resolve, ResolveFuture};
 
 /// Maximum size of a fetched document in bytes.
 const FETCH_MAX: usize = 1 << 20;
@@ -39,6 +40,8 @@ pub struct KeyFetch {
     pub owner: String,
     /// What the agent resolved the URL's host to, if it did.
     pub target: Option<CallTarget>,
+    /// The root namespace, if the agent reported it.
+    pub root: Option<String>,
     /// The timeout of one document.
     pub timeout: Duration,
 }
@@ -63,10 +66,11 @@ impl CallClient {
     /// Gets a key set or a discovery document from an `http` or `https` URL.
     pub async fn fetch(&self, url: &str, fetch: &KeyFetch) -> Result<Bytes, UpstreamError> {
         let failed = |why: &str| UpstreamError::connect(format!("{url}: {why}"));
-        let UrlServer { host, port, https } = UrlServer::of(url).ok_or_else(|| failed("not an http or https URL"))?;
+        let UrlServer { host, port, https, absolute } =
+            UrlServer::of(url).ok_or_else(|| failed("not an http or https URL"))?;
         let request = Request::get(url).header(http::header::ACCEPT, "application/json").body(body::empty());
         let request = request.map_err(|error| failed(&error.to_string()))?;
-        let purpose = CallPurpose::Keys { owner: &fetch.owner, https };
+        let purpose = CallPurpose::Keys { owner: &fetch.owner, https, root: fetch.root.as_deref(), absolute };
         let document = async {
             let call = OwnCall { name: &host, target: fetch.target.as_ref(), purpose };
             let response = self.0.send(call, None, port, request).await?;
@@ -83,6 +87,28 @@ impl CallClient {
     }
 }
 
+/// Keeps the system's resolver from trying the pod's search domains on external names. With them, `okta.com` and
+/// `login.okta.com` are first looked up as a Service and a pod of a namespace `com`.
+pub struct WithoutSearchDomains(pub Arc<dyn Resolve>);
+
+impl Resolve for WithoutSearchDomains {
+    fn resolve<'a>(&'a self, host: &'a str, port: u16) -> ResolveFuture<'a> {
+        Box::pin(async move {
+            let hosts = tokio::task::spawn_blocking(|| std::fs::read_to_string("/etc/hosts")).await?;
+            self.0.resolve(&name_to_resolve(host, &hosts.unwrap_or_default()), port).await
+        })
+    }
+}
+
+/// Adds a trailing dot to an external name, unless the hosts file (`hostAliases`) has it: the C library would not find it there.
+fn name_to_resolve(host: &str, hosts_file: &str) -> String {
+    let mut aliases = hosts_file.lines().flat_map(|line| line.split('#').next().unwrap_or_default().split_whitespace());
+    match has_top_level_domain(host) && !aliases.any(|alias| alias.eq_ignore_ascii_case(host)) {
+        true => format!("{host}."),
+        false => host.to_owned(),
+    }
+}
+
 /// Fails a request that takes longer than `timeout`.
 pub(crate) async fn within<T>(
     timeout: Duration,
@@ -93,4 +119,17 @@ pub(crate) async fn within<T>(
         Err(UpstreamError { message, ..UpstreamError::timeout(timeout) })
     };
     tokio::time::timeout(timeout, request).await.unwrap_or_else(late)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn external_names_are_resolved_without_search_domains() {
+        let hosts = "10.0.0.1 pod SSO.corp # okta.com\n";
+        let names = ["okta.com", "login.okta.com", "okta.com.", "sso.corp", "keycloak.auth", "com"];
+        let expected = ["okta.com.", "login.okta.com.", "okta.com.", "sso.corp", "keycloak.auth", "com"];
+        assert_eq!(names.map(|name| name_to_resolve(name, hosts)), expected);
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::excerpt::Gaps;
 use super::findings::Findings;
-use super::{aliases, captures, entries, gateways, hosts, mtls, objects, references, rules, selectors};
+use super::{aliases, calls, captures, entries, gateways, hosts, mtls, objects, references, rules, selectors};
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
 use crate::input::Input;
@@ -15,6 +15,7 @@ pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
     let routes: Vec<_> = resolved.routes().collect();
     let mut found = Findings::default();
     references::check(resolved, &routes, &mut found);
+    calls::check(resolved, &mut found);
     aliases::check(resolved, &mut found);
     hosts::check(resolved, &routes, &mut found);
     rules::check(&resolved.manifests, &mut found);

@@ -127,8 +127,11 @@ codes! {
     UNSUPPORTED_EXPRESSION = "ISM0014", "UnsupportedExpression", Error:
         "A CEL expression in a Telemetry is invalid or not supported, so the filter or label has no effect.";
     COSTLY_PATTERN = "ISM0015", "RegularExpressionTooCostly", Error:
-        "A stored VirtualService or RateLimitPolicy has regular expressions that would take too long to compile, so \
-         the object has no effect.";
+        "A stored VirtualService or RateLimitPolicy has regular expressions that would take too long to compile or to \
+         match, so the object has no effect.";
+    AMBIGUOUS_HOST = "ISM0016", "AmbiguousHost", Warning:
+        "The host of a key URL or an extension provider can be both a Service of another namespace and a name \
+         outside the cluster.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

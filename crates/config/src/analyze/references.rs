@@ -1,10 +1,8 @@
-//! Names that do not resolve: hosts, subsets, ports, gateways and delegates of routes, hosts of DestinationRules
-//! and of authorizers.
+//! Names that do not resolve: hosts, subsets, ports, gateways and delegates of routes, and hosts of DestinationRules.
 
 use std::collections::BTreeSet;
 
 use federation_crds::Manifest;
-use mesh::model::CallTarget;
 
 use super::codes;
 use super::findings::{FindingDetails, Findings};
@@ -26,29 +24,6 @@ pub(super) fn check(resolved: &Resolved<'_>, routes: &[Route<'_, '_>], findings:
         if let Manifest::DestinationRule(rule) = manifest {
             destination_rule(resolved, manifest, &rule.spec.host, findings);
         }
-        if let Manifest::AuthorizationPolicy(policy) = manifest
-            && let Some(provider) = &policy.spec.provider
-        {
-            authorizer(resolved, manifest, &provider.name, findings);
-        }
-    }
-}
-
-/// Reports an authorizer whose Service is missing. Compilation keeps such a policy, because `failOpen` covers this case.
-fn authorizer(resolved: &Resolved<'_>, policy: &Manifest, provider: &str, findings: &mut Findings) {
-    let calls = resolved.calls();
-    let configured = resolved.mesh_config.authorizers.get(provider);
-    let Some(found) = configured.and_then(|it| calls.authorizer(it, policy.namespace()).ok()) else { return };
-    if let Some(CallTarget::Service(host)) = &found.destination.target
-        && !calls.exists(host)
-    {
-        let message = format!("provider {provider:?}: the Service {} was not found", host.text());
-        let hint = match found.fail_open {
-            true => "correct service in MeshConfig; until then, failOpen allows requests without a check",
-            false => "correct service in MeshConfig; until then, the requests that need a check are denied",
-        };
-        let details = FindingDetails { path: "spec.provider.name", message, hint };
-        findings.add_for(policy, codes::REFERENCED_RESOURCE_NOT_FOUND, details);
     }
 }
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use federation_crds::istio::AuthorizationPolicy;
 use federation_crds::istio::authorization_policy::{Action, DRY_RUN_ANNOTATION, PolicyRule, parse_dry_run};
 use federation_crds::{Kind, Manifest};
-use mesh::model::{AuthorizationAction, AuthorizationRule, AuthorizationRules, ObjectRef, Origin};
+use mesh::model::{
+    AuthorizationAction, AuthorizationRule, AuthorizationRules, ExternalAuthorizer, Namespace, ObjectRef, Origin,
+};
 
 use super::conditions;
 use super::scope::Scoped;
@@ -27,6 +29,25 @@ pub(super) fn read(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<
         scoped.push(Scoped { scope: scope.clone(), part: Arc::new(part) });
     }
     scoped
+}
+
+/// A policy as the proxies of one namespace get it. `failOpen` is meant for outages, so it does not apply if the
+/// configuration keeps these proxies from ever reaching the authorizer.
+pub(super) fn for_caller(
+    resolved: &Resolved<'_>,
+    policy: Arc<AuthorizationRules>,
+    caller: &Namespace,
+) -> Arc<AuthorizationRules> {
+    if let AuthorizationAction::Custom(authorizer) = &policy.action
+        && authorizer.fail_open
+        && let Some(target) = &authorizer.destination.target
+        && resolved.calls().obstacle(target, authorizer.destination.port, Some(caller)).is_some()
+    {
+        let closed = ExternalAuthorizer { fail_open: false, ..ExternalAuthorizer::clone(authorizer) };
+        let action = AuthorizationAction::Custom(Arc::new(closed));
+        return Arc::new(AuthorizationRules { action, ..AuthorizationRules::clone(&policy) });
+    }
+    policy
 }
 
 fn rules(

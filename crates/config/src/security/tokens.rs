@@ -35,7 +35,8 @@ pub(super) fn read(resolved: &Resolved<'_>) -> Vec<Scoped<TokenRule>> {
 pub(super) fn key_servers(resolved: &Resolved<'_>, rules: &[Scoped<TokenRule>]) -> Vec<Scoped<KeyServer>> {
     let server = |Scoped { scope, part: rule }: &Scoped<TokenRule>| {
         let target = resolved.calls().key_server(&rule.keys, &rule.origin.object.namespace)?;
-        Some(Scoped { scope: scope.clone(), part: Arc::new(KeyServer { rule: rule.origin.clone(), target }) })
+        let root = Some(resolved.mesh_config.root_namespace.clone());
+        Some(Scoped { scope: scope.clone(), part: Arc::new(KeyServer { rule: rule.origin.clone(), target, root }) })
     };
     rules.iter().filter_map(server).collect()
 }

@@ -63,6 +63,8 @@ pub struct UrlServer {
     pub port: u16,
     /// Whether the scheme is `https`.
     pub https: bool,
+    /// Whether the name has a trailing dot, so that it is not short for any other name.
+    pub absolute: bool,
 }
 
 impl UrlServer {
@@ -75,7 +77,31 @@ impl UrlServer {
             _ => return None,
         };
         let host = uri.host()?.trim_matches(['[', ']']).trim_end_matches('.').to_ascii_lowercase();
-        Some(Self { host, port: uri.port_u16().unwrap_or(default_port), https })
+        Some(Self { host, port: uri.port_u16().unwrap_or(default_port), https, absolute: uri.host()?.ends_with('.') })
+    }
+}
+
+/// Top-level domains that are in wide use, on the internet or in private networks. Those that are usual names of namespaces
+/// for shared services, such as `dev`, `prod`, `app` and `security`, are left out. `docs/concepts/own-calls.md` has the list.
+const TOP_LEVEL_DOMAINS: &str = "com net org edu gov mil int info biz io ai co me cloud online shop site store tech xyz \
+    at au be br ca ch cn cz de dk es eu fi fr ie in it jp kr mx nl no nz pl pt ru se sg uk us za \
+    corp example home internal intranet lan local localdomain";
+
+/// Whether a name in lower case has several labels and ends with a well-known top-level domain.
+pub fn has_top_level_domain(name: &str) -> bool {
+    name.rsplit_once('.').is_some_and(|(_, last)| TOP_LEVEL_DOMAINS.split(' ').any(|known| known == last))
+}
+
+/// Whether a call to a name that reads as a Service's name may go to that Service. `okta.com` is also the Service `okta` of
+/// a namespace `com`, which anyone who can create namespaces could add.
+///
+/// `trusted` are the namespaces whose objects apply to the call, and `has_entry` says whether one of them has a ServiceEntry
+/// for the name. No other namespace has a say, so none can take over or break a reference.
+pub fn may_mean_service(name: &str, absolute: bool, trusted: &[&str], has_entry: bool) -> bool {
+    match name.split('.').collect::<Vec<_>>().as_slice() {
+        [_, namespace] => !absolute && !has_entry && (trusted.contains(namespace) || !has_top_level_domain(name)),
+        [_] | [_, _, _] => !absolute,
+        _ => true,
     }
 }
 
@@ -90,6 +116,13 @@ mod tests {
         assert_eq!(server("http://Login.Bank./keys").unwrap(), "login.bank 80 false");
         assert_eq!(server("https://user@[::1]:8443").unwrap(), "::1 8443 true");
         assert_eq!([server("ftp://a/"), server("issuer"), server("/keys")], [None, None, None]);
+    }
+
+    #[test]
+    fn the_manual_lists_the_top_level_domains() {
+        let manual = include_str!("../../../../docs/concepts/own-calls.md").replace('\n', " ");
+        let (_, after) = manual.split_once("```text").unwrap();
+        assert!(after.split_once("```").unwrap().0.split_whitespace().eq(TOP_LEVEL_DOMAINS.split(' ')));
     }
 
     #[test]

@@ -192,7 +192,7 @@ async fn documents_are_fetched_over_tls_with_the_roots_of_the_machine() {
 async fn a_document_is_fetched_in_a_child_process() {
     let Ok(url) = std::env::var(FETCH) else { return };
     let client = Client::start(&World::new(), ViewBuilder::cluster("east"));
-    let how = &proxy::calls::KeyFetch { owner: "default".into(), target: None, timeout: TIMEOUT };
+    let how = &proxy::calls::KeyFetch { owner: "default".into(), target: None, root: None, timeout: TIMEOUT };
     assert_eq!(client.outbound.own_calls().fetch(&url, how).await.unwrap(), "HTTP/1.1");
 }
 

@@ -478,7 +478,7 @@ async fn the_proxy_itself_calls_services_and_fetches_documents() {
     let response =
         calls.call(&ProviderAddress::new(destination("reviews").host, PORT), request, timeout).await.unwrap();
     assert_eq!(response.into_body().collect().await.unwrap().to_bytes(), "{}");
-    let how = &KeyFetch { owner: "default".into(), target: Some(CallTarget::Outside), timeout };
+    let how = &KeyFetch { owner: "default".into(), target: Some(CallTarget::Outside), root: None, timeout };
     assert_eq!(calls.fetch(&format!("http://{app}/keys"), how).await.unwrap(), "{}");
     let error = calls.fetch("ftp://x/", how).await.unwrap_err();
     assert_eq!(error.message, "ftp://x/: not an http or https URL");

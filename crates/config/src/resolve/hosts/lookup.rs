@@ -89,6 +89,17 @@ impl Hosts<'_> {
         self.entry_hosts.get(name).into_iter().chain(wildcards.map(|(_, entries)| entries)).flatten()
     }
 
+    /// The ports of a local or imported service; empty if they are unknown or if any port can be called.
+    pub(crate) fn service_ports(&self, host: &Host) -> BTreeSet<u16> {
+        let is_alias = |name| self.local.services.get(name).is_some_and(|it| it.names.external_name.is_some());
+        let known = match host {
+            Host::Cluster(name) if !is_alias(name) => self.cluster(name),
+            Host::Clusterset(name) => self.clusterset(name),
+            _ => None,
+        };
+        known.map(|known| known.ports).unwrap_or_default()
+    }
+
     /// A service wins over a ServiceEntry, as it does in the proxies.
     fn named(&self, host: &str, namespace: &Namespace) -> Result<KnownHost, HostLookupError> {
         let service = match self.host(host, namespace) {

@@ -62,6 +62,12 @@ fn keys_come_from_the_namespace_of_the_rule_the_namespace_in_the_url_or_the_root
         ),
         ("bank", "http://sso.auth", vec![alias.clone(), entry("shop/a", idp)], "sso.auth.svc.cluster.local"),
         ("bank", "http://sso.auth", vec![alias, entry("auth/a", idp)], "auth/idp.corp.example"),
+        ("bank", "http://login.auth", vec![service("auth/login"), entry("bank/a", "*.auth")], "bank/login.auth"),
+        ("bank", "http://login.auth", vec![service("auth/login"), entry("shop/a", "login.auth")], login),
+        ("bank", "http://login.auth.", vec![service("auth/login")], "outside"),
+        ("bank", "http://login.auth.svc.", vec![service("auth/login")], "outside"),
+        ("bank", "http://login.auth.svc.cluster.local.", vec![service("auth/login")], login),
+        ("bank", "http://okta.com", vec![service("com/okta")], "outside"),
         ("bank", "http://10.9.0.1", vec![service("auth/login")], login),
         ("bank", "http://10.9.0.2", vec![service("auth/login")], "outside"),
     ];
@@ -140,5 +146,62 @@ fn only_a_namespaces_own_service_entry_takes_over_a_short_name_of_its_service() 
             found.services.iter().any(|(name, config)| name.name() == "login" && !config.destinations.is_empty())
         };
         assert_eq!(["shop/a", "bank/a"].map(has_rule), [true, false], "{host}");
+    }
+}
+
+#[test]
+fn a_service_does_not_take_over_a_provider() {
+    let squatter = || service("com/okta");
+    for (written, objects, advice) in [
+        ("okta.com", vec![squatter(), entry("security/a", "okta.com")], "security/okta.com"),
+        ("okta.com", vec![squatter()], "okta.com.svc.cluster.local"),
+        ("authz.auth.", vec![service("auth/authz")], "authz.auth.svc.cluster.local"),
+        ("security/okta.com.svc.cluster.local", vec![squatter()], "okta.com.svc.cluster.local"),
+    ] {
+        let (targets, findings) = providers(written, &objects);
+        assert_eq!(targets, ["Deny", "outside"], "{written}");
+        assert_eq!(findings.matches(&format!("set service to {advice:?}")).count(), 2, "{findings}");
+    }
+    let wildcard = [service("auth/authz"), entry("istio-system/a", "*.auth")];
+    assert_eq!(providers("authz.auth", &wildcard).0, ["istio-system/authz.auth"; 2]);
+    let unrelated = [service("auth/authz"), entry("shop/a", "authz.auth")];
+    assert_eq!(providers("authz.auth", &unrelated).0, ["authz.auth.svc.cluster.local"; 2]);
+    assert_eq!(providers("com/okta.com", &[squatter()]).0, ["okta.com.svc.cluster.local"; 2]);
+}
+
+/// Whether the authorizer of `bank/pay` fails open, and the findings about it and about keys on the same server.
+fn analyzed(host: &str, port: u16, others: &[String]) -> (bool, Vec<String>) {
+    let provider = format!("{{name: a, envoyExtAuthzHttp: {{service: {host}, port: {port}, failOpen: true}}}}");
+    let rules = format!("spec: {{jwtRules: [{{issuer: a, jwksUri: 'http://{host}:{port}/'}}]}}");
+    let own = [
+        object("ConfigMap", "istio-system/istio", &format!("data: {{mesh: '{{extensionProviders: [{provider}]}}'}}")),
+        object("AuthorizationPolicy", "istio-system/a", "spec: {action: CUSTOM, provider: {name: a}, rules: [{}]}"),
+        object("RequestAuthentication", "bank/a", &rules),
+    ];
+    let all = inventory(&[&own, others].concat(), &[pod("bank/pay", &[], true)]);
+    let action = compiled(&all).workloads["bank/pay"].inbound.authorization[0].action.clone();
+    let local = local::build(&all, &mesh().trust_domain);
+    let (manifests, gaps) = (all.manifests, Default::default());
+    let cluster = crate::analyze::ClusterManifests { mesh: mesh(), manifests, local, gaps, found: Vec::new() };
+    let findings = crate::analyze::analyze_mesh(&[cluster]).into_values().flatten();
+    let findings = findings.filter(|it| it.path.ends_with("provider.name") || it.path.ends_with("jwksUri"));
+    let texts = findings.map(|it| format!("{} {}", it.code.0, it.message)).collect();
+    (matches!(action, AuthorizationAction::Custom(authorizer) if authorizer.fail_open), texts)
+}
+
+#[test]
+fn unreachable_and_ambiguous_servers_are_reported() {
+    let private = entry("istio-system/a", "a.example").replace("spec: {", "spec: {exportTo: ['.'], ");
+    let full = "authz.auth.svc.cluster.local";
+    assert_eq!(analyzed(full, 80, &[service("auth/authz")]), (true, Vec::new()));
+    for (host, port, other, fails_open, expected) in [
+        ("a.example", 80, private, false, "is not exported to namespace bank"),
+        (full, 9, service("auth/authz"), false, "has no port 9"),
+        ("authz.auth", 80, service("auth/authz"), true, "could also be a name outside the cluster"),
+        ("okta.com", 80, service("com/okta"), false, "okta.com.svc.cluster.local"),
+    ] {
+        let (is_open, findings) = analyzed(host, port, &[other]);
+        assert_eq!(is_open, fails_open, "{host}");
+        assert_eq!(findings.iter().filter(|it| it.contains(expected)).count(), 2, "{findings:?}");
     }
 }

@@ -21,7 +21,7 @@ const TARGETS: &[&str] = &[
     "targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: NAME}]",
 ];
 const HOSTS: &[&str] = &["a.bank.svc.cluster.local", "b.bank.svc.clusterset.local", "a.shop.svc.cluster.local"];
-const CALLED: &[&str] = &["a.bank.svc.cluster.local", "b.bank", "a.example", "a.corp.example"];
+const CALLED: &[&str] = &["a.bank.svc.cluster.local", "b.bank", "a.shop", "a.example", "a.corp.example"];
 const ADDRESSES: &[&str] = &["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5", "10.0.0.9"];
 
 fn templates() -> Vec<(&'static str, &'static str)> {
@@ -147,10 +147,15 @@ fn own_calls(view: &View) -> String {
     };
     let mut text = String::new();
     for (rule, server) in config.inbound.tokens.iter().zip(config.inbound.key_servers.iter()) {
-        let UrlServer { host, port, https } = UrlServer::of(rule.keys.url().unwrap()).unwrap();
+        let UrlServer { host, port, https, absolute } = UrlServer::of(rule.keys.url().unwrap()).unwrap();
         // Without a target, as for a host that only a discovery document names.
         for target in [Some(&server.target), None] {
-            text += &decide(&host, port, target, CallPurpose::Keys { owner: "bank", https });
+            text += &decide(
+                &host,
+                port,
+                target,
+                CallPurpose::Keys { owner: "bank", https, root: server.root.as_deref(), absolute },
+            );
         }
     }
     let authorizers = config.inbound.authorization.iter().filter_map(|policy| match &policy.action {

@@ -113,6 +113,9 @@ pub struct KeyServer {
     pub rule: Origin,
     /// What the host of its URL refers to.
     pub target: CallTarget,
+    /// The root namespace, whose ServiceEntries also apply to a server that the issuer's discovery document names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub root: Option<String>,
 }
 
 /// A header that contains a token.

@@ -8,8 +8,10 @@ use std::sync::Arc;
 use super::context::{CallScope, Context};
 use super::decision::{RouteDecision, RouteOutcome, Target, Tier};
 use super::lookup::{self, LookupResult};
-use super::{RouteRequest, destination, scope};
-use crate::model::{CallTarget, ClientTls, Destination, Host, OriginateTls, Reason, TrafficPolicy, View};
+use super::{RouteRequest, destination, index, scope};
+use crate::model::{
+    CallTarget, ClientTls, Destination, Host, OriginateTls, Reason, Service, TrafficPolicy, View, may_mean_service,
+};
 
 /// A call of the proxy itself.
 #[derive(Debug, Clone, Copy)]
@@ -34,6 +36,10 @@ pub enum CallPurpose<'a> {
         owner: &'a str,
         /// Whether the proxy connects with TLS and verifies the server with the system's roots.
         https: bool,
+        /// The root namespace, if the agent reported it.
+        root: Option<&'a str>,
+        /// Whether the host of the URL has a trailing dot.
+        absolute: bool,
     },
 }
 
@@ -51,9 +57,15 @@ impl OwnCall<'_> {
 
 /// Decides where a call may go. The host of the request is [`OwnCall::host`].
 pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -> RouteDecision {
-    let (owner, https) = match call.purpose {
-        CallPurpose::Provider => (None, false),
-        CallPurpose::Keys { owner, https } => (Some(owner), https),
+    if let (None, CallPurpose::Keys { owner, root, absolute, .. }) = (call.target, call.purpose)
+        && let Some(target) = discovered_target(view, call.name, absolute, &[owner, root.unwrap_or(owner)], request)
+    {
+        let call = OwnCall { target: Some(&target), ..*call };
+        return route_call(view, &call, &RouteRequest { host: &call.host(request.host.clone()), ..*request });
+    }
+    let (owner, https, absolute) = match call.purpose {
+        CallPurpose::Provider => (None, false, false),
+        CallPurpose::Keys { owner, https, absolute, .. } => (Some(owner), https, absolute),
     };
     let (name, entries_of) = match call.target {
         Some(CallTarget::Entry { namespace, host }) => (host.as_str(), Some(namespace.as_str())),
@@ -76,7 +88,8 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
     // To pass through is to dial the request's authority, which in the check of an authorizer is the client's choice.
     if decision.outcome == RouteOutcome::Passthrough {
         let target = Target::Hostname {
-            host: name.to_owned(),
+            // Without its dot, the search domains of the pod could turn the name into that of a Service.
+            host: if absolute && !https { format!("{name}.") } else { name.to_owned() },
             port: decision.passthrough_port(),
             weight: 1,
             one_address: false,
@@ -84,6 +97,32 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
         decision.outcome = RouteOutcome::Forward { tiers: [Tier { targets: vec![target] }].into() };
     }
     decision
+}
+
+/// Resolves the host of a key URL that the agent has not seen, by the agent's rules. `None` if the host is an address or may
+/// be a Service.
+fn discovered_target(
+    view: &View,
+    name: &str,
+    absolute: bool,
+    trusted: &[&str],
+    request: &RouteRequest<'_>,
+) -> Option<CallTarget> {
+    let covers = |entry: &&Service| entry.name.name().strip_prefix('*').is_none_or(|suffix| name.ends_with(suffix));
+    let of = |namespace: &str| -> Vec<&Service> {
+        index::entries_for(view, name).filter(covers).filter(|it| it.name.namespace().as_str() == namespace).collect()
+    };
+    let entries: Vec<&Service> = trusted.iter().flat_map(|namespace| of(namespace)).collect();
+    let has_entry = entries.iter().any(|entry| entry.name.name() != "*");
+    match request.host {
+        Host::External(_) => {}
+        Host::Cluster(_) if !may_mean_service(name, absolute, trusted, has_entry) => {}
+        _ => return None,
+    }
+    Some(match entries.iter().find(|entry| entry.port(request.port).is_some()) {
+        Some(entry) => CallTarget::Entry { namespace: entry.name.namespace().clone(), host: name.to_owned() },
+        None => CallTarget::Outside,
+    })
 }
 
 fn decide(context: &Context<'_>, scope: CallScope<'_>, decision: &mut RouteDecision) {

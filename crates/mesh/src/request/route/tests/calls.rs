@@ -7,8 +7,13 @@ use crate::request::{CallPurpose, OwnCall, RouteRequest, route_call};
 
 /// The targets of a call, and its TLS. The authority of the request is that of a client, as in an authorizer's check.
 fn call(config: &str, url: &str, target: Option<CallTarget>, owner: Option<&str>) -> String {
-    let (view, UrlServer { host: name, port, https }) = (view(config), UrlServer::of(url).unwrap());
-    let purpose = owner.map_or(CallPurpose::Provider, |owner| CallPurpose::Keys { owner, https });
+    let (view, UrlServer { host: name, port, https, absolute }) = (view(config), UrlServer::of(url).unwrap());
+    let purpose = owner.map_or(CallPurpose::Provider, |owner| CallPurpose::Keys {
+        owner,
+        https,
+        root: Some("istio-system"),
+        absolute,
+    });
     let call = OwnCall { name: &name, target: target.as_ref(), purpose };
     let host = &call.host(Host::parse(&name, &namespace("default")));
     let decide = |request: &RouteRequest<'_>| route_call(&view, &call, &RouteRequest { host, port, ..*request });
@@ -109,4 +114,16 @@ fn an_address_belongs_to_no_service_that_lists_it() {
     assert_eq!(call(config, "http://192.0.2.1/", OUTSIDE, OWN), "192.0.2.1:80");
     assert_eq!(call(config, "http://10.1.0.1:1080/", OUTSIDE, OWN), "v1-1");
     assert_eq!(call(config, "http://10.1.0.1:1080/", OUTSIDE, Some("bank")), "10.1.0.1:1080");
+}
+
+#[test]
+fn a_service_does_not_take_over_a_host_of_a_discovery_document() {
+    let keys = |entry: &str, url| call(&format!("service login v1\n{entry}"), url, None, Some("bank"));
+    let url = "http://login.default/";
+    assert_eq!(keys("entry login.default dns in=shop hosts=a.example", url), "login:80 v1-1");
+    assert_eq!(keys("entry login.default dns in=bank hosts=a.example", url), "login.default:80 a.example:80");
+    assert_eq!(keys("entry *.default dns in=istio-system hosts=a.example", url), "*.default:80 a.example:80");
+    assert_eq!(keys("entry login.default dns in=bank ports=81", url), "login.default:80");
+    assert_eq!(keys("", "http://login.default./"), "login.default.:80");
+    assert_eq!(keys("", "http://login.default.svc.cluster.local./"), "login:80 v1-1");
 }

@@ -100,8 +100,9 @@ impl KeyStore {
         match &rule.keys {
             JwksSource::Inline(document) => self.cache.read(document),
             JwksSource::Uri(_) | JwksSource::Issuer(_) => {
-                let target = self.servers.iter().find(|server| server.rule == rule.origin).map(|it| it.target.clone());
-                let how = KeyFetch { owner: rule.origin.object.namespace.clone(), target, timeout: rule.timeout };
+                let server = self.servers.iter().find(|server| server.rule == rule.origin);
+                let (target, root) = (server.map(|it| it.target.clone()), server.and_then(|it| it.root.clone()));
+                let how = KeyFetch { owner: rule.origin.object.namespace.clone(), target, root, timeout: rule.timeout };
                 self.cache.remote((rule.keys.clone(), how)).keys(id).await
             }
         }
