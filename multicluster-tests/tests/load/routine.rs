@@ -38,6 +38,7 @@ async fn routine_changes_cost_no_request() {
         for change in changes {
             for next in mesh.plan(change, random) {
                 step(&format!("{change:?}: {next}"));
+                clients.allow_one_reset(next.clusters.iter().any(|cluster| !cluster.is_exported));
                 carry_out(&scenario, &mesh, &next).await;
                 clients.check_progress().await;
                 mesh = next;

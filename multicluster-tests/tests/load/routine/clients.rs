@@ -31,6 +31,7 @@ struct Tally {
     calls: u32,
     longest: Duration,
     errors: Vec<String>,
+    may_be_reset: bool,
 }
 
 impl Clients {
@@ -75,9 +76,19 @@ impl Clients {
             tallies.send_modify(|all| {
                 let tally = all.get_mut(&name).unwrap();
                 (tally.calls, tally.longest) = (tally.calls + 1, tally.longest.max(began.elapsed()));
-                tally.errors.extend(result.err());
+                match result {
+                    Err(error) if tally.may_be_reset && error.contains("Connection reset") => {
+                        tally.may_be_reset = false
+                    }
+                    result => tally.errors.extend(result.err()),
+                }
             });
         }
+    }
+
+    /// Deleting an export closes its open TCP connections. The client that uses the export has at most one.
+    pub(super) fn allow_one_reset(&self, is_allowed: bool) {
+        self.tallies.send_modify(|all| all.get_mut("TCP from east to multi").unwrap().may_be_reset = is_allowed);
     }
 
     /// Waits until every client has completed more calls, and fails the test if any call has failed.

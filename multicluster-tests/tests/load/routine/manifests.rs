@@ -46,6 +46,9 @@ pub(super) fn write(scenario: &Scenario, name: &str, mesh: &Mesh) -> bool {
             let export = object("multicluster.x-k8s.io/v1alpha1", "ServiceExport", service, json!({}));
             objects.extend((service == "solo" || cluster.is_exported).then_some(export));
         }
+        // With its last export, a cluster stops trusting its clients, and closes their tunnels at once.
+        objects.push(object("v1", "Service", "kept", json!({"ports": [{"name": "http", "port": 80}]})));
+        objects.push(object("multicluster.x-k8s.io/v1alpha1", "ServiceExport", "kept", json!({})));
     }
     let text: String = objects.iter().map(|object| format!("---\n{object}\n")).collect();
     fleet::manifests::read_all(name, &text).expect("the manifests are valid");
