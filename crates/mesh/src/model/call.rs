@@ -81,11 +81,10 @@ impl UrlServer {
     }
 }
 
-/// Top-level domains that are in wide use, on the internet or in private networks. Those that are usual names of namespaces
-/// for shared services, such as `dev`, `prod`, `app` and `security`, are left out. `docs/concepts/own-calls.md` has the list.
-const TOP_LEVEL_DOMAINS: &str = "com net org edu gov mil int info biz io ai co me cloud online shop site store tech xyz \
-    at au be br ca ch cn cz de dk es eu fi fr ie in it jp kr mx nl no nz pl pt ru se sg uk us za \
-    corp example home internal intranet lan local localdomain";
+/// Top-level domains that are in wide use, on the internet or in private networks. Those that are also plausible names of
+/// namespaces, such as `shop`, `dev`, `internal` and country codes, are left out: references to their Services must keep
+/// working. `docs/concepts/own-calls.md` has the list.
+const TOP_LEVEL_DOMAINS: &str = "com net org edu gov mil biz io co xyz corp lan localdomain";
 
 /// Whether a name in lower case has several labels and ends with a well-known top-level domain.
 pub fn has_top_level_domain(name: &str) -> bool {

@@ -14,7 +14,7 @@ use super::context::IngressKind;
 use super::decide::{RouteQuery, facts};
 use super::exchange::OutgoingRequest;
 use super::{Engine, Outbound, OutboundConfig};
-use crate::calls::{CallClient, CallTransport, within};
+use crate::calls::{CallClient, CallTransport, WithoutSearchDomains, within};
 use crate::error::UpstreamError;
 use crate::http::body::{Body, Replay, TrackedBody, UploadWatch};
 use crate::http::{head_size, headers, interim};
@@ -28,7 +28,8 @@ impl Outbound {
     pub fn own_calls(&self) -> CallClient {
         let start = || {
             let config = self.0.config.clone();
-            let resolver = config.resolver.without_entries().unwrap_or(config.resolver);
+            let resolver =
+                config.resolver.without_entries().unwrap_or_else(|| Arc::new(WithoutSearchDomains(config.resolver)));
             // An issuer can be behind the gateway that needs its keys.
             let dialer = config.dialer.chosen_by(Chooser::Proxy);
             CallClient::new(Self::start(OutboundConfig { resolver, dialer, ..config }))

@@ -65,7 +65,7 @@ data:
     defaultProviders: {tracing: [spans], accessLogging: [logs]}
     extensionProviders:
       - name: spans
-        opentelemetry: &collector {service: shop/books, port: 9080, http: {headers: [{name: api-key, value: open-sesame}]}}
+        opentelemetry: &collector {service: books.shop, port: 9080, http: {headers: [{name: api-key, value: open-sesame}]}}
       - {name: logs, envoyOtelAls: *collector}
 ";
 
