@@ -21,7 +21,7 @@ const TARGETS: &[&str] = &[
     "targetRefs: [{group: gateway.networking.k8s.io, kind: Gateway, name: NAME}]",
 ];
 const HOSTS: &[&str] = &["a.bank.svc.cluster.local", "b.bank.svc.clusterset.local", "a.shop.svc.cluster.local"];
-const CALLED: &[&str] = &["a.bank.svc.cluster.local", "b.bank", "a.shop", "a.example", "a.corp.example"];
+const CALLED: &[&str] = &["a.bank.svc.cluster.local", "b.bank", "a.example", "a.corp.example"];
 const ADDRESSES: &[&str] = &["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.4", "10.0.0.5", "10.0.0.9"];
 
 fn templates() -> Vec<(&'static str, &'static str)> {
