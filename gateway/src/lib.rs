@@ -49,6 +49,7 @@ mod datagrams;
 mod path_traffic;
 mod paths;
 mod renewal;
+mod send_reserve;
 mod side_channel;
 mod stream;
 mod transport;

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 use mesh::transport::{DecayingByteCount, FlowClass, StalledFlow, Transport, stalled_to_reset};
 use proxy::io::copy::ChunkStream;
 use proxy::transport::hbone::H2Io;
@@ -19,8 +19,9 @@ use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;
 
 use crate::flow_bytes::FlowBytes;
+use crate::send_reserve::{Debt, SendReserve};
 use crate::side_channel::{DatagramDemux, FlowDatagrams};
-use crate::transport::{CONNECTION_WINDOW_MAX, STREAM_WINDOW};
+use crate::transport::{CONNECTION_WINDOW_MAX, STREAM_WINDOW, set_flow_control_windows};
 
 /// The application error code of a stream that was reset.
 const RESET: VarInt = VarInt::from_u32(1);
@@ -131,7 +132,10 @@ impl AsyncWrite for TunnelIo {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<io::Result<usize>> {
         let this = &mut *self;
         let count = ready!(match &mut this.wire {
-            TransportStream::Quic { send, .. } => AsyncWrite::poll_write(Pin::new(send), cx, bytes),
+            TransportStream::Quic { send, .. } => match AsyncWrite::poll_write(Pin::new(&mut *send), cx, bytes) {
+                Poll::Pending => this.meter.write_to_reserve(send, cx, bytes).map(Ok),
+                done @ Poll::Ready(_) => done,
+            },
             TransportStream::Tcp(io) => Pin::new(io).poll_write(cx, bytes),
         })?;
         this.record_written(count);
@@ -165,7 +169,11 @@ impl ChunkStream for TunnelIo {
         match &mut self.wire {
             // It keeps no state of its own, and leaves in the chunk what was not written.
             TransportStream::Quic { send, .. } => {
-                ready!(pin!(send.write_chunks(std::slice::from_mut(chunk))).poll(cx))?;
+                let written = pin!(send.write_chunks(std::slice::from_mut(chunk))).poll(cx)?;
+                if written.is_pending() {
+                    let count = ready!(self.meter.write_to_reserve(send, cx, chunk));
+                    chunk.advance(count);
+                }
             }
             TransportStream::Tcp(io) => ready!(io.poll_write_chunk(cx, chunk))?,
         }
@@ -219,6 +227,7 @@ struct FlowMeter {
     recent_bytes: DecayingByteCount,
     class: FlowClass,
     priority: i32,
+    debt: Debt,
 }
 
 /// The shared state of one stream.
@@ -239,6 +248,18 @@ impl FlowMeter {
         let ms = u64::try_from(self.flows.0.begun.elapsed().as_millis()).unwrap_or(u64::MAX - 1);
         self.state.stalled.store(ms + 1, Ordering::Relaxed);
         self.flows.0.last_read.store(ms, Ordering::Relaxed);
+    }
+
+    /// Repeats a blocked write, unless the flow is bulk.
+    fn write_to_reserve(&mut self, send: &mut SendStream, cx: &mut Context<'_>, bytes: &[u8]) -> Poll<usize> {
+        let is_small = self.recent_bytes.class(Instant::now()) == FlowClass::Small;
+        let reserve = self.flows.0.reserve.as_ref().filter(|_| is_small);
+        // The blocked write has registered the waker, so an error shows at the next one.
+        let write = |bytes: &[u8]| match AsyncWrite::poll_write(Pin::new(send), cx, bytes) {
+            Poll::Ready(Ok(count)) => Some(count),
+            Poll::Ready(Err(_)) | Poll::Pending => None,
+        };
+        reserve.and_then(|reserve| reserve.write(&mut self.debt, bytes, write)).map_or(Poll::Pending, Poll::Ready)
     }
 
     /// Counts bytes; the new priority, if it has changed.
@@ -278,22 +299,24 @@ struct ConnectionFlowsInner {
     open: Mutex<BTreeMap<u64, Arc<FlowState>>>,
     /// Of a connection over QUIC.
     datagrams: Option<Arc<DatagramDemux>>,
+    reserve: Option<SendReserve>,
 }
 
 impl ConnectionFlows {
     /// Of a connection over TCP.
     pub(crate) fn new() -> Self {
-        Self::new_inner(None)
+        Self::new_inner(None, None)
     }
 
-    /// Of a connection over QUIC, which has datagrams too.
-    pub(crate) fn with_datagrams(connection: &quinn::Connection) -> Self {
-        Self::new_inner(Some(DatagramDemux::spawn(connection.clone())))
+    /// Of a connection over QUIC, which has datagrams too. Sets its windows by the number of open connections.
+    pub(crate) fn over_quic(connection: &quinn::Connection, open_connections: usize) -> Self {
+        let reserve = SendReserve::new(connection.clone(), set_flow_control_windows(connection, open_connections));
+        Self::new_inner(Some(DatagramDemux::spawn(connection.clone())), Some(reserve))
     }
 
-    fn new_inner(datagrams: Option<Arc<DatagramDemux>>) -> Self {
+    fn new_inner(datagrams: Option<Arc<DatagramDemux>>, reserve: Option<SendReserve>) -> Self {
         let (last_read, bulk, next, open) = Default::default();
-        Self(Arc::new(ConnectionFlowsInner { begun: Instant::now(), last_read, bulk, next, open, datagrams }))
+        Self(Arc::new(ConnectionFlowsInner { begun: Instant::now(), last_read, bulk, next, open, datagrams, reserve }))
     }
 
     /// The number of bulk streams.
@@ -320,7 +343,15 @@ impl ConnectionFlows {
         let now = Instant::now();
         let recent_bytes = DecayingByteCount::new(now);
         let priority = recent_bytes.priority(now);
-        FlowMeter { flows: self.clone(), id, state, recent_bytes, class: FlowClass::Small, priority }
+        FlowMeter {
+            flows: self.clone(),
+            id,
+            state,
+            recent_bytes,
+            class: FlowClass::Small,
+            priority,
+            debt: Debt::default(),
+        }
     }
 
     fn update_bulk_count(&self, class: FlowClass) {

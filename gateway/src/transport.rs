@@ -231,11 +231,13 @@ pub(crate) fn client_config(
     Ok(config)
 }
 
-/// Gives a new connection its share of the receive memory, by the number of connections.
-pub(crate) fn set_flow_control_windows(connection: &quinn::Connection, connections: usize) {
+/// Gives a new connection its share of the receive memory, by the number of connections. Returns its send window.
+pub(crate) fn set_flow_control_windows(connection: &quinn::Connection, connections: usize) -> u64 {
     let window = mesh::transport::window_share(RECEIVE_BUDGET, connections, STREAM_WINDOW, CONNECTION_WINDOW_MAX);
     connection.set_receive_window(VarInt::from_u64(window).unwrap_or(VarInt::MAX));
-    connection.set_send_window(window.min(SEND_WINDOW_MAX));
+    let send_window = window.min(SEND_WINDOW_MAX);
+    connection.set_send_window(send_window);
+    send_window
 }
 
 /// Bytes that may be in flight. quinn's statistics have what the controller shows to the pacer, which may be a multiple.

@@ -14,7 +14,6 @@ use crate::context::Context;
 use crate::quota::{HANDSHAKE_TIMEOUT, QUIC_HANDSHAKES};
 use crate::renewal::QuicRenewals;
 use crate::stream::{ConnectionFlows, TunnelIo};
-use crate::transport::set_flow_control_windows;
 
 /// Accepts connections until the process ends.
 pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
@@ -79,8 +78,7 @@ async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity
     };
     let peer = &admission.peer;
     tracing::info!(peer = %peer.id, address = %connection.remote_address(), "QUIC connection accepted");
-    set_flow_control_windows(&connection, context.paths.context().open_connections());
-    let flows = ConnectionFlows::with_datagrams(&connection);
+    let flows = ConnectionFlows::over_quic(&connection, context.paths.context().open_connections());
     let accept = async {
         loop {
             match connection.accept_bi().await {

@@ -72,9 +72,10 @@ impl Connection {
         counters: PathCounters,
         wire: TransportConnection,
         renew_at: Instant,
+        open_connections: usize,
     ) -> Self {
         let flows = match &wire {
-            TransportConnection::Quic(connection) => ConnectionFlows::with_datagrams(connection),
+            TransportConnection::Quic(connection) => ConnectionFlows::over_quic(connection, open_connections),
             TransportConnection::Tcp(_) => ConnectionFlows::new(),
         };
         Self {

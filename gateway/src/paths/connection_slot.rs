@@ -177,7 +177,8 @@ impl Supervisor {
                 dial(self.paths.context(), &self.peer.target, &self.slot).await?;
             let renew_at = Instant::now() + self.paths.context().credentials.time_to_max_age(&peer);
             let (labels, counters) = (self.peer.labels.clone(), self.peer.counters.clone());
-            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, wire, renew_at));
+            let open = self.paths.context().open_connections();
+            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, wire, renew_at, open));
             // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
             probe(self.paths.context(), &self.peer.target, &connection).await?;
             self.follow_certificates(&connection, peer.clone(), renewals);

@@ -11,7 +11,7 @@ use super::happy_eyeballs::first_to_connect;
 use super::tcp::TcpTunnel;
 use super::{PathsContext, Target};
 use crate::renewal::QuicRenewals;
-use crate::transport::{client_config, set_flow_control_windows};
+use crate::transport::client_config;
 
 /// Connects a slot to its gateway. A name is resolved each time, because the addresses of a load balancer change.
 pub(super) async fn dial(
@@ -55,7 +55,6 @@ async fn quic(
     let renewal = Renewal::prepare(&context.credentials);
     let connecting = endpoint.connect_with(config, address, DUMMY_SERVER_NAME).map_err(|error| error.to_string())?;
     let connection = connecting.await.map_err(|error| error.to_string())?;
-    set_flow_control_windows(&connection, context.open_connections());
     let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
     let renewals = Some(QuicRenewals::bind(renewal, &connection, &mut peer)?);
     Ok(EstablishedConnection { wire: TransportConnection::Quic(connection), peer, renewals })

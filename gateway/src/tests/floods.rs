@@ -27,6 +27,28 @@ async fn dial(gateway: &Gateway, trust: &Trust) -> quinn::Connection {
     endpoint.connect_with(config, gateway.quic(), identity::DUMMY_SERVER_NAME).unwrap().await.unwrap()
 }
 
+/// On one thread and without an await, no acknowledgement frees any of the send window.
+#[tokio::test]
+async fn a_quiet_flow_writes_although_bulk_flows_have_filled_the_send_window() {
+    use futures_util::FutureExt;
+
+    use crate::stream::{ConnectionFlows, TunnelIo};
+
+    let (west, trust) = west(50, 10).await;
+    let connection = dial(&west, &trust).await;
+    let (flows, mut streams) = (ConnectionFlows::over_quic(&connection, 1), Vec::new());
+    for _ in 0..8 {
+        let (send, recv) = connection.open_bi().await.unwrap();
+        streams.push(TunnelIo::quic(send, recv, &flows));
+    }
+    let (mut quiet, block) = (streams.pop().unwrap(), vec![0; 64 << 10]);
+    let fill = |io: &mut TunnelIo| std::iter::from_fn(|| io.write(&block).now_or_never()).map(Result::unwrap).sum();
+    let written: Vec<usize> = streams.iter_mut().map(fill).collect();
+    assert_eq!(written[..4], [4 << 20; 4], "these fill the send window");
+    assert!(written[4..].iter().all(|bytes| (8 << 10..256 << 10).contains(bytes)), "{written:?}");
+    assert_eq!(quiet.write(b"ping").now_or_never().map(Result::unwrap), Some(4));
+}
+
 pub(super) async fn until(limit: Duration, what: &str, mut done: impl FnMut() -> bool) {
     let begun = Instant::now();
     while !done() {
