@@ -15,10 +15,12 @@ use crate::transport::http2::LOCAL_FRAME;
 const BUFFER_MIN: usize = LOCAL_FRAME as usize / 4;
 /// A buffer's last size in bytes, whole frames; it doubles towards it while reads fill it.
 const BUFFER_MAX: usize = LOCAL_FRAME as usize * 4;
+/// How many unused buffers of each size a thread keeps. Many flows with small messages wake at once.
+const SPARES_MAX: [usize; 5] = [64, 8, 2, 1, 1];
 
 thread_local! {
-    /// An unused buffer of each size. A flow holds none while it waits for bytes.
-    static SPARE: RefCell<[Option<BytesMut>; 5]> = const { RefCell::new([const { None }; 5]) };
+    /// Unused buffers of each size. A flow holds none while it waits for bytes.
+    static SPARE: RefCell<[Vec<BytesMut>; 5]> = const { RefCell::new([const { Vec::new() }; 5]) };
 }
 
 /// A stream that can be relayed. The provided methods copy; streams that need not, and their wrappers, override them.
@@ -60,14 +62,17 @@ impl ChunkBuffer {
         let class = (self.size / BUFFER_MIN).ilog2() as usize;
         let mut is_whole = self.room.try_reclaim(self.size);
         if !is_whole && self.room.capacity() < self.size / 4 {
-            let spare = SPARE.with_borrow_mut(|spare| spare.get_mut(class)?.take());
+            let spare = SPARE.with_borrow_mut(|spare| spare.get_mut(class)?.pop());
             (self.room, is_whole) = (spare.unwrap_or_else(|| BytesMut::with_capacity(self.size)), true);
         }
         if tokio_util::io::poll_read_buf(Pin::new(reader), cx, &mut self.room)?.is_pending() {
             // A buffer that queued chunks still point into stays until the next poll, or other flows would keep it filled.
             if is_whole {
                 let room = std::mem::take(&mut self.room);
-                SPARE.with_borrow_mut(|spare| spare.get_mut(class).map(|spare| spare.replace(room)));
+                SPARE.with_borrow_mut(|spare| match spare.iter_mut().zip(SPARES_MAX).nth(class) {
+                    Some((spare, most)) if spare.len() < most => spare.push(room),
+                    _ => {}
+                });
             }
             return Poll::Pending;
         }
