@@ -209,6 +209,9 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for MaybeSideChannel<S> {
 mod tests {
     use super::*;
 
+    /// At 1,200 bytes each, these fit into a queue.
+    const DATAGRAMS: usize = 500;
+
     #[tokio::test]
     async fn tls_and_datagrams_share_a_stream() {
         let (local, remote) = tokio::io::duplex(256);
@@ -220,13 +223,13 @@ mod tests {
             client.shutdown().await.unwrap();
             client
         });
-        for number in 0..QUEUE_CAPACITY {
+        for number in 0..DATAGRAMS {
             assert!(one.outgoing.put(vec![number as u8; 1200].into()));
         }
         let mut read = Vec::new();
         server.read_to_end(&mut read).await.unwrap();
         assert_eq!(read, text);
-        for number in 0..QUEUE_CAPACITY {
+        for number in 0..DATAGRAMS {
             assert_eq!(two.incoming.take().await.unwrap(), vec![number as u8; 1200]);
         }
         drop(server);
@@ -238,11 +241,11 @@ mod tests {
     async fn datagrams_queued_before_the_end_arrive() {
         let (local, remote) = tokio::io::duplex(256);
         let ((mut client, one), (_server, two)) = (split_side_channel(local), split_side_channel(remote));
-        for number in 0..QUEUE_CAPACITY {
+        for number in 0..DATAGRAMS {
             assert!(one.outgoing.put(vec![number as u8; 1200].into()));
         }
         client.shutdown().await.unwrap();
-        for number in 0..QUEUE_CAPACITY {
+        for number in 0..DATAGRAMS {
             assert_eq!(two.incoming.take().await.as_deref(), Some(&[number as u8; 1200][..]));
         }
     }
