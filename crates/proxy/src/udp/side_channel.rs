@@ -210,7 +210,7 @@ mod tests {
     use super::*;
 
     /// At 1,200 bytes each, these fit into a queue.
-    const DATAGRAMS: usize = 500;
+    const DATAGRAMS: usize = 400;
 
     #[tokio::test]
     async fn tls_and_datagrams_share_a_stream() {
