@@ -95,6 +95,7 @@ pub(crate) const GATEWAY_API: Api = Api {
     versions: &[
         "gateway.networking.k8s.io/v1",
         "gateway.networking.k8s.io/v1beta1",
+        "gateway.networking.k8s.io/v1alpha3",
         "gateway.networking.k8s.io/v1alpha2",
     ],
     owner: ApiOwner::GatewayApi,

@@ -4,6 +4,8 @@
 //! an unknown value must become a condition and not a rejection. Files get no defaults from an API server, so the types
 //! apply them.
 
+mod backend_tls;
+mod connection_route;
 mod filter;
 mod gateway;
 mod reference;
@@ -13,6 +15,8 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use backend_tls::*;
+pub use connection_route::*;
 pub use filter::*;
 pub use gateway::*;
 pub use reference::*;
@@ -42,5 +46,15 @@ pub type ApiGateway = Object<GatewaySpec>;
 pub type HttpRoute = Object<RouteSpec<HttpRouteRule>>;
 /// A GRPCRoute.
 pub type GrpcRoute = Object<RouteSpec<GrpcRouteRule>>;
+/// A TLSRoute.
+pub type TlsRoute = Object<TlsRouteSpec>;
+/// A TCPRoute.
+pub type TcpRoute = Object<PortRouteSpec>;
+/// A UDPRoute.
+pub type UdpRoute = Object<PortRouteSpec>;
+/// A ListenerSet.
+pub type ListenerSet = Object<ListenerSetSpec>;
+/// A BackendTLSPolicy.
+pub type BackendTlsPolicy = Object<BackendTlsPolicySpec>;
 /// A ReferenceGrant.
 pub type ReferenceGrant = Object<ReferenceGrantSpec>;

@@ -12,7 +12,10 @@ use serde_json::Value;
 use crate::cluster_traffic_policy::ClusterTrafficPolicy;
 use crate::descriptor::{self, Descriptor, Scope, StatusShape};
 use crate::error::FieldErrors;
-use crate::gateway_api::{ApiGateway, GatewayClass, GrpcRoute, HttpRoute, ReferenceGrant};
+use crate::gateway_api::{
+    ApiGateway, BackendTlsPolicy, GatewayClass, GrpcRoute, HttpRoute, ListenerSet, ReferenceGrant, TcpRoute, TlsRoute,
+    UdpRoute,
+};
 use crate::istio::{
     AuthorizationPolicy, DestinationRule, Gateway, PeerAuthentication, RequestAuthentication, ServiceEntry, Sidecar,
     Telemetry, VirtualService, WorkloadEntry,
@@ -125,7 +128,7 @@ kinds! {
     EndpointSlice: "EndpointSlice", "endpointslices", DISCOVERY, Namespaced, None, "Endpoints of a Service.";
     Secret: "Secret", "secrets", CORE, Namespaced, None, "TLS material.";
     ConfigMap: "ConfigMap", "configmaps", CORE, Namespaced, None,
-        "MeshConfig: the ConfigMap `istio` of the root namespace.";
+        "MeshConfig, which is the ConfigMap `istio` of the root namespace, or root certificates.";
     Namespace: "Namespace", "namespaces", CORE, Cluster, None, "The labels of a namespace.";
     ServiceExport: "ServiceExport", "serviceexports", MCS, Namespaced, Export, "Exports a Service to other clusters.";
     ServiceImport: "ServiceImport", "serviceimports", MCS, Namespaced, Import, "A Service that other clusters export.";
@@ -156,6 +159,12 @@ kinds! {
     ApiGateway: "Gateway", "gateways", GATEWAY_API, Namespaced, GatewayApi, "The listeners of a gateway, in the Gateway API.";
     HttpRoute: "HTTPRoute", "httproutes", GATEWAY_API, Namespaced, GatewayApi, "Routing rules for HTTP requests.";
     GrpcRoute: "GRPCRoute", "grpcroutes", GATEWAY_API, Namespaced, GatewayApi, "Routing rules for gRPC calls.";
+    TlsRoute: "TLSRoute", "tlsroutes", GATEWAY_API, Namespaced, GatewayApi, "Routes TLS connections by their SNI.";
+    TcpRoute: "TCPRoute", "tcproutes", GATEWAY_API, Namespaced, GatewayApi, "Routes the TCP connections of a port.";
+    UdpRoute: "UDPRoute", "udproutes", GATEWAY_API, Namespaced, GatewayApi, "Routes the UDP flows of a port.";
+    ListenerSet: "ListenerSet", "listenersets", GATEWAY_API, Namespaced, GatewayApi, "More listeners for a Gateway.";
+    BackendTlsPolicy: "BackendTLSPolicy", "backendtlspolicies", GATEWAY_API, Namespaced, GatewayApi,
+        "TLS from Gateways to a Service.";
     ReferenceGrant: "ReferenceGrant", "referencegrants", GATEWAY_API, Namespaced, GatewayApi,
         "Allows references from other namespaces.";
 }

@@ -19,7 +19,7 @@ use documents::Document;
 
 pub use documents::split_json;
 pub use other_kinds::is_of_other_kind;
-pub use served::{admit_served, parse_served};
+pub use served::{admit_served, parse_served, parse_served_or_closed};
 pub use text::{FILE_MAX, decode, too_large};
 pub use values::yaml_options;
 

@@ -46,17 +46,6 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
         &["Istio", "IstioRevision", "IstioCNI", "ZTunnel"],
         "it installs Istio and does not apply to Isthmus",
     ),
-    (
-        "gateway.networking.k8s.io",
-        &["TLSRoute", "TCPRoute", "UDPRoute"],
-        "of the Gateway API's routes, HTTPRoute and GRPCRoute are implemented; for TLS and TCP, use a Gateway and a \
-         VirtualService (networking.istio.io/v1)",
-    ),
-    (
-        "gateway.networking.k8s.io",
-        &["BackendTLSPolicy"],
-        "use a DestinationRule (networking.istio.io/v1) for TLS to services",
-    ),
     ("networking.k8s.io", &["Ingress", "IngressClass"], "use a Gateway with an HTTPRoute or a VirtualService"),
     (
         "networking.k8s.io",

@@ -88,8 +88,16 @@ pub(crate) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::RateLimitPolicy(object) => rate_limit_policy::check(object, errors),
         Manifest::ClusterTrafficPolicy(object) => cluster_traffic_policy::check(object, errors),
         Manifest::Telemetry(object) => telemetry::check(object, errors),
-        Manifest::ApiGateway(object) => gateway_api::check_gateway(&object.spec, errors),
-        Manifest::GatewayClass(_) | Manifest::HttpRoute(_) | Manifest::GrpcRoute(_) | Manifest::ReferenceGrant(_) => {}
+        Manifest::ApiGateway(object) => gateway_api::check_listeners(&object.spec.listeners, errors),
+        Manifest::ListenerSet(object) => gateway_api::check_listeners(&object.spec.listeners, errors),
+        Manifest::GatewayClass(_)
+        | Manifest::HttpRoute(_)
+        | Manifest::GrpcRoute(_)
+        | Manifest::TlsRoute(_)
+        | Manifest::TcpRoute(_)
+        | Manifest::UdpRoute(_)
+        | Manifest::BackendTlsPolicy(_)
+        | Manifest::ReferenceGrant(_) => {}
     }
     // These rules take the others for granted.
     if errors.is_usable() {

@@ -8,6 +8,7 @@
 mod client_auth;
 mod connection;
 mod connection_info;
+mod datagrams;
 mod debug;
 mod directory;
 mod forwarded;

@@ -9,17 +9,17 @@ suite=sigs.k8s.io/gateway-api/conformance
 
 context=$(mktemp -d)
 trap 'rm -rf "$context"' EXIT
-CGO_ENABLED=0 go build -trimpath -o "$context/" $suite/echo-basic
+CGO_ENABLED=0 go build -trimpath -o "$context/" $suite/echo-basic ./mesh-echo ./dns-echo
 manifests=$(go list -m -f '{{.Dir}}' $suite)
 
 build() { # NAME IN THE MANIFESTS, THE REST OF THE DOCKERFILE
   local names
-  mapfile -t names < <(grep -rhoP "image: \K\S+/$1:\S+" "$manifests"/{base,tests} | sort -u)
+  mapfile -t names < <(grep -rhoP "image: \K\S+/$1:\S+" "$manifests"/{base,mesh,tests} | sort -u)
   printf 'FROM %s\n%s\n' "$base" "$2" >"$context/Dockerfile"
   docker build --quiet "${names[@]/#/--tag=}" "$context" >&2
   printf '%s\n' "${names[@]}"
 }
 
 build echo-basic $'COPY echo-basic /usr/local/bin/\nENTRYPOINT ["echo-basic"]'
-# Only the tests of UDPRoute send queries to this pod, but all tests wait until it runs.
-build coredns 'ENTRYPOINT ["sh", "-c", "exec sleep 86400", "--"]'
+build echo-advanced $'COPY mesh-echo /usr/local/bin/\nRUN ln -s mesh-echo /usr/local/bin/client\nENTRYPOINT ["mesh-echo"]'
+build coredns $'COPY dns-echo /usr/local/bin/\nENTRYPOINT ["dns-echo"]'

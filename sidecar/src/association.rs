@@ -11,10 +11,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use dial::Dialer;
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{OriginalDestination, Outbound};
+use proxy::udp::flow_table::{FlowTable, enlarge_receive_buffer};
 use tokio::io::AsyncReadExt;
 use tokio::net::{TcpStream, UdpSocket};
 
-use crate::flow_table::{FlowTable, NewFlow, enlarge_receive_buffer};
 use crate::socks::{self, Destination};
 
 /// The maximum number of destinations of one association.
@@ -44,7 +44,7 @@ impl Association {
         enlarge_receive_buffer(&socket)?;
         socks::reply_associated(&mut stream, socket.local_addr()?).await?;
         let shared = Arc::new(AssociationSocket { socket, client: Mutex::default() });
-        let mut flows = FlowTable::new(self.outbound.clone(), MAX_FLOWS);
+        let mut flows = self.outbound.flow_table(MAX_FLOWS);
         let (mut datagram, mut ignored) = (vec![0; 65_536], [0; 64]);
         loop {
             tokio::select! {
@@ -66,19 +66,12 @@ impl Association {
 
     fn send(&self, datagram: &[u8], shared: &Arc<AssociationSocket>, flows: &mut FlowTable<Destination>) {
         let Some((destination, payload)) = socks::read_datagram(datagram) else { return flows.dropped() };
-        flows.send(&destination, payload, || {
-            let (back, answered) = (Arc::clone(shared), destination.clone());
+        flows.send((&destination, self.source.ip()), payload, |from| {
+            let (back, answered, outbound) = (Arc::clone(shared), destination.clone(), self.outbound.clone());
             let Destination { host, port } = destination.clone();
-            Some(NewFlow {
-                original_destination: OriginalDestination {
-                    host,
-                    port,
-                    source: Some(self.source),
-                    transparent: false,
-                    udp: true,
-                },
-                deliver: Box::new(move |payload: &[u8]| back.deliver(&answered, payload)),
-            })
+            let to = OriginalDestination { host, port, source: Some(self.source), transparent: false, udp: true };
+            let deliver = Box::new(move |payload: &[u8]| back.deliver(&answered, payload));
+            Some(async move { outbound.datagrams(from, deliver, to).await })
         });
     }
 }

@@ -6,17 +6,18 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4, SocketAddrV
 use std::os::fd::AsRawFd as _;
 use std::sync::{Arc, Weak};
 
+use bytes::Bytes;
 use dial::Dialer;
 use nix::sys::socket::{
     ControlMessageOwned, MsgFlags, SockaddrIn, SockaddrIn6, SockaddrStorage, recvmsg, setsockopt, sockaddr_in6, sockopt,
 };
 use proxy::io::listen::Lifecycle;
 use proxy::outbound::{OriginalDestination, Outbound};
+use proxy::udp::flow_table::enlarge_receive_buffer;
 use socket2::{Domain, Protocol, Socket, Type};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
-
-use crate::flow_table::{FlowTable, NewFlow, enlarge_receive_buffer};
+use tokio::sync::mpsc;
 
 /// The maximum number of flows of a workload in each family. At 2,000 new sockets a second, each has two seconds for its
 /// answer.
@@ -45,14 +46,13 @@ impl TransparentUdpProxy {
 
     /// Serves one listener until the process ends.
     pub async fn serve(&self, listener: UdpSocket) {
-        let (mut flows, mut sockets) =
-            (FlowTable::new(self.outbound.clone(), MAX_FLOWS), TransparentSockets::default());
+        let (mut flows, mut sockets) = (self.outbound.flow_table(MAX_FLOWS), TransparentSockets::default());
         let mut datagram = vec![0; 65_536];
         loop {
             tokio::select! {
                 received = receive(&listener, &mut datagram) => match received {
                     Ok((length, Some(key))) => {
-                        flows.send(&key, &datagram[..length], || self.begin(key, &mut sockets));
+                        flows.send((&key, key.0.ip()), &datagram[..length], |from| self.begin(key, from, &mut sockets));
                     }
                     Ok((_, None)) => flows.dropped(),
                     Err(error) => tracing::debug!(%error, "a captured datagram cannot be read"),
@@ -64,7 +64,12 @@ impl TransparentUdpProxy {
         flows.end().await;
     }
 
-    fn begin(&self, (client, destination): Key, sockets: &mut TransparentSockets) -> Option<NewFlow> {
+    fn begin(
+        &self,
+        (client, destination): Key,
+        from: mpsc::Receiver<Bytes>,
+        sockets: &mut TransparentSockets,
+    ) -> Option<impl Future<Output = ()> + use<>> {
         let socket = match sockets.of(destination, self.dialer) {
             Ok(socket) => socket,
             Err(error) => {
@@ -77,16 +82,10 @@ impl TransparentUdpProxy {
             }
         };
         let (host, port) = (destination.ip().to_string(), destination.port());
-        Some(NewFlow {
-            original_destination: OriginalDestination {
-                host,
-                port,
-                source: Some(client),
-                transparent: true,
-                udp: true,
-            },
-            deliver: Box::new(move |payload: &[u8]| socket.send_to(payload, client).is_ok()),
-        })
+        let to = OriginalDestination { host, port, source: Some(client), transparent: true, udp: true };
+        let deliver = Box::new(move |payload: &[u8]| socket.send_to(payload, client).is_ok());
+        let outbound = self.outbound.clone();
+        Some(async move { outbound.datagrams(from, deliver, to).await })
     }
 }
 

@@ -21,7 +21,6 @@ mod debug;
 mod directory;
 mod dns;
 mod explicit;
-mod flow_table;
 mod probes;
 mod resolver;
 mod run;

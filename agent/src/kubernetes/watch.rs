@@ -5,7 +5,7 @@
 //! * Nothing is handed over until every kind was listed once. Secrets, which users name, delay that only briefly.
 //! * An object that is rejected keeps its last valid content, also across restarts ([`last_valid`]). An object of the
 //!   Gateway API does not.
-//! * Of Secrets, only those are read that the configuration names.
+//! * Of Secrets and ConfigMaps, only those are read that the configuration names.
 //!
 //! [`observed`] is the pure state, [`follow`] feeds it, and [`objects`] is the result.
 
@@ -185,9 +185,7 @@ impl Source {
             Content::Definition(kind, version) => Some((Watch::Manifests(*kind), *version)),
             _ => None,
         });
-        let secrets = self.secrets.iter().flat_map(|(namespace, names)| {
-            names.iter().map(|name| Watch::Secret { namespace: namespace.clone(), name: name.clone() })
-        });
+        let secrets = self.secrets.iter().cloned().map(Watch::Secret);
         built_in.chain(secrets).map(|watch| (watch, "v1")).chain(custom).collect()
     }
 }

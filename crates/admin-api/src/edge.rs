@@ -17,6 +17,9 @@ route! {
 pub struct ListenerRow {
     /// The port that Gateway objects name.
     pub port: u16,
+    /// It is a UDP port.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub udp: bool,
     /// The address that is bound.
     pub address: String,
     /// `open` or `failed`.

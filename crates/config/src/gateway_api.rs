@@ -1,21 +1,29 @@
-//! Compiles the Kubernetes Gateway API into the listeners of gateway workloads, and into the status of its objects.
+//! Compiles the Kubernetes Gateway API into the listeners of gateways, the routes of services, and the status of its objects.
 //!
 //! Routes do not pass through VirtualServices, whose rules for hosts, order and prefixes differ (ADR 28).
 //!
 //! Invariants:
 //! * A mistake becomes a condition and a finding. It never hides the valid parts of other objects.
 //! * A rule that cannot be applied as written answers 500. It is never applied in part, and no other rule takes its requests.
+//! * A backend with an invalid BackendTLSPolicy gets no traffic.
 
 mod attach;
+mod backend_tls;
 mod backends;
+mod client_validation;
+mod conflicts;
 mod filters;
 mod gateway;
 mod listener;
 mod matches;
+mod material;
 mod problem;
+mod room;
 mod route;
 mod rule;
+mod rules;
 mod servers;
+mod service_parents;
 
 use std::sync::Arc;
 
@@ -25,39 +33,42 @@ use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::{api_age, parent_key};
+use backend_tls::BackendPolicies;
 use gateway::Gateway;
 use problem::Problem;
 use route::Route;
 
 pub use crate::gateway_status::{
-    ClassStatus, Condition, GatewayStatus, ListenerStatus, ParentStatus, Proxies, RouteStatus, SUPPORTED_FEATURES,
-    Status,
+    ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, Proxies, RouteStatus,
+    SUPPORTED_FEATURES, Status,
 };
 pub use crate::resolve::gateway_api::{CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER};
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub use listener::RESERVED_PORTS;
 
-/// Compiles them into `compiled`, which has the listeners of Istio's Gateways already.
+/// Compiles them into `compiled`, which has the listeners of Istio's Gateways and the routes of VirtualServices already.
 pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     let api = &resolved.gateway_api;
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
-    servers::find_conflicts(&mut gateways, compiled);
-    let mut routes: Vec<&Manifest> = resolved.manifests.iter().copied().filter(|it| route::is_route(it)).collect();
-    routes.sort_by_key(|it| {
-        let (created, name, namespace) = object::age(it.metadata());
-        (created, namespace, name, it.kind())
-    });
-    let mut parents = attach::Parents::new(resolved, &mut gateways);
-    for manifest in routes {
-        let parents = parents.attach(&mut Route::new(resolved, manifest), &mut compiled.findings);
-        if !parents.is_empty() {
-            status.routes.insert(manifest.key(), RouteStatus { generation: manifest.metadata().generation, parents });
-        }
+    for set in &api.listener_sets {
+        gateways[set.gateway].add_listener_set(resolved, set);
     }
+    conflicts::find(&mut gateways, compiled);
+
+    let mut routes: Vec<Route<'_>> = resolved.manifests.iter().filter_map(|it| Route::new(resolved, it)).collect();
+    routes.sort_by_cached_key(|route| api_age(route.manifest));
+    let policies = BackendPolicies::new(resolved, &mut compiled.findings);
+    let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
+    routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
+    service_parents::attach(resolved, &mut routes, compiled);
+    status.routes.extend(routes.into_iter().filter_map(|route| route.finish(&mut compiled.findings)));
+    status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
+
     for gateway in &gateways {
         servers::add(resolved, gateway, compiled);
-        status.gateways.insert(gateway.served.manifest.key(), gateway.status(&mut compiled.findings));
+        gateway.report(&mut status, &mut compiled.findings);
     }
     for manifest in resolved.manifests.iter().copied() {
         add_class(resolved, manifest, &mut status, compiled);
@@ -65,7 +76,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     compiled.gateway_api = Arc::new(status);
 }
 
-/// Adds the status of one of our classes, or the finding of a Gateway that is probably meant for us.
+/// Adds the status of one of our classes, or the finding of a Gateway or ListenerSet that is probably meant for us.
 fn add_class(resolved: &Resolved<'_>, manifest: &Manifest, status: &mut Status, compiled: &mut Compiled) {
     let (api, name) = (&resolved.gateway_api, || manifest.metadata().name.clone().unwrap_or_default());
     match manifest {
@@ -90,6 +101,14 @@ fn add_class(resolved: &Resolved<'_>, manifest: &Manifest, status: &mut Status, 
             let (object, message) = (reference_of(manifest.key()), format!("Isthmus does not serve the class {class}"));
             let finding = object::finding(&object, "spec.gatewayClassName", codes::OBJECT_WITHOUT_EFFECT, message);
             compiled.findings.push(finding.hint(hint));
+        }
+        Manifest::ListenerSet(set) => {
+            let parent = parent_key(manifest, &set.spec.parent_ref);
+            if parent.is_none_or(|key| !api.all_gateways.contains(&key)) {
+                let message = format!("Gateway {} not found", set.spec.parent_ref.name);
+                let problem = Problem::new("NoMatchingParent", "spec.parentRef", message, attach::PARENT_HINT);
+                compiled.findings.push(problem.finding(manifest));
+            }
         }
         _ => {}
     }

@@ -8,10 +8,15 @@ use mesh::model::ServiceName;
 
 /// The features of the conformance suite that are implemented, sorted as `supportedFeatures` must be.
 pub const SUPPORTED_FEATURES: &[&str] = &[
+    "BackendTLSPolicy",
+    "BackendTLSPolicySANValidation",
     "GRPCRoute",
     "GRPCRouteNamedRouteRule",
     "Gateway",
     "GatewayAddressEmpty",
+    "GatewayBackendClientCertificate",
+    "GatewayFrontendClientCertificateValidation",
+    "GatewayFrontendClientCertificateValidationInsecureFallback",
     "GatewayHTTPListenerIsolation",
     "GatewayHTTPSListenerDetectMisdirectedRequests",
     "GatewayInfrastructure",
@@ -44,7 +49,23 @@ pub const SUPPORTED_FEATURES: &[&str] = &[
     "HTTPRouteRetryBackendTimeout",
     "HTTPRouteRetryConnectionError",
     "HTTPRouteSchemeRedirect",
+    "ListenerSet",
+    "Mesh",
+    "MeshClusterIPMatching",
+    "MeshConsumerRoute",
+    "MeshHTTPRouteBackendRequestHeaderModification",
+    "MeshHTTPRouteNamedRouteRule",
+    "MeshHTTPRouteQueryParamMatching",
+    "MeshHTTPRouteRedirectPath",
+    "MeshHTTPRouteRedirectPort",
+    "MeshHTTPRouteRewritePath",
+    "MeshHTTPRouteSchemeRedirect",
     "ReferenceGrant",
+    "TCPRoute",
+    "TLSRoute",
+    "TLSRouteModeMixed",
+    "TLSRouteModeTerminate",
+    "UDPRoute",
 ];
 
 /// The status of the objects that belong to our controllers. Those of others are not in it.
@@ -56,7 +77,10 @@ pub struct Status {
     pub classes: BTreeMap<String, ClassStatus>,
     /// Gateways.
     pub gateways: BTreeMap<ManifestKey, GatewayStatus>,
-    /// The routes that name one of these Gateways.
+    /// The ListenerSets that name one of these Gateways.
+    pub listener_sets: BTreeMap<ManifestKey, ListenerSetStatus>,
+    /// The routes that name one of these Gateways or ListenerSets, a Service or a ServiceImport. Also the
+    /// BackendTLSPolicies whose targets these Gateways use, with the Gateways as their parents.
     pub routes: BTreeMap<ManifestKey, RouteStatus>,
 }
 
@@ -89,9 +113,36 @@ pub struct GatewayStatus {
     pub generation: Option<i64>,
     /// The condition `Accepted`.
     pub accepted: Condition,
+    /// `ResolvedRefs`, and `InsecureFrontendValidationMode` if that is true.
+    pub conditions: Vec<Condition>,
     /// Which pods run it.
     pub proxies: Proxies,
     /// In the order of the specification.
+    pub listeners: Vec<ListenerStatus>,
+    /// The number of accepted ListenerSets.
+    pub attached_listener_sets: usize,
+    /// The ports that it opens, each with the protocol of its first listener. That includes those of ListenerSets, and of
+    /// listeners that wait for their certificate.
+    pub ports: BTreeMap<Port, String>,
+}
+
+/// A TCP or UDP port.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Port {
+    /// Its number.
+    pub number: u16,
+    /// Otherwise it is a TCP port.
+    pub is_udp: bool,
+}
+
+/// The status of a ListenerSet, without `Programmed`.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct ListenerSetStatus {
+    /// Its parent.
+    pub gateway: ManifestKey,
+    /// The condition `Accepted`.
+    pub accepted: Condition,
+    /// In the order of the specification. Empty if the Gateway does not allow it.
     pub listeners: Vec<ListenerStatus>,
 }
 
@@ -111,8 +162,6 @@ pub enum Proxies {
 pub struct ListenerStatus {
     /// Its name.
     pub name: String,
-    /// The port that the gateway opens for it, if it does. That includes a listener that waits for its certificate.
-    pub open_port: Option<u16>,
     /// The kinds of the Gateway API that may attach.
     pub supported_kinds: Vec<&'static str>,
     /// The number of accepted routes.
@@ -126,7 +175,7 @@ pub struct ListenerStatus {
 pub struct RouteStatus {
     /// The generation that was compiled.
     pub generation: Option<i64>,
-    /// One entry for each reference to one of our Gateways.
+    /// One entry for each reference to a parent of ours.
     pub parents: Vec<ParentStatus>,
 }
 

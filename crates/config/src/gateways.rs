@@ -17,7 +17,7 @@ use context::{Context, SelectedGateway};
 
 pub(crate) use proxy_protocol::expects_proxy_protocol;
 pub use secrets::read_secret;
-pub(crate) use secrets::{CredentialKind, check_secret, gateway_node_id, material, share_secret};
+pub(crate) use secrets::{CredentialKind, check_secret, gateway_node_id, material, share_material, share_secret};
 
 /// Compiles them into `compiled`. `bound` are the VirtualServices, in order of precedence.
 pub(crate) fn compile(resolved: &Resolved<'_>, bound: &[BoundRoutes], compiled: &mut Compiled) {
@@ -34,7 +34,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, bound: &[BoundRoutes], compiled: 
                 expects | expects_proxy_protocol(resolved, key, (&gateway.origin, "spec.selector"), compiled)
             });
             compiled.workloads.entry(key.clone()).or_default().gateway =
-                Some(GatewayConfig { listeners, proxy_protocol });
+                Some(GatewayConfig { listeners, proxy_protocol, ..GatewayConfig::default() });
         }
     }
 }

@@ -13,7 +13,7 @@ use crate::object::{self, has_labels};
 use crate::resolve::Resolved;
 
 /// The kinds that are no part of a sidecar's own configuration. They are most of a cluster's objects.
-const ABOUT_SERVICES: [Kind; 10] = [
+const ABOUT_SERVICES: [Kind; 15] = [
     Kind::Service,
     Kind::EndpointSlice,
     Kind::ServiceExport,
@@ -23,6 +23,11 @@ const ABOUT_SERVICES: [Kind; 10] = [
     Kind::Secret,
     Kind::HttpRoute,
     Kind::GrpcRoute,
+    Kind::TlsRoute,
+    Kind::TcpRoute,
+    Kind::UdpRoute,
+    Kind::ListenerSet,
+    Kind::BackendTlsPolicy,
     Kind::ReferenceGrant,
 ];
 

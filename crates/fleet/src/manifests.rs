@@ -122,10 +122,9 @@ fn endpoint_slice(service: &ServicePlan, pod: &PodPlan) -> Value {
 }
 
 fn edge_service(edge: &EdgePlan) -> Value {
-    let ports = edge
-        .ports
-        .iter()
-        .map(|port| json!({"name": port.name, "port": port.port, "targetPort": port.target, "protocol": "TCP"}));
+    let ports = edge.ports.iter().map(
+        |port| json!({"name": port.name, "port": port.port, "targetPort": port.target, "protocol": port.transport()}),
+    );
     json!({
         "apiVersion": "v1",
         "kind": "Service",
@@ -137,7 +136,8 @@ fn edge_service(edge: &EdgePlan) -> Value {
 /// Meshed: sidecars connect to its mTLS port, as with every workload.
 fn edge_slice(edge: &EdgePlan) -> Value {
     let labels: Vec<String> = edge.labels.iter().map(|(key, value)| format!("{key}={value}")).collect();
-    let ports = edge.ports.iter().map(|port| json!({"name": port.name, "port": port.target, "protocol": "TCP"}));
+    let ports =
+        edge.ports.iter().map(|port| json!({"name": port.name, "port": port.target, "protocol": port.transport()}));
     json!({
         "apiVersion": "discovery.k8s.io/v1",
         "kind": "EndpointSlice",

@@ -58,6 +58,7 @@ use crate::transport::pool::{Policy, Pool};
 use crate::transport::resolve::Resolve;
 
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
+pub use datagrams::REFUSED_FOR;
 pub(crate) use stream::note_copy;
 
 use destinations::Destinations;

@@ -1,13 +1,13 @@
-//! GatewayClass and Gateway.
+//! GatewayClass, Gateway and ListenerSet.
 
 use std::collections::BTreeMap;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use super::reference::Reference;
+use super::route::ParentReference;
 
 /// Names the controller of a class of Gateways.
 #[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -83,10 +83,73 @@ pub struct Infrastructure {
 pub struct GatewayTls {
     /// How the certificates of clients are verified.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub frontend: Option<Value>,
+    pub frontend: Option<FrontendTls>,
     /// The certificate that the gateway presents to backends.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub backend: Option<Value>,
+    pub backend: Option<BackendTls>,
+}
+
+/// How HTTPS listeners verify the certificates of clients.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct FrontendTls {
+    /// For the ports that `perPort` does not list.
+    pub default: ClientSettings,
+    /// For single ports.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schemars(length(max = 64))]
+    pub per_port: Vec<PortTls>,
+}
+
+/// The settings of one port.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct PortTls {
+    /// The port of the listeners.
+    pub port: i32,
+    /// They replace the default.
+    pub tls: ClientSettings,
+}
+
+/// What is asked of clients.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ClientSettings {
+    /// Without it, clients are not asked for a certificate.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub validation: Option<ClientValidation>,
+}
+
+/// How the certificates of clients are verified.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ClientValidation {
+    /// Objects with root certificates under the key `ca.crt`.
+    #[schemars(length(max = 16))]
+    pub ca_certificate_refs: Vec<Reference>,
+    /// `AllowValidOnly`, the default, or `AllowInsecureFallback`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub mode: Option<String>,
+}
+
+/// TLS towards backends that have a BackendTLSPolicy.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct BackendTls {
+    /// A Secret with the gateway's certificate and key.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_certificate_ref: Option<Reference>,
+}
+
+/// More listeners for a Gateway.
+#[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct ListenerSetSpec {
+    /// The Gateway.
+    pub parent_ref: ParentReference,
+    /// The listeners.
+    #[schemars(length(max = 64))]
+    pub listeners: Vec<GatewayListener>,
 }
 
 /// The ListenerSets that may attach to a Gateway.

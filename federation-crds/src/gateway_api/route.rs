@@ -27,7 +27,7 @@ pub struct RouteSpec<R> {
     pub use_default_gateways: Option<String>,
 }
 
-/// A Gateway, or some of its listeners.
+/// A Gateway, ListenerSet, Service or ServiceImport, or some of its listeners or ports.
 #[derive(JsonSchema, Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct ParentReference {

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use super::rules;
 use crate::error::FieldErrors;
-use crate::gateway_api::GatewaySpec;
+use crate::gateway_api::GatewayListener;
 
-pub(super) fn check_gateway(spec: &GatewaySpec, errors: &mut FieldErrors) {
-    if spec.listeners.is_empty() {
+pub(super) fn check_listeners(listeners: &[GatewayListener], errors: &mut FieldErrors) {
+    if listeners.is_empty() {
         errors.add(
             "spec.listeners",
             "must not be empty",
@@ -16,7 +16,7 @@ pub(super) fn check_gateway(spec: &GatewaySpec, errors: &mut FieldErrors) {
         );
     }
     let mut names = BTreeSet::new();
-    for (index, listener) in spec.listeners.iter().enumerate() {
+    for (index, listener) in listeners.iter().enumerate() {
         errors.check(format!("spec.listeners[{index}].port"), rules::port(listener.port));
         if !names.insert(&listener.name) {
             let message = format!("another listener is named {:?}", listener.name);

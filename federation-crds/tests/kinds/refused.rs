@@ -42,8 +42,6 @@ fn unsupported_kinds_have_a_hint_what_to_use() {
         ("networking.istio.io/v1beta1", "ProxyConfig", "MeshConfig"),
         ("networking.istio.io/v1", "WorkloadGroup", "WorkloadEntry"),
         ("install.istio.io/v1alpha1", "IstioOperator", "ConfigMap"),
-        ("gateway.networking.k8s.io/v1", "TLSRoute", "VirtualService"),
-        ("gateway.networking.k8s.io/v1", "BackendTLSPolicy", "networking.istio.io/v1"),
         ("networking.k8s.io/v1", "Ingress", "VirtualService"),
         ("networking.k8s.io/v1", "NetworkPolicy", "AuthorizationPolicy"),
     ];

@@ -33,19 +33,8 @@ impl Edge {
     /// Serves a connection of a listener until it ends.
     pub(super) async fn serve_connection(self: Arc<Self>, accepted: AcceptedConnection, port: u16, life: Lifecycle) {
         let AcceptedConnection { stream, peer: source, share } = accepted;
-        let mut connection = ConnectionInfo {
-            port,
-            source,
-            load_balancer: None,
-            destination_ip: stream.local_addr().ok().map(|address| address.ip().to_canonical()),
-            sni: None,
-            scheme: "http",
-            peer: None,
-            certificate: None,
-            certificate_parts: None,
-            local_identity: None,
-            server: None,
-        };
+        let destination_ip = stream.local_addr().ok().map(|address| address.ip().to_canonical());
+        let mut connection = ConnectionInfo::new(port, source, destination_ip);
         let mut io = charged(stream, share.clone());
         if expects_proxy_protocol(&self.view()) {
             let Some((reported, rest)) = self.read_proxy_header(&mut io, &connection).await else { return };
@@ -187,7 +176,7 @@ impl Edge {
             }
             connection.peer = Some(Arc::new(peer));
             connection.local_identity = self.credentials.svid().map(|svid| svid.id().clone());
-        } else if let Some(leaf) = chain.first() {
+        } else if let Some(leaf) = chain.first().filter(|_| self.tls.is_verified(tls, &self.view(), chain)) {
             connection.certificate = client_cert_header(leaf);
             connection.certificate_parts = client_certificate(leaf).map(Arc::new);
         }
@@ -230,7 +219,7 @@ impl Edge {
     ) {
         match protocol {
             ServerProtocol::Http | ServerProtocol::IsolatedHttp => self.serve_http(io, connection, life).await,
-            ServerProtocol::Tcp => self.forward_tcp(io, connection).await,
+            ServerProtocol::Tcp | ServerProtocol::IsolatedOpaque => self.forward_tcp(io, connection).await,
         }
     }
 
@@ -248,7 +237,7 @@ impl Edge {
             Err(refusal) => {
                 io.abort();
                 drop(io);
-                self.record_refused_connection(&connection, &refusal);
+                self.record_refused_connection("tcp", &connection, &refusal);
             }
         }
     }

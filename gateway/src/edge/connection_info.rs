@@ -35,6 +35,23 @@ pub(super) struct ConnectionInfo {
 }
 
 impl ConnectionInfo {
+    /// A client of which only the addresses are known.
+    pub(super) fn new(port: u16, source: SocketAddr, destination_ip: Option<IpAddr>) -> Self {
+        Self {
+            port,
+            source,
+            load_balancer: None,
+            destination_ip,
+            sni: None,
+            scheme: "http",
+            peer: None,
+            certificate: None,
+            certificate_parts: None,
+            local_identity: None,
+            server: None,
+        }
+    }
+
     /// The name or the address that the client connected to.
     pub(super) fn dialled_host(&self) -> Option<String> {
         let address = || Some(SocketAddr::new(self.destination_ip?.to_canonical(), self.port).to_string());
@@ -52,6 +69,7 @@ impl ConnectionInfo {
             peer: self.peer.clone(),
             policy_verdict,
             claims: None,
+            udp: false,
         }
     }
 

@@ -47,8 +47,13 @@ impl Edge {
         let Some(workload) = view.workload.clone() else {
             return Err(Failure::new("the gateway has not received its configuration yet", ""));
         };
-        let Some(listener) = listener(&view, port) else {
-            return Err(Failure::new(format!("no Gateway opens port {port}"), "use a port of a Gateway, such as 443"));
+        let of_udp = || workload.config.gateway.as_ref()?.udp_listener(port);
+        let Some(listener) = (if described.udp { of_udp() } else { listener(&view, port) }) else {
+            let transport = if described.udp { "UDP " } else { "" };
+            return Err(Failure::new(
+                format!("no Gateway opens {transport}port {port}"),
+                "use a port of a Gateway, such as 443",
+            ));
         };
         let protocol = ClientProtocol::for_host(listener, &described.request.host)
             .map_err(|error| Failure::new(error, "add the host to a server of a Gateway"))?;
@@ -62,6 +67,7 @@ impl Edge {
             peer: None,
             policy_verdict: PolicyVerdict::default(),
             claims: None,
+            udp: described.udp,
         };
         let http = protocol.scheme.is_some();
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;

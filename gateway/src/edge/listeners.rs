@@ -1,6 +1,7 @@
 //! The ports of a gateway: opened and closed as its configuration says, while it runs.
 
 use std::collections::BTreeMap;
+use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
@@ -17,8 +18,18 @@ use super::Edge;
 /// How long to wait before a port that could not be bound is tried again.
 const RETRY: Duration = Duration::from_secs(1);
 
-/// Listeners by the address that they bind and the port that Gateways name.
-pub(super) type Listeners = BTreeMap<(SocketAddr, u16), State>;
+/// The listeners of the process.
+pub(super) type Listeners = BTreeMap<Key, State>;
+
+/// What tells listeners apart.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Key {
+    /// The address to bind.
+    address: SocketAddr,
+    /// The port that Gateways name.
+    port: u16,
+    udp: bool,
+}
 
 /// One listener.
 pub(super) enum State {
@@ -61,39 +72,37 @@ impl Edge {
                 if let State::Open { life, .. } = state
                     && !desired.contains(key)
                 {
-                    tracing::info!(address = %key.0, port = key.1, "closed a listener");
+                    tracing::info!(address = %key.address, port = key.port, udp = key.udp, "closed a listener");
                     life.draining.cancel();
                 }
                 desired.contains(key)
             });
-            let open = |key: &&(SocketAddr, u16)| !matches!(listeners.get(key), Some(State::Open { .. }));
+            let open = |key: &&Key| !matches!(listeners.get(key), Some(State::Open { .. }));
             desired.iter().filter(open).copied().collect()
         };
         let mut failed = false;
         for key in missing {
-            let opened = TcpListener::bind(telemetry::bind_address(key.0)).await;
-            let opened = opened.and_then(|listener| Ok((listener.local_addr()?, listener)));
-            let state = match opened {
-                Ok((address, listener)) => self.open(listener, address, key.1),
-                Err(error) => {
-                    failed = true;
-                    self.fail(key, &error)
-                }
-            };
+            let opened = if key.udp { self.open_udp(key) } else { self.open_tcp(key).await };
+            failed |= opened.is_err();
+            let state = opened.unwrap_or_else(|error| self.fail(key, &error));
             self.listeners.lock().unwrap_or_else(PoisonError::into_inner).insert(key, state);
         }
         failed
     }
 
-    fn desired_listeners(&self, view: &View) -> Vec<(SocketAddr, u16)> {
-        let config = view.workload.as_ref().and_then(|workload| workload.config.gateway.as_ref());
-        let key = |listener: &Listener| {
-            (SocketAddr::new(listener.bind.unwrap_or(self.bind), listener.target_port), listener.port)
+    fn desired_listeners(&self, view: &View) -> Vec<Key> {
+        let Some(config) = view.workload.as_ref().and_then(|it| it.config.gateway.as_ref()) else { return Vec::new() };
+        let key = |listener: &Listener, udp| {
+            let address = SocketAddr::new(listener.bind.unwrap_or(self.bind), listener.target_port);
+            Key { address, port: listener.port, udp }
         };
-        config.map(|config| config.listeners.iter().map(key).collect()).unwrap_or_default()
+        let tcp = config.listeners.iter().map(|listener| key(listener, false));
+        tcp.chain(config.udp_listeners.iter().map(|listener| key(listener, true))).collect()
     }
 
-    fn open(self: &Arc<Self>, listener: TcpListener, address: SocketAddr, port: u16) -> State {
+    async fn open_tcp(self: &Arc<Self>, Key { address, port, .. }: Key) -> io::Result<State> {
+        let listener = TcpListener::bind(telemetry::bind_address(address)).await?;
+        let address = listener.local_addr()?;
         tracing::info!(%address, port, "opened a listener");
         let life = self.life.child();
         let (edge, own) = (self.clone(), life.clone());
@@ -108,11 +117,18 @@ impl Edge {
             .await;
             own.drain(edge.drain).await;
         });
-        State::Open { address, life }
+        Ok(State::Open { address, life })
     }
 
-    fn fail(&self, (address, port): (SocketAddr, u16), error: &std::io::Error) -> State {
-        tracing::warn!(%address, port, %error, "cannot bind a Gateway port");
+    fn open_udp(self: &Arc<Self>, Key { address, port, .. }: Key) -> io::Result<State> {
+        let life = self.life.child();
+        let address = self.listen_for_datagrams(telemetry::bind_address(address), port, life.clone())?;
+        tracing::info!(%address, port, "opened a UDP listener");
+        Ok(State::Open { address, life })
+    }
+
+    fn fail(&self, Key { address, port, udp }: Key, error: &io::Error) -> State {
+        tracing::warn!(%address, port, udp, %error, "cannot bind a Gateway port");
         let unready = self.readiness.block("cannot bind a Gateway port");
         State::Failed { error: error.to_string(), _unready: unready }
     }
@@ -122,13 +138,21 @@ impl Edge {
         let view = self.view();
         let config = view.workload.as_ref().and_then(|workload| workload.config.gateway.clone()).unwrap_or_default();
         let listeners = self.listeners.lock().unwrap_or_else(PoisonError::into_inner);
-        let row = |((desired, port), state): (&(SocketAddr, u16), &State)| {
+        let row = |(Key { address: desired, port, udp }, state): (&Key, &State)| {
             let (address, state, error) = match state {
                 State::Open { address, .. } => (address, "open", None),
                 State::Failed { error, .. } => (desired, "failed", Some(error.clone())),
             };
-            let servers = config.listener(*port).map(servers).unwrap_or_default();
-            ListenerRow { port: *port, address: address.to_string(), state: state.to_owned(), error, servers }
+            let listener = if *udp { config.udp_listener(*port) } else { config.listener(*port) };
+            let servers = listener.map(servers).unwrap_or_default();
+            ListenerRow {
+                port: *port,
+                udp: *udp,
+                address: address.to_string(),
+                state: state.to_owned(),
+                error,
+                servers,
+            }
         };
         listeners.iter().map(row).collect()
     }
@@ -137,8 +161,8 @@ impl Edge {
     #[cfg(test)]
     pub(super) fn address(&self, port: u16) -> Option<SocketAddr> {
         let listeners = self.listeners.lock().unwrap();
-        listeners.iter().find_map(|((_, number), state)| match state {
-            State::Open { address, .. } if *number == port => Some(*address),
+        listeners.iter().find_map(|(key, state)| match state {
+            State::Open { address, .. } if key.port == port => Some(*address),
             _ => None,
         })
     }

@@ -158,10 +158,15 @@ impl Edge {
         }
     }
 
-    pub(super) fn record_refused_connection(&self, connection: &ConnectionInfo, refusal: &ConnectionRefusal) {
+    pub(super) fn record_refused_connection(
+        &self,
+        protocol: &'static str,
+        connection: &ConnectionInfo,
+        refusal: &ConnectionRefusal,
+    ) {
         let authority = connection.sni.as_deref().map(str::to_owned);
         let authority = authority.or_else(|| connection.destination_ip.map(|ip| ip.to_string())).unwrap_or_default();
-        let mut record = self.begin("tcp", format!("{authority}:{}", connection.port), &self.view(), connection);
+        let mut record = self.begin(protocol, format!("{authority}:{}", connection.port), &self.view(), connection);
         record.flags = refusal.flag;
         record.reasons.clone_from(&refusal.reasons);
         record.audit = refusal.audit;
@@ -267,18 +272,11 @@ impl MeshConnection {
     }
 
     fn at_port(&self, port: u16, peer: Arc<PeerIdentity>) -> ConnectionInfo {
+        let local_identity = self.edge.credentials.svid().map(|svid| svid.id().clone());
         ConnectionInfo {
-            port,
-            source: self.source,
-            load_balancer: None,
-            destination_ip: self.destination_ip,
-            sni: None,
-            scheme: "http",
             peer: Some(peer),
-            certificate: None,
-            certificate_parts: None,
-            local_identity: self.edge.credentials.svid().map(|svid| svid.id().clone()),
-            server: None,
+            local_identity,
+            ..ConnectionInfo::new(port, self.source, self.destination_ip)
         }
     }
 

@@ -94,7 +94,7 @@ fn with_reviews(view: View, at: SocketAddr) -> View {
 }
 
 fn reviews() -> mesh::model::Destination {
-    mesh::model::Destination { host: mesh::model::Host::Cluster(service("reviews")), subset: None, port: Some(9080) }
+    mesh::model::Destination::new(mesh::model::Host::Cluster(service("reviews")), Some(9080))
 }
 
 /// An AuthorizationPolicy with one rule, for these sources or any.

@@ -308,6 +308,11 @@ rules:
   - gateways
   - httproutes
   - grpcroutes
+  - tlsroutes
+  - tcproutes
+  - udproutes
+  - listenersets
+  - backendtlspolicies
   - referencegrants
   verbs:
   - get
@@ -320,6 +325,11 @@ rules:
   - gateways/status
   - httproutes/status
   - grpcroutes/status
+  - tlsroutes/status
+  - tcproutes/status
+  - udproutes/status
+  - listenersets/status
+  - backendtlspolicies/status
   verbs:
   - patch
 - apiGroups:

@@ -183,6 +183,11 @@ fn canary_with_the_gateway_api() {
 }
 
 #[test]
+fn mesh_routes_with_the_gateway_api() {
+    run_page("tasks/gateway-api-mesh.md");
+}
+
+#[test]
 fn canary_across_clusters() {
     run_page("tasks/canary.md");
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use config::GATEWAY_ROLE_LABEL;
-use config::gateway_api::{GATEWAY_NAME_LABEL, GatewayStatus, MANAGED_LABEL};
+use config::gateway_api::{GATEWAY_NAME_LABEL, GatewayStatus, MANAGED_LABEL, Port};
 use federation_crds::Kind;
 use federation_crds::gateway_api::ApiGateway;
 use k8s_openapi::api::apps::v1::Deployment;
@@ -169,10 +169,10 @@ fn pod(account: &Value, selector: &Value, options: &injection::Options) -> Value
 
 /// It has the port of a listener that waits for its certificate, so that the load balancer is complete when that arrives.
 fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Value {
-    let listeners = status.listeners.iter().zip(&gateway.spec.listeners);
-    let ports: BTreeMap<u16, String> =
-        listeners.filter_map(|(status, spec)| Some((status.open_port?, spec.protocol.to_lowercase()))).collect();
-    let port = |(number, protocol): (&u16, &String)| json!({"name": format!("{protocol}-{number}"), "port": number, "targetPort": number, "protocol": "TCP"});
+    let port = |(Port { number, is_udp }, protocol): (&Port, &String)| {
+        let transport = if *is_udp { "UDP" } else { "TCP" };
+        json!({"name": format!("{protocol}-{number}"), "port": number, "targetPort": number, "protocol": transport})
+    };
     let of_infrastructure = gateway.spec.infrastructure.as_ref().map(|it| &it.annotations);
     let chosen = of_infrastructure.into_iter().chain(&gateway.metadata.annotations).find_map(|it| it.get(SERVICE_TYPE));
     json!({
@@ -180,7 +180,7 @@ fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Va
         "spec": {
             "type": chosen.map_or(SERVICE_TYPES[0], String::as_str),
             "selector": selector(gateway),
-            "ports": ports.iter().map(port).collect::<Vec<_>>(),
+            "ports": status.ports.iter().map(port).collect::<Vec<_>>(),
         },
     })
 }

@@ -1,6 +1,6 @@
-//! The status that classes, Gateways and routes should have, and the writes for those that differ. Pure.
+//! The status that the objects of the Gateway API should have, and the writes for those that differ. Pure.
 
-use config::gateway_api::{Condition, ISTIO_CONTROLLER, ListenerStatus, SUPPORTED_FEATURES};
+use config::gateway_api::{CONTROLLER, Condition, ISTIO_CONTROLLER, ListenerStatus, SUPPORTED_FEATURES};
 use federation_crds::gateway_api::GROUP;
 use federation_crds::{Kind, Manifest, ManifestKey};
 use k8s_openapi::jiff::Timestamp;
@@ -13,9 +13,20 @@ use super::write::{Action, Write};
 use crate::kubernetes::imports::FIELD_MANAGER;
 
 /// The kinds that have a status, in the order in which they are written.
-pub(super) const KINDS: [Kind; 4] = [Kind::GatewayClass, Kind::ApiGateway, Kind::HttpRoute, Kind::GrpcRoute];
+pub(super) const KINDS: [Kind; 9] = [
+    Kind::GatewayClass,
+    Kind::ApiGateway,
+    Kind::ListenerSet,
+    Kind::BackendTlsPolicy,
+    Kind::HttpRoute,
+    Kind::GrpcRoute,
+    Kind::TlsRoute,
+    Kind::TcpRoute,
+    Kind::UdpRoute,
+];
 /// The types of conditions that the controller writes. Conditions of other types belong to other software, and stay.
-const OWN_CONDITIONS: [&str; 5] = ["Accepted", "Conflicted", "PartiallyInvalid", "Programmed", "ResolvedRefs"];
+const OWN_CONDITIONS: [&str; 6] =
+    ["Accepted", "Conflicted", "InsecureFrontendValidationMode", "PartiallyInvalid", "Programmed", "ResolvedRefs"];
 
 /// Dates the conditions of one object.
 #[derive(Clone, Copy)]
@@ -33,6 +44,8 @@ pub(super) fn writes(inputs: &Inputs<'_>, outcomes: Outcomes<'_>, now: Timestamp
         let status = match key.kind {
             Kind::GatewayClass => of_class(inputs, &key, live, stamp),
             Kind::ApiGateway => of_gateway(inputs, outcomes, &key, live, stamp),
+            Kind::ListenerSet => of_listener_set(inputs, &key, live, stamp),
+            Kind::BackendTlsPolicy => of_policy(inputs, &key, live, stamp),
             _ => of_route(inputs, &key, live, stamp),
         };
         let differs = |status: &Value| {
@@ -84,10 +97,35 @@ fn of_gateway(
     let listeners: Vec<Value> =
         compiled.listeners.iter().map(|listener| of_listener(listener, &programmed, previous, stamp)).collect();
     Some(json!({
-        "conditions": stamp.conditions(&[accepted, programmed], previous),
+        "conditions": stamp.conditions(&[&[accepted, programmed], &compiled.conditions[..]].concat(), previous),
+        "attachedListenerSets": gateway.spec.allowed_listeners.as_ref().map(|_| compiled.attached_listener_sets),
         "addresses": Some(addresses).filter(|all| !all.is_empty()),
         "listeners": listeners,
     }))
+}
+
+/// An accepted ListenerSet is programmed when the status of its Gateway says so.
+fn of_listener_set(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live, stamp: Stamp<'_>) -> Option<Value> {
+    let previous = &live.object["status"];
+    if let Some(why) = &live.unreadable {
+        let conditions = stamp.conditions(&["Accepted", "Programmed"].map(|it| negative(it, "Invalid", why)), previous);
+        let controller = controller_of(inputs, key, &live.object["spec"]["parentRef"]);
+        return controller.map(|_| json!({"conditions": conditions, "listeners": null}));
+    }
+    let compiled = inputs.current(key, live).and(inputs.compiled.listener_sets.get(key))?;
+    let ManifestKey { kind, namespace, name } = &compiled.gateway;
+    let gateway = inputs.mirror.get(&Target::new(Collection::Api(*kind), namespace, name))?;
+    let mut of_gateway = elements(&gateway.object["status"]["conditions"]).iter();
+    let of_gateway = match of_gateway.any(|it| it["type"] == "Programmed" && it["status"] == "True") {
+        true => Condition { is_true: true, ..negative("Programmed", "Programmed", "") },
+        false => negative("Programmed", "Pending", "the Gateway is not programmed"),
+    };
+    let listeners: Vec<Value> =
+        compiled.listeners.iter().map(|it| of_listener(it, &of_gateway, previous, stamp)).collect();
+    let accepted = compiled.accepted.clone();
+    let programmed = if accepted.is_true { of_gateway } else { Condition { kind: "Programmed", ..accepted.clone() } };
+    let listeners = Some(listeners).filter(|all| !all.is_empty());
+    Some(json!({"conditions": stamp.conditions(&[accepted, programmed], previous), "listeners": listeners}))
 }
 
 /// A valid listener is programmed when its Gateway is.
@@ -107,49 +145,81 @@ fn of_listener(listener: &ListenerStatus, of_gateway: &Condition, previous: &Val
 }
 
 fn of_route(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live, stamp: Stamp<'_>) -> Option<Value> {
-    let previous = elements(&live.object["status"]["parents"]);
-    let entry = |parent: Value, controller: &str, conditions: &[Condition]| {
-        let mut entry = json!({"parentRef": parent, "controllerName": controller});
-        let known = previous.iter().find(|known| is_same_parent(known, &entry));
-        entry["conditions"] = stamp.conditions(conditions, known.unwrap_or(&Value::Null)).into();
+    let own: Vec<Entry> = match &live.unreadable {
+        Some(why) => {
+            let rejected = vec![negative("Accepted", "UnsupportedValue", why)];
+            let parents = elements(&live.object["spec"]["parentRefs"]).iter();
+            parents.filter_map(|it| Some((it.clone(), controller_of(inputs, key, it)?, rejected.clone()))).collect()
+        }
+        None => compiled_entries(inputs, key, live)?,
+    };
+    with_entries(inputs, live, ["parents", "parentRef"], own, stamp)
+}
+
+/// The compiler also gets a policy that cannot be read, reduced to its targets, so that they get no plain text.
+fn of_policy(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live, stamp: Stamp<'_>) -> Option<Value> {
+    let mut own = compiled_entries(inputs, key, live)?;
+    if let Some(why) = &live.unreadable {
+        own.iter_mut().for_each(|(.., conditions)| *conditions = vec![negative("Accepted", "Invalid", why)]);
+    }
+    with_entries(inputs, live, ["ancestors", "ancestorRef"], own, stamp)
+}
+
+/// A reference to a parent, its controller, and the conditions there.
+type Entry = (Value, &'static str, Vec<Condition>);
+
+fn compiled_entries(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live) -> Option<Vec<Entry>> {
+    inputs.current(key, live)?;
+    let parents = inputs.compiled.routes.get(key).into_iter().flat_map(|route| &route.parents);
+    Some(parents.map(|it| (json!(it.parent), it.controller, it.conditions.clone())).collect())
+}
+
+/// The status with our entries in a list that controllers share; `None` if it has them.
+fn with_entries(
+    inputs: &Inputs<'_>,
+    live: &Live,
+    [list, reference]: [&str; 2],
+    own: Vec<Entry>,
+    stamp: Stamp<'_>,
+) -> Option<Value> {
+    let previous = elements(&live.object["status"][list]);
+    let is_same = |one: &Value, other: &Value| ["controllerName", reference].iter().all(|it| one[it] == other[it]);
+    let entry = |(parent, controller, conditions): Entry| {
+        let mut entry = json!({reference: parent, "controllerName": controller});
+        let known = previous.iter().find(|known| is_same(known, &entry));
+        entry["conditions"] = stamp.conditions(&conditions, known.unwrap_or(&Value::Null)).into();
         entry
     };
-    let own: Vec<Value> = match &live.unreadable {
-        Some(why) => {
-            let rejected = [negative("Accepted", "UnsupportedValue", why)];
-            let parents = elements(&live.object["spec"]["parentRefs"]).iter();
-            parents.filter_map(|it| Some(entry(it.clone(), controller_of(inputs, key, it)?, &rejected))).collect()
-        }
-        None => {
-            inputs.current(key, live)?;
-            let parents = inputs.compiled.routes.get(key).into_iter().flat_map(|route| &route.parents);
-            parents.map(|it| entry(json!(it.parent), it.controller, &it.conditions)).collect()
-        }
+    // Istio writes entries for Services under the name of its gateway controller. Those stay Istio's.
+    let is_own = |entry: &Value| {
+        let controller = &entry["controllerName"];
+        inputs.own_classes().any(|(_, own)| *controller == own)
+            && (*controller != ISTIO_CONTROLLER
+                || matches!(kind_of(&entry[reference]), Some(Kind::ApiGateway | Kind::ListenerSet)))
     };
-    let parents = merged(previous, own, is_same_parent, |entry| is_own_entry(inputs, entry));
-    (parents != previous).then(|| json!({"parents": parents}))
+    let entries = merged(previous, own.into_iter().map(entry).collect(), is_same, is_own);
+    (entries != previous).then(|| json!({list: entries}))
 }
 
-fn is_same_parent(one: &Value, other: &Value) -> bool {
-    one["controllerName"] == other["controllerName"] && one["parentRef"] == other["parentRef"]
+fn kind_of(parent: &Value) -> Option<Kind> {
+    Kind::find(parent["group"].as_str().unwrap_or(GROUP), parent["kind"].as_str().unwrap_or("Gateway"))
 }
 
-/// Istio writes entries for Services under the name of its gateway controller. Those stay Istio's.
-fn is_own_entry(inputs: &Inputs<'_>, entry: &Value) -> bool {
-    let controller = &entry["controllerName"];
-    inputs.own_classes().any(|(_, own)| *controller == own)
-        && (*controller != ISTIO_CONTROLLER || is_gateway(&entry["parentRef"]))
-}
-
-fn is_gateway(parent: &Value) -> bool {
-    parent["group"].as_str().is_none_or(|it| it == GROUP) && parent["kind"].as_str().is_none_or(|it| it == "Gateway")
-}
-
-/// The controller of a route's parent, if that is one of our Gateways.
-fn controller_of(inputs: &Inputs<'_>, route: &ManifestKey, parent: &Value) -> Option<&'static str> {
-    let (namespace, name) = (parent["namespace"].as_str().unwrap_or(&route.namespace), parent["name"].as_str()?);
-    let gateway = inputs.mirror.get(&Target::new(Collection::Api(Kind::ApiGateway), namespace, name));
-    inputs.controller_of_gateway(gateway.filter(|_| is_gateway(parent))?)
+/// The controller of an object's parent, if that is ours.
+fn controller_of(inputs: &Inputs<'_>, child: &ManifestKey, parent: &Value) -> Option<&'static str> {
+    let (namespace, name) = (parent["namespace"].as_str().unwrap_or(&child.namespace), parent["name"].as_str()?);
+    let mut key = ManifestKey { kind: kind_of(parent)?, namespace: namespace.to_owned(), name: name.to_owned() };
+    match key.kind {
+        Kind::Service | Kind::ServiceImport => return Some(CONTROLLER),
+        Kind::ListenerSet => key = inputs.compiled.listener_sets.get(&key)?.gateway.clone(),
+        Kind::ApiGateway => {}
+        _ => return None,
+    }
+    inputs.controller_of_gateway(inputs.mirror.get(&Target::new(
+        Collection::Api(key.kind),
+        &key.namespace,
+        &key.name,
+    ))?)
 }
 
 impl Stamp<'_> {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use config::Inventory;
-use federation_crds::{Kind, parse_served};
+use federation_crds::{Kind, parse_served_or_closed};
 use k8s_openapi::jiff::Timestamp;
 use kube::runtime::watcher::Event;
 use mesh::model::MeshInfo;
@@ -54,7 +54,8 @@ fn compile(objects: &[Value]) -> InForce {
     let trust_domain = "east.demo".parse().unwrap();
     let mesh = MeshInfo { mesh_id, cluster, trust_domain, roots: Vec::new(), bundle_serial: 1 };
     let kind = |object: &Value| api_kind(object).or_else(|| Kind::find("", object["kind"].as_str()?));
-    let manifests = objects.iter().filter_map(|object| parse_served(kind(object)?, object.clone(), "test").ok());
+    let manifests =
+        objects.iter().filter_map(|object| parse_served_or_closed(kind(object)?, object.clone(), "test").ok());
     let inventory = Inventory::from_manifests(manifests.collect());
     let local = config::local::build(&inventory, &mesh.trust_domain);
     let input =

@@ -87,7 +87,8 @@ fn as_manifest(content: &Content) -> Option<&Manifest> {
 fn lost(observed: &Observed) -> Vec<LostObject> {
     let mut lost = Vec::new();
     for (watch, watched) in observed.watches() {
-        if let (Watch::Secret { namespace, name }, true) = (watch, watched.is_overdue) {
+        if let (Watch::Secret(ManifestKey { kind: Kind::Secret, namespace, name }), true) = (watch, watched.is_overdue)
+        {
             let object = ObjectRef { kind: "Secret".into(), namespace: namespace.clone(), name: name.clone() };
             let error = format!("{object} could not be read when the agent started");
             lost.push(LostObject { object: Some(object), error, outline: Some(Outline::default()) });

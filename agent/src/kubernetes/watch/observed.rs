@@ -376,7 +376,8 @@ mod tests {
 
     #[test]
     fn only_secrets_may_be_forbidden() {
-        let secret = Watch::Secret { namespace: "shop".to_owned(), name: "tls".to_owned() };
+        let secret =
+            Watch::Secret(ManifestKey { kind: Kind::Secret, namespace: "shop".to_owned(), name: "tls".to_owned() });
         for (watch, complete) in [(Watch::Nodes, false), (secret, true)] {
             let mut observed = Observed::default();
             observed.handle(&watch, lost(true), NOW);

@@ -1,7 +1,9 @@
 //! From an object of the API server to what the mesh reads of it.
 
 use config::Outline;
-use federation_crds::{ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Secret, Service, parse_served, validate};
+use federation_crds::{
+    ConfigMap, EndpointSlice, Kind, Manifest, Namespace, Secret, Service, parse_served_or_closed, validate,
+};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::core::{DynamicObject, PartialObjectMeta};
 use kube::{Resource, ResourceExt as _};
@@ -44,6 +46,12 @@ pub(super) fn config_map(mut map: ConfigMap) -> Read {
     checked(Manifest::ConfigMap(map.into()))
 }
 
+/// A ConfigMap with root certificates. Its other keys can be large.
+pub(super) fn roots(mut map: ConfigMap) -> Read {
+    map.data.iter_mut().for_each(|data| data.retain(|key, _| key == "ca.crt"));
+    config_map(ConfigMap { binary_data: None, ..map })
+}
+
 pub(super) fn secret(mut secret: Secret) -> Read {
     secret.metadata = metadata(secret.metadata);
     checked(Manifest::Secret(secret.into()))
@@ -68,7 +76,7 @@ pub(super) fn custom(kind: Kind, object: DynamicObject) -> Read {
     if let Value::Object(members) = &mut value {
         members.insert("metadata".to_owned(), metadata);
     }
-    let manifest = parse_served(kind, value, ORIGIN).map_err(|errors| errors.to_string());
+    let manifest = parse_served_or_closed(kind, value, ORIGIN).map_err(|errors| errors.to_string());
     if is_of_gateway_api(kind) {
         // A rejection without a UID keeps no earlier content: the object's conditions must describe what is in effect.
         return Ok(Some(Content::Manifest(manifest?)));

@@ -1,23 +1,28 @@
-//! Follows the named Secrets of one namespace, with one watch however many they are.
+//! Follows the named Secrets of one namespace, with one watch however many they are. ConfigMaps with root certificates
+//! are followed in the same way.
 //!
 //! The watch has only metadata. The content is fetched, and only of Secrets that are named. Where the agent may not list
 //! Secrets, it may still have been granted single ones; those are polled.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
+use std::marker::PhantomData;
 use std::pin::pin;
 use std::time::Duration;
 
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{Config, Event, watcher};
-use kube::{Api, Client, ResourceExt as _};
+use kube::{Api, Client, Resource, ResourceExt as _};
+use serde::de::DeserializeOwned;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_stream::StreamExt as _;
 
 use super::follow::{BACKOFF, LONGEST_DELAY, PAGE_TIMEOUT, Reports};
 use super::observed::{Change, Loss};
-use super::read;
+use super::read::{self, Read};
 
 /// The label of the mesh's own Secrets. No object may name them.
 const OF_THE_MESH: (&str, &str) = ("app.kubernetes.io/part-of", "isthmus");
@@ -31,7 +36,34 @@ const TRIES_PER_POLL: usize = 64;
 /// Each name with the id under which it is reported. A name that comes back has a new id.
 pub(super) type Names = BTreeMap<String, u64>;
 
-struct Follower {
+/// A kind of which only named objects are read.
+pub(super) trait Named:
+    Resource<DynamicType = (), Scope = NamespaceResourceScope> + Clone + Debug + DeserializeOwned + Send + Sync + 'static
+{
+    /// Whether objects with the label of the mesh are hidden.
+    const IS_CONFIDENTIAL: bool;
+
+    fn read(self) -> Read;
+}
+
+impl Named for Secret {
+    const IS_CONFIDENTIAL: bool = true;
+
+    fn read(self) -> Read {
+        read::secret(self)
+    }
+}
+
+impl Named for ConfigMap {
+    const IS_CONFIDENTIAL: bool = false;
+
+    fn read(self) -> Read {
+        read::roots(self)
+    }
+}
+
+struct Follower<K> {
+    kind: PhantomData<K>,
     client: Client,
     namespace: String,
     names: watch::Receiver<Names>,
@@ -46,13 +78,13 @@ struct Polled {
 }
 
 /// Follows the Secrets for ever.
-pub(super) async fn follow(
+pub(super) async fn follow<K: Named>(
     client: Client,
     namespace: String,
     names: watch::Receiver<Names>,
     changes: mpsc::Sender<(u64, Change)>,
 ) {
-    let mut follower = Follower { client, namespace, names, changes };
+    let mut follower = Follower::<K> { kind: PhantomData, client, namespace, names, changes };
     let (mut backoff, mut polled) = (BACKOFF, Polled::default());
     loop {
         let began = Instant::now();
@@ -75,10 +107,11 @@ pub(super) async fn follow(
     }
 }
 
-impl Follower {
+impl<K: Named> Follower<K> {
     async fn watch_until_lost(&mut self) -> Loss {
-        let api = Api::<PartialObjectMeta<Secret>>::namespaced(self.client.clone(), &self.namespace);
-        let mut events = pin!(watcher(api, Config::default().labels(&format!("{}!={}", OF_THE_MESH.0, OF_THE_MESH.1))));
+        let api = Api::<PartialObjectMeta<K>>::namespaced(self.client.clone(), &self.namespace);
+        let label_selector = K::IS_CONFIDENTIAL.then(|| format!("{}!={}", OF_THE_MESH.0, OF_THE_MESH.1));
+        let mut events = pin!(watcher(api, Config { label_selector, ..Config::default() }));
         // The resource version of each Secret of the namespace, and the one that was reported for each id.
         let (mut versions, mut reported) = (BTreeMap::new(), BTreeMap::new());
         let (mut is_listed, mut is_current) = (false, true);
@@ -144,20 +177,21 @@ impl Follower {
         is_worth_it
     }
 
-    async fn fetch(&self, name: &str) -> Result<Option<Secret>, Loss> {
-        let api = Api::<Secret>::namespaced(self.client.clone(), &self.namespace);
+    async fn fetch(&self, name: &str) -> Result<Option<K>, Loss> {
+        let api = Api::<K>::namespaced(self.client.clone(), &self.namespace);
         let found = timeout(PAGE_TIMEOUT, api.get_opt(name)).await.map_err(|_| Loss::timed_out())?;
-        let is_of_a_user = |secret: &Secret| secret.labels().get(OF_THE_MESH.0).is_none_or(|it| it != OF_THE_MESH.1);
+        let is_of_a_user =
+            |secret: &K| !K::IS_CONFIDENTIAL || secret.labels().get(OF_THE_MESH.0).is_none_or(|it| it != OF_THE_MESH.1);
         Ok(found.map_err(Loss::of_request)?.filter(is_of_a_user))
     }
 
     /// Returns whether it is known if the Secret exists.
-    async fn report(&self, name: &str, id: u64, fetched: Result<Option<Secret>, Loss>) -> bool {
+    async fn report(&self, name: &str, id: u64, fetched: Result<Option<K>, Loss>) -> bool {
         let (reports, is_known) = (self.reports(id), fetched.is_ok());
         match fetched {
             Ok(secret) => {
                 let key = format!("{}/{name}", self.namespace);
-                reports.send(Change::Set(key, secret.map_or(Ok(None), read::secret))).await;
+                reports.send(Change::Set(key, secret.map_or(Ok(None), K::read))).await;
                 reports.send(Change::Listed).await;
             }
             Err(loss) => reports.send(Change::Lost(loss)).await,

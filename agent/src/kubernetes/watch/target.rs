@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use federation_crds::Kind;
 use federation_crds::descriptor::ApiOwner;
+use federation_crds::{Kind, ManifestKey};
 
 /// A watch of the API server.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -14,16 +14,13 @@ pub(super) enum Watch {
     Pods,
     /// A kind of the configuration. Of ConfigMaps, only MeshConfig.
     Manifests(Kind),
-    /// One Secret that the configuration names.
-    Secret {
-        namespace: String,
-        name: String,
-    },
+    /// One Secret, or one ConfigMap with root certificates, that the configuration names.
+    Secret(ManifestKey),
 }
 
 impl Watch {
     pub(super) fn is_secret(&self) -> bool {
-        matches!(self, Self::Secret { .. })
+        matches!(self, Self::Secret(_))
     }
 }
 
@@ -41,7 +38,9 @@ impl fmt::Display for Watch {
             Self::Pods => f.write_str("pods"),
             Self::Manifests(kind) if is_of_gateway_api(*kind) => f.write_str(&kind.descriptor().definition_name()),
             Self::Manifests(kind) => f.write_str(kind.descriptor().plural),
-            Self::Secret { namespace, name } => write!(f, "secrets/{namespace}/{name}"),
+            Self::Secret(ManifestKey { kind, namespace, name }) => {
+                write!(f, "{}/{namespace}/{name}", kind.descriptor().plural)
+            }
         }
     }
 }

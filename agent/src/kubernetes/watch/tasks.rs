@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::future::{Ready, ready};
 
 use config::mesh_config::ROOT_NAMESPACE;
-use federation_crds::Kind;
-use k8s_openapi::api::core::v1::{Node, Pod};
+use federation_crds::{Kind, ManifestKey};
+use k8s_openapi::api::core::v1::{ConfigMap, Node, Pod, Secret};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::core::{DynamicObject, PartialObjectMeta};
 use kube::runtime::watcher::Config;
@@ -29,8 +29,8 @@ pub(super) struct Tasks {
     changes: mpsc::Sender<(u64, Change)>,
     running: BTreeMap<Watch, Task>,
     by_id: BTreeMap<u64, Watch>,
-    /// The Secrets of a namespace share a task.
-    secrets: BTreeMap<String, (watch::Sender<Names>, AbortOnDropHandle<()>)>,
+    /// The Secrets of a namespace share a task, and so do its ConfigMaps.
+    secrets: BTreeMap<(Kind, String), (watch::Sender<Names>, AbortOnDropHandle<()>)>,
     /// How many were ever started.
     started: u64,
 }
@@ -73,21 +73,25 @@ impl Tasks {
     }
 
     fn reconcile_secrets(&mut self) {
-        let mut wanted: BTreeMap<&String, Names> = BTreeMap::new();
+        let mut wanted: BTreeMap<(Kind, String), Names> = BTreeMap::new();
         for (watch, task) in &self.running {
-            if let Watch::Secret { namespace, name } = watch {
-                wanted.entry(namespace).or_default().insert(name.clone(), task.id);
+            if let Watch::Secret(ManifestKey { kind, namespace, name }) = watch {
+                wanted.entry((*kind, namespace.clone())).or_default().insert(name.clone(), task.id);
             }
         }
-        self.secrets.retain(|namespace, _| wanted.contains_key(namespace));
-        for (namespace, names) in wanted {
-            if let Some((sender, _)) = self.secrets.get(namespace) {
+        self.secrets.retain(|place, _| wanted.contains_key(place));
+        for (place, names) in wanted {
+            if let Some((sender, _)) = self.secrets.get(&place) {
                 sender.send_if_modified(|known| std::mem::replace(known, names) != *known);
                 continue;
             }
             let (sender, names) = watch::channel(names);
-            let task = secrets::follow(self.client.clone(), namespace.clone(), names, self.changes.clone());
-            self.secrets.insert(namespace.clone(), (sender, AbortOnDropHandle::new(tokio::spawn(task))));
+            let (client, namespace, changes) = (self.client.clone(), place.1.clone(), self.changes.clone());
+            let task = match place.0 {
+                Kind::Secret => tokio::spawn(secrets::follow::<Secret>(client, namespace, names, changes)),
+                _ => tokio::spawn(secrets::follow::<ConfigMap>(client, namespace, names, changes)),
+            };
+            self.secrets.insert(place, (sender, AbortOnDropHandle::new(task)));
         }
     }
 }
@@ -130,7 +134,7 @@ fn start(watch: &Watch, version: &str, client: &Client, reports: Reports) -> Opt
             let read = at_once(move |object: DynamicObject| read::custom(kind, object));
             tokio::spawn(follow(Api::all_with(owned, &resource), config, reports, read))
         }
-        Watch::Secret { .. } => return None,
+        Watch::Secret(_) => return None,
     })
 }
 

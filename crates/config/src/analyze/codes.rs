@@ -138,6 +138,9 @@ codes! {
     NOT_ACCEPTED = "ISM0018", "GatewayApiValueNotAccepted", Error:
         "A value in an object of the Gateway API is invalid or not implemented. The Gateway, listener or route is not \
          accepted, or the rule answers 500.";
+    ROUTE_OVERRIDDEN = "ISM0019", "RouteOverridden", Warning:
+        "A route gets no traffic on some ports, because another one takes precedence: a route of the Gateway API over a \
+         VirtualService, or an older TLSRoute, TCPRoute or UDPRoute over a newer one.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

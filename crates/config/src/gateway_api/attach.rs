@@ -1,125 +1,153 @@
 //! Attaches routes to the listeners that their parent references select and that allow them.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use federation_crds::gateway_api::{GROUP, ParentReference};
-use federation_crds::{Kind, Manifest};
+use federation_crds::gateway_api::ParentReference;
+use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::model::HostPattern;
 
-use super::gateway::Gateway;
-use super::listener::HostRules;
-use super::problem::Problem;
-use super::route::{CompiledRoute, NAMESPACE_BYTES_MAX, Route};
+use super::backend_tls::BackendPolicies;
+use super::backends::Caller;
+use super::gateway::{Gateway, ListenerGroup};
+use super::listener::{HostRules, Listener};
+use super::problem::{Problem, overridden};
+use super::route::{CompiledRoute, Route};
 use crate::finding::Finding;
-use crate::gateway_status::{Condition, ParentStatus};
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::parent_key;
 
-/// The most bytes of rules of all namespaces together. The configuration of a proxy must fit into one message of 16 MiB.
-const GATEWAY_BYTES_MAX: usize = 12 << 20;
+pub(super) const PARENT_HINT: &str = "check the name, and set namespace if the parent is in another one";
 
 /// Our Gateways, while routes attach to them. Routes must come oldest first.
 pub(super) struct Parents<'a, 'g> {
     resolved: &'a Resolved<'a>,
-    /// By `<namespace>/<name>`.
-    ours: BTreeMap<&'a str, &'g mut Gateway<'a>>,
-    /// The Gateways of all controllers.
-    existing: BTreeSet<String>,
+    policies: &'g BackendPolicies<'a>,
+    gateways: &'g mut [Gateway<'a>],
+    /// The Gateways and ListenerSets of all controllers. Ours have the index of their Gateway and of their listeners in it.
+    known: BTreeMap<ManifestKey, Option<(usize, usize)>>,
 }
 
 impl<'a, 'g> Parents<'a, 'g> {
-    pub(super) fn new(resolved: &'a Resolved<'a>, gateways: &'g mut [Gateway<'a>]) -> Self {
-        let all = resolved.manifests.iter().filter(|it| it.kind() == Kind::ApiGateway).map(|it| it.key());
-        let existing = all.map(|key| format!("{}/{}", key.namespace, key.name)).collect();
-        Self { resolved, ours: gateways.iter_mut().map(|it| (it.served.name.as_str(), it)).collect(), existing }
+    pub(super) fn new(
+        resolved: &'a Resolved<'a>,
+        policies: &'g BackendPolicies<'a>,
+        gateways: &'g mut [Gateway<'a>],
+    ) -> Self {
+        let all = resolved.manifests.iter().filter(|it| matches!(it.kind(), Kind::ApiGateway | Kind::ListenerSet));
+        let mut known: BTreeMap<_, _> = all.map(|it| (it.key(), None)).collect();
+        for (index, gateway) in gateways.iter().enumerate() {
+            known.extend(gateway.groups.iter().enumerate().map(|(group, it)| (it.owner.key(), Some((index, group)))));
+        }
+        Self { resolved, policies, gateways, known }
     }
 
-    /// Returns the route's status at each of our Gateways that it names.
-    pub(super) fn attach(&mut self, route: &mut Route<'a>, findings: &mut Vec<Finding>) -> Vec<ParentStatus> {
-        let (manifest, mut statuses, mut attached) = (route.manifest, Vec::new(), BTreeSet::new());
+    /// Attaches a route to each of our Gateways and ListenerSets that it names.
+    pub(super) fn attach(&mut self, route: &mut Route<'a>, findings: &mut Vec<Finding>) {
+        let (manifest, mut attached) = (route.manifest, BTreeSet::new());
         for (index, parent) in route.parents.iter().enumerate() {
-            let path = format!("spec.parentRefs[{index}]");
-            let name =
-                format!("{}/{}", parent.namespace.as_deref().unwrap_or_else(|| manifest.namespace()), parent.name);
-            let is_gateway = [parent.group.as_deref().unwrap_or(GROUP), parent.kind.as_deref().unwrap_or("Gateway")]
-                == [GROUP, "Gateway"];
-            let Some(gateway) = self.ours.get_mut(name.as_str()).filter(|_| is_gateway) else {
-                findings.extend(self.unknown_parent(is_gateway, &name, path).map(|problem| problem.finding(manifest)));
-                continue;
-            };
-            let compiled = route.compiled(gateway.served.manifest.namespace(), findings);
-            let attachment = Attachment { resolved: self.resolved, manifest, compiled, parent, path };
-            let rejection = compiled.rejection.clone().or_else(|| attachment.make(gateway, &mut attached).err());
-            findings.extend(rejection.iter().map(|problem| problem.finding(manifest)));
-            let mut conditions = vec![
-                Condition::unless("Accepted", &rejection),
-                Condition::unless("ResolvedRefs", &compiled.unresolved),
-            ];
-            if let Some(problem) = compiled.invalid_rules.first().filter(|_| rejection.is_none()) {
-                let (reason, message) = (problem.reason, format!("Dropped Rule, whose requests get 500: {problem}"));
-                conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
-            }
-            statuses.push(ParentStatus { parent: parent.clone(), controller: gateway.served.controller, conditions });
+            let place = self.find(manifest, parent, index).map_err(|problem| findings.push(problem.finding(manifest)));
+            let Ok(Some(place)) = place else { continue };
+            let gateway = &mut self.gateways[place.0];
+            let compiled = route.compiled(Caller::Gateway(gateway.served.manifest.namespace()));
+            let attachment = Attachment { resolved: self.resolved, manifest, compiled: &compiled, parent, index };
+            let outcome = attachment.places(&gateway.groups[place.1]).and_then(|mut places| {
+                places.retain(|(listener, _)| !attached.contains(&(place, *listener)));
+                findings.extend(attachment.shadowing(&gateway.groups[place.1], &places));
+                attachment.make((gateway, place.1), &places, self.policies)?;
+                attached.extend(places.iter().map(|(listener, _)| (place, *listener)));
+                Ok(())
+            });
+            route.set_status((index, gateway.served.controller), &compiled, outcome.err());
         }
-        statuses
     }
 
-    /// A parent of another controller is no problem.
-    fn unknown_parent(&self, is_gateway: bool, name: &str, path: String) -> Option<Problem> {
-        if !is_gateway {
-            let hint = "name a Gateway of gateway.networking.k8s.io; for calls inside the mesh, use a VirtualService";
-            return Some(Problem::unsupported(path, "Isthmus attaches routes only to Gateways", hint));
+    /// `None` for a parent of another controller, and for a service.
+    fn find(
+        &self,
+        route: &Manifest,
+        parent: &ParentReference,
+        index: usize,
+    ) -> Result<Option<(usize, usize)>, Problem> {
+        let path = || format!("spec.parentRefs[{index}]");
+        match parent_key(route, parent) {
+            Some(key) if matches!(key.kind, Kind::ApiGateway | Kind::ListenerSet) => {
+                self.known.get(&key).copied().ok_or_else(|| {
+                    let message = format!("{} {}/{} not found", key.kind.as_str(), key.namespace, key.name);
+                    Problem::new("NoMatchingParent", path(), message, PARENT_HINT)
+                })
+            }
+            Some(key) if matches!(key.kind, Kind::Service | Kind::ServiceImport) => Ok(None),
+            _ => {
+                let hint = "set group: \"\" for a Service, and group: multicluster.x-k8s.io for a ServiceImport";
+                Err(Problem::unsupported(
+                    path(),
+                    "a parent must be a Gateway, ListenerSet, Service or ServiceImport",
+                    hint,
+                ))
+            }
         }
-        let hint = "check the name, and set namespace if the Gateway is in another one";
-        (!self.existing.contains(name))
-            .then(|| Problem::new("NoMatchingParent", path, format!("Gateway {name} not found"), hint))
     }
 }
 
-/// One reference of a route to one of our Gateways.
+/// One reference of a route to one of our Gateways or ListenerSets.
 struct Attachment<'a, 'r> {
     resolved: &'a Resolved<'a>,
     manifest: &'a Manifest,
     compiled: &'r CompiledRoute,
     parent: &'a ParentReference,
-    path: String,
+    index: usize,
 }
 
 /// The indexes of listeners, with the hosts that a route has there.
 type Places = Vec<(usize, BTreeSet<HostPattern>)>;
 
 impl<'a> Attachment<'a, '_> {
-    /// `attached` has the listeners that the route has reached through its other references.
-    fn make(&self, gateway: &mut Gateway<'a>, attached: &mut BTreeSet<(&'a str, usize)>) -> Result<(), Problem> {
-        let (served, namespace) = (gateway.served, self.manifest.namespace());
-        let mut places = self.places(gateway)?;
-        places.retain(|(index, _)| !attached.contains(&(served.name.as_str(), *index)));
-        let bytes = self.compiled.bytes * places.iter().map(|(_, hosts)| hosts.len()).sum::<usize>();
-        let own = gateway.used.get(namespace).copied().unwrap_or_default();
-        if own + bytes > NAMESPACE_BYTES_MAX || gateway.used.values().sum::<usize>() + bytes > GATEWAY_BYTES_MAX {
+    fn make(
+        &self,
+        (gateway, group): (&mut Gateway<'a>, usize),
+        places: &Places,
+        policies: &BackendPolicies<'_>,
+    ) -> Result<(), Problem> {
+        let (listeners, plain) = (&mut gateway.groups[group].listeners, &self.compiled.rules);
+        let originates = places.iter().any(|(index, _)| listeners[*index].may_originate_tls());
+        let of_tls = if originates { policies.added_bytes(plain, &gateway.backend_tls) } else { 0 };
+        let bytes = of_tls + self.compiled.bytes * places.iter().map(|(_, hosts)| hosts.len()).sum::<usize>();
+        if !gateway.room.take(self.manifest.namespace(), bytes) {
             let hint = "attach to fewer listeners with sectionName, use fewer host names, or use another Gateway";
             return Err(self.problem("TooManyRules", "the Gateway has no room for more rules of this namespace", hint));
         }
-        gateway.used.insert(namespace, own + bytes);
+        let secured = originates.then(|| policies.apply(plain, &mut gateway.backend_tls));
         for (index, hosts) in places {
-            attached.insert((&served.name, index));
-            let listener = &mut gateway.listeners[index];
+            let listener = &mut listeners[*index];
+            let rules = secured.as_ref().filter(|_| listener.may_originate_tls()).unwrap_or(plain);
             listener.attached_routes += 1;
             for host in hosts {
-                let of_host = listener
-                    .hosts
-                    .entry(host)
-                    .or_insert_with(|| HostRules { kind: self.manifest.kind(), routes: Vec::new() });
-                of_host.routes.push(Arc::clone(&self.compiled.rules));
+                let new = HostRules { kind: self.manifest.kind(), routes: Vec::new() };
+                listener.hosts.entry(host.clone()).or_insert(new).routes.push(rules.clone());
             }
         }
         Ok(())
     }
 
+    /// Of several routes for the same connections, all are accepted but only the oldest gets traffic.
+    fn shadowing(&self, group: &ListenerGroup<'_>, places: &Places) -> Option<Finding> {
+        let mut hosts =
+            places.iter().flat_map(|(index, hosts)| hosts.iter().map(|host| (&group.listeners[*index], host)));
+        hosts.find_map(|(listener, host)| {
+            let older = &listener.hosts.get(host)?.routes.first()?.connections.as_ref()?.origin.object;
+            let message = format!("the older {older} gets the traffic of listener {} for {host}", listener.spec.name);
+            Some(overridden(self.manifest, self.path(), &message, "remove one of the routes"))
+        })
+    }
+
     /// Each step narrows the listeners, and the first that leaves none is the reason.
-    fn places(&self, gateway: &Gateway<'a>) -> Result<Places, Problem> {
+    fn places(&self, group: &ListenerGroup<'a>) -> Result<Places, Problem> {
+        self.compiled.rejection.clone().map_or(Ok(()), Err)?;
+        if group.rejection.is_some() {
+            return Err(self.problem("NoMatchingParent", "the ListenerSet is not accepted", "see its status"));
+        }
         let (ParentReference { section_name, port, .. }, kind) = (self.parent, self.manifest.kind());
-        let mut listeners: Vec<_> = gateway.listeners.iter().enumerate().collect();
+        let mut listeners: Vec<(usize, &Listener<'_>)> = group.listeners.iter().enumerate().collect();
         listeners.retain(|(_, it)| {
             section_name.as_ref().is_none_or(|name| *name == it.spec.name)
                 && port.is_none_or(|port| port == it.spec.port)
@@ -127,21 +155,21 @@ impl<'a> Attachment<'a, '_> {
         if listeners.is_empty() {
             return Err(self.problem(
                 "NoMatchingParent",
-                "the Gateway has no such listener",
+                "the parent has no such listener",
                 "check sectionName and port",
             ));
         }
         listeners.retain(|(_, it)| {
             let allowed = it.spec.allowed_routes.as_ref().and_then(|allowed| allowed.namespaces.as_ref());
-            let (own, namespace) = (gateway.served.manifest.namespace(), self.manifest.namespace());
-            it.kinds.contains(&kind) && self.resolved.gateway_api.allows_routes(allowed, own, namespace)
+            let (own, namespace) = (group.owner.namespace(), self.manifest.namespace());
+            it.kinds.contains(&kind) && self.resolved.gateway_api.allows(allowed, own, namespace)
         });
         if listeners.is_empty() {
             let message = "no listener allows routes of this kind and namespace";
             return Err(self.problem(
                 "NotAllowedByListeners",
                 message,
-                "ask the Gateway's owner to change allowedRoutes",
+                "check the listener's protocol and allowedRoutes",
             ));
         }
         let hosts_at =
@@ -157,7 +185,7 @@ impl<'a> Attachment<'a, '_> {
             ));
         }
         let is_free =
-            |index: usize, host| gateway.listeners[index].hosts.get(host).is_none_or(|rules| rules.kind == kind);
+            |index: usize, host| group.listeners[index].hosts.get(host).is_none_or(|rules| rules.kind == kind);
         let free: Places =
             places.iter().filter(|(index, hosts)| hosts.iter().all(|host| is_free(*index, host))).cloned().collect();
         if free.is_empty() {
@@ -172,7 +200,11 @@ impl<'a> Attachment<'a, '_> {
     }
 
     fn problem(&self, reason: &'static str, message: &str, hint: &str) -> Problem {
-        Problem::new(reason, &self.path, message, hint)
+        Problem::new(reason, self.path(), message, hint)
+    }
+
+    fn path(&self) -> String {
+        format!("spec.parentRefs[{}]", self.index)
     }
 }
 

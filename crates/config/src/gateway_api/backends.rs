@@ -8,17 +8,26 @@ use super::problem::Problem;
 use crate::resolve::Resolved;
 use crate::resolve::hosts::HostLookupError;
 
+/// The proxies that run a route.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Caller<'a> {
+    /// A Gateway of this namespace, which decides what Services its pods see.
+    Gateway(&'a str),
+    /// Their applications can call any backend themselves, so they need no ReferenceGrant (GEP-1294).
+    Sidecars,
+}
+
 /// Resolves the backends of one route, and keeps what is wrong with them.
 pub(super) struct Backends<'a> {
     pub(super) resolved: &'a Resolved<'a>,
     pub(super) route: &'a Manifest,
-    pub(super) gateway_namespace: &'a str,
+    pub(super) caller: Caller<'a>,
     pub(super) unresolved: Vec<Problem>,
 }
 
-/// A destination whose requests get 500.
+/// A destination whose requests get 500, and whose connections are closed.
 pub(super) fn invalid(why: &str) -> Destination {
-    Destination { host: Host::Unresolved(why.to_owned()), subset: None, port: None }
+    Destination::new(Host::Unresolved(why.to_owned()), None)
 }
 
 impl Backends<'_> {
@@ -62,7 +71,13 @@ impl Backends<'_> {
             }
         };
         let object = format!("{kind} {namespace}/{name}");
-        if !self.resolved.gateway_api.may_refer(self.route, [group, kind, namespace, name]) {
+        let (is_allowed, of_caller) = match self.caller {
+            Caller::Gateway(home) => {
+                (self.resolved.gateway_api.may_refer(self.route, [group, kind, namespace, name]), home)
+            }
+            Caller::Sidecars => (true, own),
+        };
+        if !is_allowed {
             let hint = format!(
                 "create a ReferenceGrant in {namespace} from the {}s of {own} to the {kind}",
                 self.route.kind()
@@ -74,14 +89,15 @@ impl Backends<'_> {
         let service =
             service.ok_or_else(|| missing(format!("{object} not found"), "check the name and the namespace"))?;
         // An alias could lead to any namespace without a grant.
-        if self.resolved.local.services.get(&service).is_some_and(|it| it.names.external_name.is_some()) {
+        let local = self.resolved.local.services.get(&service);
+        if local.is_some_and(|it| it.names.external_name.is_some()) {
             let hint = "refer to the Service that it stands for; for hosts outside the cluster, use a VirtualService";
             return Err(Problem::new("InvalidKind", path, format!("{object} has the type ExternalName"), hint));
         }
         let host = as_host(service);
-        let ports = self.resolved.hosts.backend_ports(&host, self.gateway_namespace).map_err(|error| match error {
+        let ports = self.resolved.hosts.backend_ports(&host, of_caller).map_err(|error| match error {
             HostLookupError::NotVisible => {
-                missing(format!("{object} is hidden from the Gateway's namespace"), error.hint())
+                missing(format!("{object} is hidden from the namespace {of_caller}"), error.hint())
             }
             HostLookupError::NotExported => missing(format!("{object} not found"), error.hint()),
             HostLookupError::OnlyRemote => missing(
@@ -98,6 +114,19 @@ impl Backends<'_> {
                 );
                 missing(message, &format!("set port to one of {:?}", Vec::from_iter(ports.iter().take(10))))
             })?;
-        Ok(Destination { host, subset: None, port: Some(number) })
+        let is_udp = self.route.kind() == Kind::UdpRoute;
+        let transports =
+            || local.iter().flat_map(|it| &it.ports).filter(|it| it.number == number).map(|it| it.protocol.is_udp());
+        if transports().next().is_some() && transports().all(|it| it != is_udp) {
+            let transport = if is_udp { "UDP" } else { "TCP" };
+            let hint = "check the port's protocol in the Service";
+            return Err(Problem::new(
+                "UnsupportedProtocol",
+                path,
+                format!("port {number} of {object} is not {transport}"),
+                hint,
+            ));
+        }
+        Ok(Destination::new(host, Some(number)))
     }
 }

@@ -1,29 +1,46 @@
-//! One Gateway: whether it is accepted, its listeners, and the pods that run it.
+//! One Gateway: whether it is accepted, its listeners and ListenerSets, and the pods that run it.
 
 use std::collections::BTreeMap;
 
+use federation_crds::Manifest;
 use federation_crds::gateway_api::GatewaySpec;
-use mesh::model::Workload;
+use mesh::model::{ServerTlsMode, Workload};
 
+use super::backend_tls::BackendTls;
+use super::client_validation::ClientValidations;
 use super::listener::Listener;
 use super::problem::{Problem, without_effect};
+use super::room::Room;
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::finding::{Finding, Severity};
-use crate::gateway_status::{Condition, GatewayStatus, Proxies};
+use crate::gateway_status::{Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, Proxies, Status};
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::ServedGateway;
+use crate::resolve::gateway_api::{ServedGateway, ServedListenerSet};
+
+/// What a listener takes in the proxy's configuration besides its routes and certificates, in bytes.
+const LISTENER_BYTES: usize = 512;
 
 pub(super) struct Gateway<'a> {
     pub(super) served: &'a ServedGateway<'a>,
     /// Why no pod runs any of it.
     pub(super) rejection: Option<Problem>,
-    pub(super) listeners: Vec<Listener<'a>>,
+    /// Its own listeners first, then its ListenerSets, oldest first.
+    pub(super) groups: Vec<ListenerGroup<'a>>,
     /// By `<namespace>/<pod>`.
     pub(super) pods: Vec<(&'a str, &'a Workload)>,
-    /// The size of the rules that each namespace has attached, in bytes.
-    pub(super) used: BTreeMap<&'a str, usize>,
+    pub(super) room: Room<'a>,
+    clients: ClientValidations,
+    pub(super) backend_tls: BackendTls,
+}
+
+/// The listeners of a Gateway itself, or of one ListenerSet.
+pub(super) struct ListenerGroup<'a> {
+    pub(super) owner: &'a Manifest,
+    /// Why a ListenerSet is not attached. It has no listeners then.
+    pub(super) rejection: Option<Problem>,
+    pub(super) listeners: Vec<Listener<'a>>,
 }
 
 impl<'a> Gateway<'a> {
@@ -31,55 +48,101 @@ impl<'a> Gateway<'a> {
         let spec = &served.gateway.spec;
         let keys = resolved.gateways.pods_of_api_gateway(&served.name).into_iter().flatten().copied();
         let pods = keys.filter_map(|key| Some((key, resolved.local.workloads.get(key)?))).collect();
-        let listeners = (0..spec.listeners.len()).map(|index| Listener::new(resolved, served, index)).collect();
-        let ignored = [
-            (
-                "spec.allowedListeners",
-                spec.allowed_listeners.as_ref().and_then(|it| it.namespaces.as_ref()?.from.as_deref()),
-            ),
-            ("spec.defaultScope", spec.default_scope.as_deref()),
-            ("spec.tls.backend", spec.tls.as_ref().and_then(|tls| tls.backend.as_ref()).map(|_| "")),
-        ];
-        for (path, _) in ignored.into_iter().filter(|(_, value)| value.is_some_and(|value| value != "None")) {
-            compiled.findings.push(without_effect(served.manifest, path, "the field is not implemented"));
+        let clients = ClientValidations::new(resolved, served);
+        let listeners = Listener::all_of(resolved, (served, &clients), (served.manifest, &spec.listeners));
+        if spec.default_scope.as_ref().is_some_and(|scope| scope != "None") {
+            compiled.findings.push(without_effect(
+                served.manifest,
+                "spec.defaultScope",
+                "default Gateways are not implemented",
+            ));
         }
         let class = resolved.gateway_api.classes.get(spec.gateway_class_name.as_str());
         let of_class = class.and_then(|class| class.spec.parameters_ref.as_ref()).map(|_| {
             let hint = "remove parametersRef from the GatewayClass";
             Problem::new("InvalidParameters", "spec.gatewayClassName", "the class is not accepted", hint)
         });
-        Self { served, rejection: of_class.or_else(|| rejection(spec)), listeners, pods, used: BTreeMap::new() }
+        Self {
+            served,
+            rejection: of_class.or_else(|| rejection(spec)),
+            groups: vec![ListenerGroup { owner: served.manifest, rejection: None, listeners }],
+            pods,
+            room: Room::of_gateway(),
+            clients,
+            backend_tls: BackendTls::new(resolved, served),
+        }
+    }
+
+    /// ListenerSets must come oldest first.
+    pub(super) fn add_listener_set(&mut self, resolved: &'a Resolved<'a>, served: &ServedListenerSet<'a>) {
+        let (owner, specs) = (served.manifest, &served.set.spec.listeners);
+        let problem = |reason, message, hint| Some(Problem::new(reason, "spec.parentRef", message, hint));
+        let rejection = if !served.is_allowed {
+            problem(
+                "NotAllowed",
+                "the Gateway allows no ListenerSets of this namespace",
+                "ask its owner to set allowedListeners",
+            )
+        } else if self.rejection.is_some() {
+            problem("ParentNotAccepted", "the Gateway is not accepted", "see the Gateway's status")
+        } else if !self.room.take(owner.namespace(), specs.len() * LISTENER_BYTES) {
+            problem(
+                "TooManyListeners",
+                "the Gateway has no room for more listeners of this namespace",
+                "use another Gateway",
+            )
+        } else {
+            None
+        };
+        let specs = if rejection.is_none() { specs.as_slice() } else { &[] };
+        let listeners = Listener::all_of(resolved, (self.served, &self.clients), (owner, specs));
+        self.groups.push(ListenerGroup { owner, rejection, listeners });
     }
 
     /// The listeners whose ports are opened.
     pub(super) fn open_listeners(&self) -> impl Iterator<Item = &Listener<'a>> {
-        self.listeners.iter().filter(|listener| self.rejection.is_none() && listener.is_open())
+        let all = self.groups.iter().flat_map(|group| &group.listeners);
+        all.filter(|listener| self.rejection.is_none() && listener.is_open())
     }
 
-    pub(super) fn status(&self, findings: &mut Vec<Finding>) -> GatewayStatus {
+    /// Adds the status and the findings of the Gateway and its ListenerSets.
+    pub(super) fn report(&self, status: &mut Status, findings: &mut Vec<Finding>) {
         let ServedGateway { manifest, gateway, proxies, .. } = self.served;
-        let problems = self.listeners.iter().flat_map(Listener::problems).chain(&self.rejection);
-        findings.extend(problems.map(|problem| problem.finding(manifest)));
+        let Some((own, sets)) = self.groups.split_first() else { return };
+        let of_clients = self.clients.all().flat_map(|it| it.unresolved.iter().chain(&it.rejection));
+        let unresolved = self.backend_tls.identity.as_ref().err();
+        findings.extend(self.rejection.iter().chain(unresolved).chain(of_clients).map(|it| it.finding(manifest)));
         findings.extend(self.finding_without_pods());
-        for listener in
-            self.listeners.iter().filter(|it| it.spec.tls.as_ref().is_some_and(|tls| !tls.options.is_empty()))
-        {
-            findings.push(without_effect(
-                manifest,
-                format!("{}.tls.options", listener.path),
-                "Isthmus has no TLS options",
-            ));
+        findings.extend(self.groups.iter().flat_map(|group| &group.listeners).flat_map(Listener::findings));
+
+        let mut attached_listener_sets = 0;
+        for set in sets {
+            findings.extend(set.rejection.iter().map(|problem| problem.finding(set.owner)));
+            let (accepted, listeners) = set.status(set.rejection.as_ref(), Listener::serves);
+            attached_listener_sets += usize::from(accepted.is_true);
+            status
+                .listener_sets
+                .insert(set.owner.key(), ListenerSetStatus { gateway: manifest.key(), accepted, listeners });
         }
-        let closed: Vec<&str> =
-            self.listeners.iter().filter(|it| !it.is_open()).map(|it| it.spec.name.as_str()).collect();
-        let mut accepted = Condition::unless("Accepted", &self.rejection);
-        if accepted.is_true && !closed.is_empty() {
-            let (is_true, message) =
-                (closed.len() < self.listeners.len(), format!("invalid listeners: {}", closed.join(", ")));
-            accepted = Condition { is_true, reason: "ListenersNotValid", message, ..accepted };
+        let mut ports = BTreeMap::new();
+        for listener in self.open_listeners() {
+            ports.entry(listener.port).or_insert_with(|| listener.spec.protocol.to_lowercase());
         }
-        let listeners = self.listeners.iter().map(|listener| listener.status(self.rejection.as_ref())).collect();
-        GatewayStatus { generation: gateway.metadata.generation, accepted, proxies: proxies.clone(), listeners }
+        let (accepted, listeners) = own.status(self.rejection.as_ref(), Listener::is_open);
+        let conditions = [resolved_refs(unresolved, &listeners)].into_iter().chain(self.insecure_mode()).collect();
+        let (generation, proxies) = (gateway.metadata.generation, proxies.clone());
+        let reported =
+            GatewayStatus { generation, accepted, conditions, proxies, listeners, attached_listener_sets, ports };
+        status.gateways.insert(manifest.key(), reported);
+    }
+
+    fn insecure_mode(&self) -> Option<Condition> {
+        self.clients.all().any(|it| it.mode == ServerTlsMode::InsecureFallback).then(|| Condition {
+            kind: "InsecureFrontendValidationMode",
+            is_true: true,
+            reason: "ConfigurationChanged",
+            message: "clients without a valid certificate are admitted".to_owned(),
+        })
     }
 
     fn finding_without_pods(&self) -> Option<Finding> {
@@ -101,6 +164,38 @@ impl<'a> Gateway<'a> {
                 )
             }),
         }
+    }
+}
+
+impl<'a> ListenerGroup<'a> {
+    /// The condition `Accepted`, which needs one valid listener, and the status of each listener.
+    fn status(
+        &self,
+        rejection: Option<&Problem>,
+        is_valid: fn(&Listener<'a>) -> bool,
+    ) -> (Condition, Vec<ListenerStatus>) {
+        let invalid: Vec<&str> =
+            self.listeners.iter().filter(|it| !is_valid(it)).map(|it| it.spec.name.as_str()).collect();
+        let mut accepted = Condition::unless("Accepted", rejection);
+        if accepted.is_true && !invalid.is_empty() {
+            let (is_true, message) =
+                (invalid.len() < self.listeners.len(), format!("invalid listeners: {}", invalid.join(", ")));
+            accepted = Condition { is_true, reason: "ListenersNotValid", message, ..accepted };
+        }
+        (accepted, self.listeners.iter().map(|listener| listener.status(rejection)).collect())
+    }
+}
+
+/// The Gateway's condition sums up those of its own listeners.
+fn resolved_refs(own: Option<&Problem>, listeners: &[ListenerStatus]) -> Condition {
+    let condition = Condition::unless("ResolvedRefs", own);
+    let is_unresolved = |it: &&ListenerStatus| it.conditions.iter().any(|it| it.kind == condition.kind && !it.is_true);
+    match listeners.iter().find(is_unresolved).filter(|_| condition.is_true) {
+        Some(listener) => {
+            let message = format!("see the status of listener {}", listener.name);
+            Condition { is_true: false, reason: "ListenersNotResolved", message, ..condition }
+        }
+        None => condition,
     }
 }
 

@@ -18,7 +18,7 @@ pub(super) struct Problem {
     pub(super) reason: &'static str,
     pub(super) path: String,
     pub(super) message: String,
-    hint: String,
+    pub(super) hint: String,
 }
 
 impl Problem {
@@ -50,8 +50,13 @@ impl Problem {
 
     pub(super) fn finding(&self, manifest: &Manifest) -> Finding {
         let code = match self.reason {
-            "BackendNotFound" | "NoMatchingParent" | "InvalidCertificateRef" => codes::REFERENCED_RESOURCE_NOT_FOUND,
-            "RefNotPermitted" | "NotAllowedByListeners" => codes::REFERENCE_NOT_PERMITTED,
+            "BackendNotFound"
+            | "NoMatchingParent"
+            | "InvalidCertificateRef"
+            | "InvalidCACertificateRef"
+            | "InvalidClientCertificateRef"
+            | "TargetNotFound" => codes::REFERENCED_RESOURCE_NOT_FOUND,
+            "RefNotPermitted" | "NotAllowedByListeners" | "NotAllowed" => codes::REFERENCE_NOT_PERMITTED,
             "NoMatchingListenerHostname" => codes::HOST_NOT_IN_GATEWAY,
             "HostnameConflict" | "ProtocolConflict" => codes::CONFLICTING_GATEWAYS,
             _ => codes::NOT_ACCEPTED,
@@ -79,6 +84,11 @@ impl fmt::Display for Problem {
 /// The finding of a field that is accepted and does nothing.
 pub(super) fn without_effect(manifest: &Manifest, path: impl Into<String>, message: &str) -> Finding {
     object::finding(&reference_of(manifest.key()), path, codes::WITHOUT_EFFECT, message).hint("remove the field")
+}
+
+/// The finding of a route that loses traffic to another one.
+pub(super) fn overridden(manifest: &Manifest, path: String, message: &str, hint: &str) -> Finding {
+    object::finding(&reference_of(manifest.key()), path, codes::ROUTE_OVERRIDDEN, message).hint(hint)
 }
 
 pub(super) fn number<N>(value: i32, allowed: std::ops::RangeInclusive<N>, path: &str) -> Result<N, Problem>

@@ -1,84 +1,101 @@
-//! One HTTPRoute or GRPCRoute, compiled into one rule for each of its matches.
+//! One route of any kind: its compiled rules, and its status at each parent.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::gateway_api::{GrpcRouteRule, HttpRouteRule, ParentReference, RouteSpec};
-use federation_crds::{CostlyPattern, Manifest, costly_pattern};
+use federation_crds::gateway_api::{ConnectionRule, GrpcRouteRule, HttpRouteRule, ParentReference, RouteSpec};
+use federation_crds::{CostlyPattern, Manifest, ManifestKey, costly_pattern};
 use mesh::model::{HostPattern, HttpMatch, HttpRule, Origin};
 
-use super::backends::Backends;
+use super::backends::{Backends, Caller};
 use super::matches::{self, Rank, hostname};
 use super::problem::{Problem, without_effect};
+use super::room::NAMESPACE_BYTES_MAX;
 use super::rule::{self, RuleSpec};
+use super::rules::{RankedRule, Rules};
 use crate::finding::Finding;
+use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::object::reference_of;
 use crate::resolve::Resolved;
 
-/// The most bytes of rules that one namespace may attach to a Gateway. A rule counts once for each listener and host.
-pub(super) const NAMESPACE_BYTES_MAX: usize = 4 << 20;
 /// What a virtual host takes in the proxy's configuration besides its rules, in bytes.
 const HOST_BYTES: usize = 256;
 
-/// A rule with one match, and its precedence among the rules of a host.
-pub(super) struct RankedRule {
-    pub(super) rank: Rank,
-    pub(super) rule: Arc<HttpRule>,
-}
-
-/// A route, which is compiled only when one of our Gateways needs it.
+/// A route, which is compiled only when a parent of ours needs it.
 pub(super) struct Route<'a> {
     resolved: &'a Resolved<'a>,
     pub(super) manifest: &'a Manifest,
     pub(super) parents: &'a [ParentReference],
-    /// By the namespace of the Gateway, which decides what Services its pods see.
-    compiled: BTreeMap<&'a str, CompiledRoute>,
+    compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
+    /// By the index of the reference.
+    statuses: BTreeMap<usize, ParentStatus>,
+    rejections: Vec<Problem>,
 }
 
 #[derive(Default)]
 pub(super) struct CompiledRoute {
     pub(super) hosts: Vec<HostPattern>,
-    pub(super) rules: Arc<[RankedRule]>,
+    pub(super) rules: Rules,
     /// The size of the rules in a proxy's configuration.
     pub(super) bytes: usize,
     /// Why it is unknown which requests the route is for.
     pub(super) rejection: Option<Problem>,
-    pub(super) unresolved: Vec<Problem>,
-    /// Why rules answer 500.
-    pub(super) invalid_rules: Vec<Problem>,
-}
-
-pub(super) fn is_route(manifest: &Manifest) -> bool {
-    matches!(manifest, Manifest::HttpRoute(_) | Manifest::GrpcRoute(_))
+    unresolved: Vec<Problem>,
+    /// Why rules reject their traffic.
+    invalid_rules: Vec<Problem>,
+    /// The findings of fields without effect.
+    ignored: Vec<Finding>,
 }
 
 impl<'a> Route<'a> {
-    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest) -> Self {
-        let parents: &[_] = match manifest {
+    /// `None` if the object is not a route.
+    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest) -> Option<Self> {
+        let parents = match manifest {
             Manifest::HttpRoute(route) => &route.spec.parent_refs,
             Manifest::GrpcRoute(route) => &route.spec.parent_refs,
-            _ => &[],
+            Manifest::TlsRoute(route) => &route.spec.parent_refs,
+            Manifest::TcpRoute(route) | Manifest::UdpRoute(route) => &route.spec.parent_refs,
+            _ => return None,
         };
-        Self { resolved, manifest, parents, compiled: BTreeMap::new() }
+        let (compiled, statuses, rejections) = Default::default();
+        Some(Self { resolved, manifest, parents, compiled, statuses, rejections })
     }
 
-    /// The route as a Gateway of this namespace runs it.
-    pub(super) fn compiled(&mut self, gateway_namespace: &'a str, findings: &mut Vec<Finding>) -> &CompiledRoute {
-        let (resolved, manifest) = (self.resolved, self.manifest);
-        self.compiled.entry(gateway_namespace).or_insert_with(|| {
-            let backends = Backends { resolved, route: manifest, gateway_namespace, unresolved: Vec::new() };
-            let compiled = match manifest {
-                Manifest::HttpRoute(route) => compile(&route.spec, backends, findings),
-                Manifest::GrpcRoute(route) => compile(&route.spec, backends, findings),
-                _ => CompiledRoute::default(),
-            };
-            findings.extend(compiled.unresolved.iter().chain(&compiled.invalid_rules).map(|it| it.finding(manifest)));
-            compiled
-        })
+    /// The route as a caller runs it.
+    pub(super) fn compiled(&mut self, caller: Caller<'a>) -> Arc<CompiledRoute> {
+        let backends = Backends { resolved: self.resolved, route: self.manifest, caller, unresolved: Vec::new() };
+        Arc::clone(self.compiled.entry(caller).or_insert_with(|| Arc::new(compile(backends))))
+    }
+
+    /// Records the outcome of the reference with this index.
+    pub(super) fn set_status(
+        &mut self,
+        (index, controller): (usize, &'static str),
+        compiled: &CompiledRoute,
+        rejection: Option<Problem>,
+    ) {
+        let mut conditions =
+            vec![Condition::unless("Accepted", &rejection), Condition::unless("ResolvedRefs", &compiled.unresolved)];
+        if let Some(problem) = compiled.invalid_rules.first().filter(|_| rejection.is_none()) {
+            let effect = if compiled.rules.connections.is_some() { "flows are rejected" } else { "requests get 500" };
+            let (reason, message) = (problem.reason, format!("Dropped Rule, whose {effect}: {problem}"));
+            conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
+        }
+        self.statuses.insert(index, ParentStatus { parent: self.parents[index].clone(), controller, conditions });
+        self.rejections.extend(rejection);
+    }
+
+    /// Adds its findings. Returns its status, if it has a parent of ours.
+    pub(super) fn finish(self, findings: &mut Vec<Finding>) -> Option<(ManifestKey, RouteStatus)> {
+        let problems = self.compiled.values().flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules));
+        findings.extend(problems.chain(&self.rejections).map(|problem| problem.finding(self.manifest)));
+        findings.extend(self.compiled.values().flat_map(|it| &it.ignored).cloned());
+        let (generation, parents) = (self.manifest.metadata().generation, Vec::from_iter(self.statuses.into_values()));
+        (!parents.is_empty()).then(|| (self.manifest.key(), RouteStatus { generation, parents }))
     }
 }
 
-/// What the rules of the two kinds have in common.
+/// What the rules of HTTPRoutes and GRPCRoutes have in common.
 trait Rule {
     /// An HTTPRoute without rules has one that matches everything.
     const IS_HTTP: bool;
@@ -124,26 +141,54 @@ impl Rule for GrpcRouteRule {
     }
 }
 
-fn compile<R: Rule>(spec: &RouteSpec<R>, mut backends: Backends<'_>, findings: &mut Vec<Finding>) -> CompiledRoute {
-    if spec.use_default_gateways.as_ref().is_some_and(|scope| scope != "None") {
-        findings.push(without_effect(
-            backends.route,
-            "spec.useDefaultGateways",
-            "default Gateways are not implemented",
-        ));
+fn compile(mut backends: Backends<'_>) -> CompiledRoute {
+    let (manifest, mut route) = (backends.route, CompiledRoute::default());
+    let (defaults, hostnames, outcome) = match manifest {
+        Manifest::HttpRoute(it) => {
+            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, &mut backends, &mut route))
+        }
+        Manifest::GrpcRoute(it) => {
+            (&it.spec.use_default_gateways, &it.spec.hostnames[..], read(&it.spec, &mut backends, &mut route))
+        }
+        Manifest::TlsRoute(it) => (
+            &it.spec.use_default_gateways,
+            &it.spec.hostnames[..],
+            read_first(&it.spec.rules, &mut backends, &mut route),
+        ),
+        Manifest::TcpRoute(it) | Manifest::UdpRoute(it) => {
+            (&it.spec.use_default_gateways, &[][..], read_first(&it.spec.rules, &mut backends, &mut route))
+        }
+        _ => return route,
+    };
+    if defaults.as_ref().is_some_and(|scope| scope != "None") {
+        route.ignored.push(without_effect(manifest, "spec.useDefaultGateways", "default Gateways are not implemented"));
     }
-    let mut route = CompiledRoute::default();
-    route.rejection = read(spec, &mut backends, &mut route).err();
-    CompiledRoute { unresolved: backends.unresolved, ..route }
+    let hosts = hostnames.iter().enumerate().map(|(index, text)| hostname(text, &format!("spec.hostnames[{index}]")));
+    let hosts = if hostnames.is_empty() { Ok(vec![HostPattern::any()]) } else { hosts.collect() };
+    route.rejection = outcome.and(hosts.map(|hosts| route.hosts = hosts)).err();
+    CompiledRoute { unresolved: backends.unresolved, bytes: route.bytes + HOST_BYTES, ..route }
 }
 
+/// A rule for connections has no matches, so the first one takes them all.
+fn read_first(rules: &[ConnectionRule], backends: &mut Backends<'_>, route: &mut CompiledRoute) -> Result<(), Problem> {
+    let missing = || Problem::unsupported("spec.rules", "the route has no rule", "add a rule with backendRefs");
+    let first = rules.first().ok_or_else(missing)?;
+    if rules.len() > 1 {
+        route.ignored.push(without_effect(backends.route, "spec.rules[1]", "only the first rule gets traffic"));
+    }
+    let object = Arc::new(reference_of(backends.route.key()));
+    let origin = Origin { object, path: "spec.rules[0]".to_owned(), name: first.name.clone() };
+    let (rule, problem) = rule::of_connections(&first.backend_refs, origin, backends);
+    route.invalid_rules.extend(problem);
+    (route.bytes, route.rules.connections) = (json_size(&rule), Some(Arc::new(rule)));
+    Ok(())
+}
+
+/// Makes one rule for each match.
 fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut CompiledRoute) -> Result<(), Problem> {
     if let Some(CostlyPattern { path, message }) = costly_pattern(backends.route) {
         return Err(Problem::unsupported(path, message, CostlyPattern::HINT));
     }
-    let hosts =
-        spec.hostnames.iter().enumerate().map(|(index, text)| hostname(text, &format!("spec.hostnames[{index}]")));
-    route.hosts = if spec.hostnames.is_empty() { vec![HostPattern::any()] } else { hosts.collect::<Result<_, _>>()? };
     let (object, mut rules) = (Arc::new(reference_of(backends.route.key())), Vec::new());
     let default = (spec.rules.is_empty() && R::IS_HTTP).then_some(None);
     for (index, written) in spec.rules.iter().map(Some).chain(default).enumerate() {
@@ -177,7 +222,7 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
             rules.push(RankedRule { rank, rule: Arc::new(HttpRule { matches: vec![condition], ..rule.clone() }) });
         }
     }
-    (route.rules, route.bytes) = (rules.into(), route.bytes + HOST_BYTES);
+    route.rules = Rules { requests: rules.into(), connections: None };
     Ok(())
 }
 

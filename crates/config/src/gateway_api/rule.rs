@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use federation_crds::gateway_api::{Backend, Filter, Retry, Timeouts};
 use federation_crds::istio::parse_duration;
-use mesh::model::{HeaderOperations, HttpAction, HttpRule, Origin, RetryCondition, RetryPolicy, WeightedDestination};
+use mesh::model::{
+    HeaderOperations, HttpAction, HttpRule, Origin, RetryCondition, RetryPolicy, TcpRule, WeightedDestination,
+};
 
 use super::backends::{Backends, invalid};
 use super::filters::{self, Place};
@@ -16,7 +18,9 @@ const WEIGHT_MAX: u32 = 1_000_000;
 /// The most retries of a request, so that a route cannot multiply the load on a failing backend without limit.
 const RETRIES_MAX: u32 = 100;
 
-/// A rule of either kind of route, without its matches.
+const NO_BACKEND: &str = "the rule has no backend with a weight";
+
+/// A rule of an HTTPRoute or a GRPCRoute, without its matches.
 #[derive(Default)]
 pub(super) struct RuleSpec<'a> {
     pub(super) name: Option<&'a str>,
@@ -30,12 +34,10 @@ pub(super) struct RuleSpec<'a> {
 
 /// A rule that answers 500.
 pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
-    let destination =
-        WeightedDestination { destination: invalid(why), weight: 1, headers: HeaderOperations::default() };
     HttpRule {
         origin,
         matches: Vec::new(),
-        action: HttpAction::Route(vec![destination]),
+        action: HttpAction::Route(nowhere(why)),
         rewrite: None,
         timeout: None,
         retry: None,
@@ -54,7 +56,7 @@ pub(super) fn compile(
     backends: &mut Backends<'_>,
 ) -> Result<HttpRule, Problem> {
     let path = origin.path.clone();
-    let mut rule = failing(origin, "the rule has no backend with a weight");
+    let mut rule = failing(origin, NO_BACKEND);
     let destinations = destinations(spec.backends, &path, backends)?;
     if spec.has_sessions {
         let hint = "use sessionAffinity in the Service, or consistentHash in a DestinationRule";
@@ -78,6 +80,31 @@ pub(super) fn compile(
     let per_try_timeout = timeout(spec.timeouts.and_then(|it| it.backend_request.as_ref()), "backendRequest")?;
     rule.retry = retry(spec.retry, per_try_timeout, &format!("{path}.retry"))?.map(Arc::new);
     Ok(rule)
+}
+
+/// The rule of a TLSRoute, a TCPRoute or a UDPRoute. If there is a problem, the rule rejects everything.
+pub(super) fn of_connections(
+    written: &[Backend],
+    origin: Origin,
+    backends: &mut Backends<'_>,
+) -> (TcpRule, Option<Problem>) {
+    let found = match written.iter().position(|backend| !backend.filters.is_empty()) {
+        Some(index) => {
+            let path = format!("{}.backendRefs[{index}].filters", origin.path);
+            Err(Problem::unsupported(path, "this kind of route has no filters", "remove the field"))
+        }
+        None => destinations(written, &origin.path, backends),
+    };
+    let (destinations, problem) = match found {
+        Ok(all) if all.is_empty() => (nowhere(NO_BACKEND), None),
+        Ok(all) => (all, None),
+        Err(problem) => (nowhere(&problem.message), Some(problem)),
+    };
+    (TcpRule { origin, matches: Vec::new(), destinations }, problem)
+}
+
+fn nowhere(why: &str) -> Vec<WeightedDestination> {
+    vec![WeightedDestination { destination: invalid(why), weight: 1, headers: HeaderOperations::default() }]
 }
 
 fn destinations(

@@ -1,6 +1,10 @@
 //! Compiles objects, and routes requests with the result as a gateway would.
 
+mod certificates;
+mod connections;
+mod listener_sets;
 mod routing;
+mod service_parents;
 mod status;
 
 use std::collections::BTreeMap;
@@ -81,9 +85,7 @@ impl Cluster {
 
     /// The gateway's view, after its configuration has travelled as a document.
     fn view(&self) -> View {
-        let document = serde_json::to_vec(&self.compiled.workloads[POD]).unwrap();
-        let (config, unknown) = read_document::<WorkloadConfig>(&document).unwrap();
-        assert_eq!(unknown, [""; 0]);
+        let config: WorkloadConfig = as_received(&self.compiled.workloads.get(POD).cloned().unwrap_or_default());
         let service = |(name, service): (&mesh::model::ServiceName, &crate::LocalService)| {
             let service = Service {
                 name: name.clone(),
@@ -91,12 +93,12 @@ impl Cluster {
                 headless: false,
                 clusterset_addresses: Vec::new(),
                 listeners: BTreeMap::new(),
-                cluster_addresses: Vec::new(),
+                cluster_addresses: service.addresses.clone(),
                 ports: service.ports.clone(),
                 endpoints: Vec::new(),
                 export: None,
                 imports: BTreeMap::new(),
-                config: Arc::default(),
+                config: Arc::new(as_received(&self.compiled.services.get(name).cloned().unwrap_or_default())),
             };
             (name.clone(), Arc::new(service))
         };
@@ -135,9 +137,24 @@ impl Cluster {
         describe(&mesh::request::route(&self.view(), &request), &http)
     }
 
+    /// Where a connection or a UDP flow to a port of the gateway goes.
+    fn connection(&self, port: u16, sni: Option<&str>, udp: bool) -> String {
+        let host = Host::External(String::new());
+        let mut request = RouteRequest { entry_point: EntryPoint::Gateway(port), ..RouteRequest::to(&host, port) };
+        (request.connection.sni, request.connection.udp) = (sni, udp);
+        mesh::request::route(&self.view(), &request).service.map_or("closed".to_owned(), |it| it.name().to_owned())
+    }
+
+    /// The names of the objects that have a finding with this code.
+    fn with_finding(&self, code: crate::Code) -> Vec<&str> {
+        self.compiled.findings.iter().filter(|it| it.code == code).map(|it| it.object.name.as_str()).collect()
+    }
+
     /// `<type>=<reason>` of the conditions that report a problem.
     fn problems(conditions: &[super::Condition]) -> String {
-        let is_problem = |it: &&super::Condition| it.is_true == matches!(it.kind, "Conflicted" | "PartiallyInvalid");
+        let is_problem = |it: &&super::Condition| {
+            it.is_true == matches!(it.kind, "Conflicted" | "PartiallyInvalid" | "InsecureFrontendValidationMode")
+        };
         conditions
             .iter()
             .filter(is_problem)
@@ -160,12 +177,19 @@ impl Cluster {
     }
 }
 
+fn as_received<T: serde::Serialize + serde::de::DeserializeOwned>(config: &T) -> T {
+    let (config, unknown) = read_document(&serde_json::to_vec(config).unwrap()).unwrap();
+    assert_eq!(unknown, [""; 0]);
+    config
+}
+
 fn describe(decision: &RouteDecision, http: &HttpRequest<'_>) -> String {
     let edits = mesh::request::rewrite(decision, http);
     match (&decision.outcome, &decision.service) {
         (RouteOutcome::Redirect { status, location }, _) => format!("{status} {location}"),
         (RouteOutcome::Direct, _) => "500".to_owned(),
         (_, None) => "404".to_owned(),
+        _ if decision.reasons.contains(&mesh::model::Reason::NoRoute) => "404".to_owned(),
         (_, Some(service)) => [service.name().to_owned()]
             .into_iter()
             .chain(edits.authority)

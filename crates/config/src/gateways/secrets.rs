@@ -34,6 +34,12 @@ pub(crate) fn share_secret(found: &ResolvedSecret<'_>, reader: &str, compiled: &
     compiled.secrets.entry(found.key.clone()).or_insert_with(new).readers.insert(reader.to_owned());
 }
 
+/// Like [`share_secret`], for material that is put together from several objects. No Secret may be able to have its name.
+pub(crate) fn share_material(secret: &Arc<mesh::model::Secret>, reader: &str, compiled: &mut Compiled) {
+    let new = || SharedSecret { secret: Arc::clone(secret), readers: BTreeSet::new() };
+    compiled.secrets.entry(secret.name.clone()).or_insert_with(new).readers.insert(reader.to_owned());
+}
+
 /// Like [`share_secret`], but returns what is wrong with the Secret.
 pub(super) fn share_checked_secret(
     found: &ResolvedSecret<'_>,

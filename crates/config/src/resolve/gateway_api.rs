@@ -5,8 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use federation_crds::gateway_api::{AllowedNamespaces, ApiGateway, GROUP, GatewayClass, Reference, ReferenceGrantSpec};
-use federation_crds::{Kind, Manifest};
+use federation_crds::gateway_api::{
+    AllowedNamespaces, ApiGateway, GROUP, GatewayClass, ListenerSet, ParentReference, Reference, ReferenceGrantSpec,
+};
+use federation_crds::{Kind, Manifest, ManifestKey};
 use mesh::model::Labels;
 
 use super::hosts::cluster_service;
@@ -26,13 +28,23 @@ pub const ISTIO_CLASS: &str = "istio";
 /// The label of the pods that run a Gateway of their namespace.
 pub const GATEWAY_NAME_LABEL: &str = "gateway.networking.k8s.io/gateway-name";
 
+/// The kinds that can hold root certificates.
+pub(crate) const ROOT_KINDS: [Kind; 2] = [Kind::ConfigMap, Kind::Secret];
+
 /// The objects of the Gateway API that concern this mesh.
+#[derive(Default)]
 pub(crate) struct GatewayApi<'a> {
     /// The GatewayClass objects of all controllers, by name.
     pub(crate) classes: BTreeMap<&'a str, &'a GatewayClass>,
     serves_istio: bool,
     /// The Gateways of our classes, oldest first.
     pub(crate) gateways: Vec<ServedGateway<'a>>,
+    /// The Gateways of all controllers.
+    pub(crate) all_gateways: BTreeSet<ManifestKey>,
+    /// The ListenerSets that name one of our Gateways, oldest first.
+    pub(crate) listener_sets: Vec<ServedListenerSet<'a>>,
+    /// The BackendTLSPolicies, oldest first.
+    pub(crate) backend_policies: Vec<&'a Manifest>,
     /// By namespace.
     grants: BTreeMap<&'a str, Vec<&'a ReferenceGrantSpec>>,
     namespace_labels: BTreeMap<&'a str, &'a Labels>,
@@ -50,6 +62,16 @@ pub(crate) struct ServedGateway<'a> {
     selectors: Vec<Labels>,
 }
 
+/// A ListenerSet that names one of our Gateways.
+pub(crate) struct ServedListenerSet<'a> {
+    pub(crate) manifest: &'a Manifest,
+    pub(crate) set: &'a ListenerSet,
+    /// An index into [`GatewayApi::gateways`].
+    pub(crate) gateway: usize,
+    /// Whether the Gateway's `allowedListeners` include it.
+    pub(crate) is_allowed: bool,
+}
+
 impl ServedGateway<'_> {
     /// Whether it runs on the pod `<namespace>/<name>`, provided that the pod has no sidecar.
     pub(crate) fn runs_on(&self, pod: &str, labels: &Labels) -> bool {
@@ -59,9 +81,7 @@ impl ServedGateway<'_> {
 
 impl<'a> GatewayApi<'a> {
     pub(crate) fn resolve(manifests: &[&'a Manifest], config: &MeshConfig, cluster_domain: Option<&str>) -> Self {
-        let (classes, grants, namespace_labels) = Default::default();
-        let mut api =
-            Self { classes, serves_istio: config.serves_istio_class, gateways: Vec::new(), grants, namespace_labels };
+        let mut api = Self { serves_istio: config.serves_istio_class, ..Self::default() };
         for manifest in manifests.iter().copied() {
             let name = manifest.metadata().name.as_deref().unwrap_or_default();
             match manifest {
@@ -69,12 +89,14 @@ impl<'a> GatewayApi<'a> {
                 Manifest::ReferenceGrant(grant) => {
                     api.grants.entry(manifest.namespace()).or_default().push(&grant.spec)
                 }
+                Manifest::BackendTlsPolicy(_) => api.backend_policies.push(manifest),
                 Manifest::Namespace(it) => api.namespace_labels.extend(it.metadata.labels.iter().map(|it| (name, it))),
                 _ => {}
             }
         }
         for manifest in manifests.iter().copied() {
             let Manifest::ApiGateway(gateway) = manifest else { continue };
+            api.all_gateways.insert(manifest.key());
             let Some(controller) = api.controller_of(&gateway.spec.gateway_class_name) else { continue };
             let (proxies, selectors) = proxies_of(gateway, manifests, cluster_domain)
                 .unwrap_or_else(|why| (Proxies::Unusable(why), Vec::new()));
@@ -82,7 +104,25 @@ impl<'a> GatewayApi<'a> {
             api.gateways.push(ServedGateway { manifest, gateway, name, controller, proxies, selectors });
         }
         api.gateways.sort_by_key(|it| object::age(&it.gateway.metadata));
+        api.backend_policies.sort_by_key(|it| object::age(it.metadata()));
+        api.listener_sets = api.served_listener_sets(manifests);
         api
+    }
+
+    fn served_listener_sets(&self, manifests: &[&'a Manifest]) -> Vec<ServedListenerSet<'a>> {
+        let by_key: BTreeMap<ManifestKey, _> =
+            self.gateways.iter().enumerate().map(|(index, it)| (it.manifest.key(), (index, it))).collect();
+        let served = |manifest: &'a Manifest| {
+            let Manifest::ListenerSet(set) = manifest else { return None };
+            let (gateway, parent) = *by_key.get(&parent_key(manifest, &set.spec.parent_ref)?)?;
+            let allowed = parent.gateway.spec.allowed_listeners.as_ref().and_then(|it| it.namespaces.as_ref());
+            let is_allowed = allowed.is_some_and(|it| it.from.is_some())
+                && self.allows(allowed, parent.manifest.namespace(), manifest.namespace());
+            Some(ServedListenerSet { manifest, set, gateway, is_allowed })
+        };
+        let mut sets: Vec<_> = manifests.iter().copied().filter_map(served).collect();
+        sets.sort_by_key(|it| api_age(it.manifest));
+        sets
     }
 
     /// The controller of a class, if the class is ours.
@@ -107,8 +147,8 @@ impl<'a> GatewayApi<'a> {
         namespace == from.namespace() || self.grants.get(namespace).is_some_and(|grants| grants.iter().any(allows))
     }
 
-    /// Whether a listener of a Gateway in `own` accepts the routes of a namespace. An invalid setting accepts none.
-    pub(crate) fn allows_routes(&self, allowed: Option<&AllowedNamespaces>, own: &str, namespace: &str) -> bool {
+    /// Whether an object in `own` accepts the routes or ListenerSets of a namespace. An invalid setting accepts none.
+    pub(crate) fn allows(&self, allowed: Option<&AllowedNamespaces>, own: &str, namespace: &str) -> bool {
         match allowed.and_then(|it| it.from.as_deref()).unwrap_or("Same") {
             "Same" => own == namespace,
             "All" => true,
@@ -121,38 +161,70 @@ impl<'a> GatewayApi<'a> {
         }
     }
 
-    /// The namespace of the Secret that a listener names, or why the Gateway may not have it.
-    pub(crate) fn secret_namespace<'r>(
+    /// The object that a reference leads to, if it has one of the kinds and may be referred to. The default is the first.
+    pub(crate) fn follow(
         &self,
-        gateway: &'r Manifest,
-        to: &'r Reference,
-    ) -> Result<&'r str, SecretRefusal> {
-        let namespace = to.namespace.as_deref().unwrap_or_else(|| gateway.namespace());
-        if !to.group.is_empty() || to.kind.as_ref().is_some_and(|kind| kind != Kind::Secret.as_str()) {
-            return Err(SecretRefusal::NoSecret);
+        from: &Manifest,
+        to: &Reference,
+        kinds: &[Kind],
+    ) -> Result<ManifestKey, ReferenceError> {
+        let is_named = |kind: &Kind| to.group.is_empty() && to.kind.as_ref().is_none_or(|it| it == kind.as_str());
+        let kind = kinds.iter().copied().find(is_named).ok_or(ReferenceError::WrongKind)?;
+        let namespace = to.namespace.as_deref().unwrap_or_else(|| from.namespace());
+        let key = ManifestKey { kind, namespace: namespace.to_owned(), name: to.name.clone() };
+        match self.may_refer(from, ["", kind.as_str(), namespace, &to.name]) {
+            true => Ok(key),
+            false => Err(ReferenceError::NotGranted(key)),
         }
-        self.may_refer(gateway, ["", "Secret", namespace, &to.name])
-            .then_some(namespace)
-            .ok_or(SecretRefusal::NotGranted)
     }
 
-    /// The Secrets that our Gateways may have, as namespace and name.
-    pub(super) fn secrets(&self) -> BTreeSet<(&'a str, &'a str)> {
-        let mut secrets = BTreeSet::new();
-        for ServedGateway { manifest, gateway, .. } in &self.gateways {
-            let named = gateway.spec.listeners.iter().flat_map(|it| &it.tls).flat_map(|tls| &tls.certificate_refs);
-            secrets.extend(named.filter_map(|to| Some((self.secret_namespace(manifest, to).ok()?, to.name.as_str()))));
+    /// The Secrets and ConfigMaps that our Gateways may have.
+    pub(super) fn material(&self) -> BTreeSet<ManifestKey> {
+        let (mut key_pairs, mut roots) = (Vec::new(), Vec::new());
+        let of_sets =
+            self.listener_sets.iter().filter(|it| it.is_allowed).map(|it| (it.manifest, &it.set.spec.listeners));
+        for (owner, listeners) in
+            self.gateways.iter().map(|it| (it.manifest, &it.gateway.spec.listeners)).chain(of_sets)
+        {
+            let named = listeners.iter().flat_map(|it| &it.tls).flat_map(|tls| &tls.certificate_refs);
+            key_pairs.extend(named.map(|to| (owner, to)));
         }
-        secrets
+        for ServedGateway { manifest, gateway, .. } in &self.gateways {
+            let Some(tls) = &gateway.spec.tls else { continue };
+            key_pairs.extend(tls.backend.iter().flat_map(|it| &it.client_certificate_ref).map(|to| (*manifest, to)));
+            let settings = tls.frontend.iter().flat_map(|it| it.per_port.iter().map(|it| &it.tls).chain([&it.default]));
+            let named = settings.flat_map(|it| &it.validation).flat_map(|it| &it.ca_certificate_refs);
+            roots.extend(named.map(|to| (*manifest, to)));
+        }
+        for manifest in self.backend_policies.iter().copied().filter(|_| !self.gateways.is_empty()) {
+            let Manifest::BackendTlsPolicy(policy) = manifest else { continue };
+            roots.extend(policy.spec.validation.iter().flat_map(|it| &it.ca_certificate_refs).map(|to| (manifest, to)));
+        }
+        let key_pairs = key_pairs.into_iter().map(|(from, to)| self.follow(from, to, &[Kind::Secret]));
+        key_pairs.chain(roots.into_iter().map(|(from, to)| self.follow(from, to, &ROOT_KINDS))).flatten().collect()
     }
 }
 
-/// Why a reference leads to no Secret.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) enum SecretRefusal {
-    /// It names another kind.
-    NoSecret,
-    NotGranted,
+/// Why a reference leads to no object.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(crate) enum ReferenceError {
+    WrongKind,
+    NotGranted(ManifestKey),
+}
+
+/// The object that a parent reference names, if Isthmus knows its kind.
+pub(crate) fn parent_key(from: &Manifest, parent: &ParentReference) -> Option<ManifestKey> {
+    let group = parent.group.as_deref().unwrap_or(GROUP);
+    // GEP-1294 has this spelling of the empty group.
+    let kind = Kind::find(if group == "core" { "" } else { group }, parent.kind.as_deref().unwrap_or("Gateway"))?;
+    let namespace = parent.namespace.as_deref().unwrap_or_else(|| from.namespace());
+    Some(ManifestKey { kind, namespace: namespace.to_owned(), name: parent.name.clone() })
+}
+
+/// The sort key of the Gateway API: oldest first, then by namespace and name.
+pub(crate) fn api_age(manifest: &Manifest) -> (i64, &str, &str, Kind) {
+    let (created, name, namespace) = object::age(manifest.metadata());
+    (created, namespace, name, manifest.kind())
 }
 
 /// Pods are selected by labels, not by endpoints, so that a pod keeps its listeners while it starts and ends.

@@ -129,6 +129,11 @@ fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach 
             | Kind::ApiGateway
             | Kind::HttpRoute
             | Kind::GrpcRoute
+            | Kind::TlsRoute
+            | Kind::TcpRoute
+            | Kind::UdpRoute
+            | Kind::ListenerSet
+            | Kind::BackendTlsPolicy
             | Kind::ReferenceGrant,
         ) => Names::default(),
         // MeshConfig names the root namespace, the authorizers and how paths are compared.
@@ -175,7 +180,16 @@ impl Lookup<'_> {
             Kind::Secret => Reach { secrets: itself, ..none },
             Kind::EndpointSlice | Kind::ConfigMap | Kind::Namespace => none,
             // On Kubernetes these keep no last valid version, so they are never lost.
-            Kind::GatewayClass | Kind::ApiGateway | Kind::HttpRoute | Kind::GrpcRoute | Kind::ReferenceGrant => none,
+            Kind::GatewayClass
+            | Kind::ApiGateway
+            | Kind::HttpRoute
+            | Kind::GrpcRoute
+            | Kind::TlsRoute
+            | Kind::TcpRoute
+            | Kind::UdpRoute
+            | Kind::ListenerSet
+            | Kind::BackendTlsPolicy
+            | Kind::ReferenceGrant => none,
         }
     }
 

@@ -12,7 +12,7 @@ pub(super) const NAME_LABEL: &str = "kubernetes.io/metadata.name";
 
 /// The kinds that are ignored outside the selected namespaces. Policies for a namespace's own pods stay in effect there,
 /// so that removing a label from a namespace does not open its pods.
-const NEED_DISCOVERY: [Kind; 9] = [
+const NEED_DISCOVERY: [Kind; 13] = [
     Kind::VirtualService,
     Kind::DestinationRule,
     Kind::Gateway,
@@ -22,6 +22,10 @@ const NEED_DISCOVERY: [Kind; 9] = [
     Kind::ApiGateway,
     Kind::HttpRoute,
     Kind::GrpcRoute,
+    Kind::TlsRoute,
+    Kind::TcpRoute,
+    Kind::UdpRoute,
+    Kind::ListenerSet,
 ];
 
 /// The scoping settings of a cluster, applied to its namespaces.

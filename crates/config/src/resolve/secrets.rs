@@ -2,14 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use federation_crds::{Credential, Manifest, Secret, credentials, is_secret_name, secret_name};
+use federation_crds::{
+    ConfigMap, Credential, Kind, Manifest, ManifestKey, Secret, credentials, is_secret_name, secret_name,
+};
 use mesh::model::{SYSTEM_NAMESPACE, changed_shared_keys};
 
 use super::gateway_api::GatewayApi;
 use super::gateways::{Gateways, Proxy};
 use super::scoping::Scoping;
 use crate::inventory::{Inventory, Pod, SharedInventory};
-use crate::mesh_config::MeshConfig;
+use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::namespace_of_key;
 
 /// Istio's suffix of a credential's name for the Secret with the roots for client certificates.
@@ -17,14 +19,15 @@ pub(crate) const CA_SUFFIX: &str = "-cacert";
 /// The Secrets with the cluster's CA. No object may name them. The agent's other Secrets are recognized by their labels.
 const OF_THE_CA: [&str; 2] = ["ca", "cacerts"];
 
-/// Names of Secrets, by namespace.
-pub type WantedSecrets = BTreeMap<String, BTreeSet<String>>;
+/// Secrets, and ConfigMaps with root certificates.
+pub type WantedSecrets = BTreeSet<ManifestKey>;
 
 /// The Secrets of a cluster and the fields that name them.
 pub(crate) struct Secrets<'a> {
     root: String,
     /// By `<namespace>/<name>`.
     found: BTreeMap<String, &'a Secret>,
+    config_maps: BTreeMap<ManifestKey, &'a ConfigMap>,
     pub(crate) references: Vec<SecretReference<'a>>,
 }
 
@@ -43,7 +46,7 @@ pub(crate) struct ResolvedSecret<'a> {
     pub(crate) secret: Option<&'a Secret>,
 }
 
-/// The Secrets that the objects of a cluster name, whether they exist or not. No others need to be read, and each
+/// The Secrets and ConfigMaps that the objects of a cluster name, whether they exist or not. No others need to be read, and each
 /// name is one that a Secret can have.
 pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let config = MeshConfig::read(&inventory.manifests, &mut Vec::new());
@@ -57,11 +60,12 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     let mut add = |namespace: &str, name: String| {
         let is_of_the_ca = namespace == SYSTEM_NAMESPACE && OF_THE_CA.contains(&name.as_str());
         if is_secret_name(&name) && !is_of_the_ca {
-            wanted.entry(namespace.to_owned()).or_default().insert(name);
+            wanted.insert(ManifestKey { kind: Kind::Secret, namespace: namespace.to_owned(), name });
         }
     };
     federation.endpoint.and_then(|endpoint| endpoint.credential_name).into_iter().for_each(|name| add(&root, name));
-    api.secrets().into_iter().for_each(|(namespace, name)| add(namespace, name.to_owned()));
+    let (secrets, config_maps): (Vec<_>, Vec<_>) = api.material().into_iter().partition(|key| key.kind == Kind::Secret);
+    secrets.into_iter().for_each(|key| add(&key.namespace, key.name));
     for reference in references(&manifests, &Gateways::resolve(&manifests, &api, proxies, &root), &root) {
         let Credential { name, is_key_pair, .. } = reference.credential;
         for namespace in &reference.namespaces {
@@ -71,6 +75,10 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
             }
         }
     }
+    // MeshConfig is always read.
+    let is_other =
+        |key: &ManifestKey| is_secret_name(&key.name) && [&key.namespace, &key.name] != [ROOT_NAMESPACE, "istio"];
+    wanted.extend(config_maps.into_iter().filter(is_other));
     wanted
 }
 
@@ -107,7 +115,16 @@ impl<'a> Secrets<'a> {
             Some((format!("{}/{}", manifest.namespace(), secret.metadata.name.as_deref()?), secret.as_ref()))
         };
         let found = manifests.iter().filter_map(secret).collect();
-        Self { root: root.to_owned(), found, references: references(manifests, gateways, root) }
+        let config_map = |manifest: &&'a Manifest| match manifest {
+            Manifest::ConfigMap(map) => Some((manifest.key(), map.as_ref())),
+            _ => None,
+        };
+        let config_maps = manifests.iter().filter_map(config_map).collect();
+        Self { root: root.to_owned(), found, config_maps, references: references(manifests, gateways, root) }
+    }
+
+    pub(crate) fn config_map(&self, key: &ManifestKey) -> Option<&'a ConfigMap> {
+        self.config_maps.get(key).copied()
     }
 
     /// A Secret of one namespace. That of a Gateway is in the namespace of the pod that runs the Gateway.

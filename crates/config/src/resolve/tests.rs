@@ -108,8 +108,7 @@ fn secrets_are_wanted_where_their_readers_are() {
     let mutual = "mode: MUTUAL, credentialName: tls, caCertCredentialName: roots";
     let objects = [gateway("shop/web", "app: a", mutual), rule("shop/db", "", "client")];
     let wanted = wanted(&inventory(&objects, &pods));
-    let names =
-        wanted.iter().flat_map(|(namespace, names)| names.iter().map(move |name| format!("{namespace}/{name}")));
+    let names = wanted.iter().map(|key| format!("{}/{}", key.namespace, key.name));
     assert_eq!(
         names.collect::<Vec<_>>(),
         ["edge/roots", "edge/tls", "edge/tls-cacert", "istio-system/client", "shop/client"]
@@ -119,7 +118,7 @@ fn secrets_are_wanted_where_their_readers_are() {
 #[test]
 fn no_object_names_the_secrets_of_the_ca() {
     let objects = ["ca", "cacerts"].map(|name| rule(&format!("isthmus-system/{name}"), "", name));
-    assert!(!wanted(&inventory(&objects, &[])).contains_key("isthmus-system"));
+    assert!(!wanted(&inventory(&objects, &[])).iter().any(|key| key.namespace == "isthmus-system"));
 }
 
 #[test]

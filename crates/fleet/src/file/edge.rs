@@ -38,6 +38,16 @@ pub struct EdgePort {
     pub port: u16,
     /// The number that the process binds.
     pub target: u16,
+    /// Otherwise it is a TCP port.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub udp: bool,
+}
+
+impl EdgePort {
+    /// Its `protocol` in a Service.
+    pub(crate) fn transport(&self) -> &'static str {
+        if self.udp { "UDP" } else { "TCP" }
+    }
 }
 
 /// The role of a gateway.
@@ -102,13 +112,17 @@ fn ports(reader: &Reader<'_>, problems: &mut Vec<Problem>) -> Vec<EdgePort> {
     let listed = reader.list("ports", problems);
     let given: Vec<_> = listed.iter().filter_map(|(path, value)| port(path, value, problems)).collect();
     let usual = [(80, 8080), (443, 8443)];
-    let usual = usual.into_iter().filter(|(number, _)| given.iter().all(|port| port.port != *number));
-    let mut ports: Vec<_> = usual.map(|(port, target)| EdgePort { name: usual_name(port), port, target }).collect();
+    let usual = usual.into_iter().filter(|(number, _)| given.iter().all(|port| port.udp || port.port != *number));
+    let mut ports: Vec<_> =
+        usual.map(|(port, target)| EdgePort { name: usual_name(port), port, target, udp: false }).collect();
     ports.extend(given);
     let (mut numbers, mut targets, mut names) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
     for port in &ports {
         let path = reader.at("ports");
-        if !numbers.insert(port.port) || !targets.insert(port.target) || !names.insert(&port.name) {
+        if !numbers.insert((port.port, port.udp))
+            || !targets.insert((port.target, port.udp))
+            || !names.insert(&port.name)
+        {
             let message = format!("port {} ({} to {}) is listed twice", port.name, port.port, port.target);
             let hint =
                 "give every port a unique name, `port` and `targetPort`; 80 to 8080 and 443 to 8443 are predefined";
@@ -123,7 +137,7 @@ fn ports(reader: &Reader<'_>, problems: &mut Vec<Problem>) -> Vec<EdgePort> {
 }
 
 fn port(path: &str, value: &Value, problems: &mut Vec<Problem>) -> Option<EdgePort> {
-    let reader = Reader::open(path, value, &["name", "port", "targetPort"], problems)?;
+    let reader = Reader::open(path, value, &["name", "port", "targetPort", "protocol"], problems)?;
     if reader.get("port").is_none() {
         reader.missing("port", "for example `{port: 31400, targetPort: 31400}`", problems);
     }
@@ -132,8 +146,14 @@ fn port(path: &str, value: &Value, problems: &mut Vec<Problem>) -> Option<EdgePo
     };
     let port = number("port", problems)?;
     let target = number("targetPort", problems);
-    let name = label(&reader, "name", problems).unwrap_or_else(|| usual_name(port));
-    Some(EdgePort { name, port, target: target.unwrap_or(port) })
+    let protocol = reader.text("protocol", problems).unwrap_or_else(|| "tcp".to_owned());
+    if !["tcp", "udp"].contains(&protocol.as_str()) {
+        report(problems, &reader.at("protocol"), format!("unknown protocol {protocol:?}"), "use tcp or udp".to_owned());
+    }
+    let udp = protocol == "udp";
+    let name =
+        label(&reader, "name", problems).unwrap_or_else(|| if udp { format!("udp-{port}") } else { usual_name(port) });
+    Some(EdgePort { name, port, target: target.unwrap_or(port), udp })
 }
 
 fn usual_name(port: u16) -> String {

@@ -127,7 +127,7 @@ mod tests {
     #[test]
     fn proxies_and_agents_of_the_previous_version_exchange_provider_addresses() {
         let (host, port) = (Host::External("authz.example".into()), 80);
-        let old = Destination { host: host.clone(), subset: None, port: Some(port) };
+        let old = Destination::new(host.clone(), Some(port));
         let new = ProviderAddress {
             target: Some(CallTarget::Outside),
             raw_body: true,

@@ -17,7 +17,9 @@ use serde_path_to_error::Track;
 use step::{Step, child, get, steps, text};
 
 /// Lists and maps of which every element stands alone.
-const ELEMENTS: [&str; 14] = [
+const ELEMENTS: [&str; 16] = [
+    "attached",
+    "udp_listeners",
     "routes",
     "clusterset_routes",
     "http",

@@ -143,6 +143,9 @@ pub struct ServiceConfig {
     /// Routes for the clusterset host, if an object refers to that host. Otherwise [`Self::routes`] also apply to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clusterset_routes: Option<Vec<Arc<HostRoutes>>>,
+    /// Routes of the Gateway API that have the service as their parent. They replace the routes above at their ports.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub attached: Vec<AttachedRoutes>,
     /// Destination rules, in order of precedence for a client that sees them all; see [`DestinationRules::applies_to`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub destinations: Vec<Arc<DestinationRules>>,

@@ -114,7 +114,7 @@ fn from_workload(context: &Context<'_>, decision: &mut RouteDecision) {
     if let Some((service, cluster)) = host.probed() {
         return destination::of_probe(context, service, cluster, decision);
     }
-    let found = lookup::find(context, host);
+    let found = lookup::by_dialled_address(context, lookup::find(context, host));
     if !matches!(&found, LookupResult::Service(resolved) if !resolved.wildcard) {
         decision.note_missing_service(context.view, host.service());
     }

@@ -33,6 +33,8 @@ pub struct RequestContext {
     pub claims: Option<Arc<Claims>>,
     /// The verdict of the gateway's own policies; for the record.
     pub policy_verdict: PolicyVerdict,
+    /// It is a UDP flow.
+    pub udp: bool,
 }
 
 impl RequestContext {
@@ -251,7 +253,7 @@ impl IngressKind {
                 remote_ip: context.remote_ip.or(Some(context.source.ip())),
                 destination_ip: context.destination_ip,
                 sni: context.sni.as_deref(),
-                udp: false,
+                udp: context.udp,
             },
         }
     }

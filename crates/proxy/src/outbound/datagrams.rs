@@ -1,4 +1,4 @@
-//! One UDP flow of the workload: relayed to a sidecar as CONNECT-UDP, through a local gateway if it is in another cluster,
+//! One UDP flow of the workload or of a gateway's client: relayed to a sidecar as CONNECT-UDP, through a local gateway if it is in another cluster,
 //! or unchanged to a server without a sidecar.
 //!
 //! A sender gets no error and may keep its socket for ever. So a flow ends when its destination changes or fails, and the
@@ -6,6 +6,7 @@
 
 mod route;
 
+use std::hash::Hash;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ use mesh::request::{RouteDecision, RouteOutcome};
 use tokio::sync::mpsc;
 
 use super::connect::{Connected, EarlyData, Established, RemoteDatagrams};
-use super::context::{IngressKind, OriginalDestination};
+use super::context::{IngressKind, OriginalDestination, RequestContext};
 use super::exchange::Origin;
 use super::refusing_pods::AVOIDED_FOR_UDP;
 use super::stream::authority_of;
@@ -24,16 +25,24 @@ use crate::error::UpstreamError;
 use crate::io::copy::CopyProgress;
 use crate::io::stream::BoxFuture;
 use crate::io::when_woken::when_woken;
-use crate::overload::{Cost, SHED, Share, Source};
+use crate::overload::{Cost, SHED, Share};
+use crate::policy::open_flow::{UntilDenied, never_denied};
 use crate::records::access::{ClosedBy, Record, Reporter, Server};
 use crate::udp::flow::{self, DatagramCounters, Deliver, FlowEnd, LocalEndpoint};
+use crate::udp::flow_table::FlowTable;
 use route::FlowRoute;
 
 /// How long datagrams to a rejected destination are dropped before the next attempt, so that a flood of them causes no flood
 /// of attempts.
-const REFUSED_FOR: Duration = Duration::from_secs(1);
+pub const REFUSED_FOR: Duration = Duration::from_secs(1);
 
 impl Outbound {
+    /// An empty table whose dropped datagrams count in this proxy's metrics.
+    pub fn flow_table<K: Eq + Hash + Clone>(&self, max_flows: usize) -> FlowTable<K> {
+        let outbound = self.clone();
+        FlowTable::new(max_flows, move || outbound.count_dropped_datagram())
+    }
+
     /// Relays the datagrams of one flow until `from` closes, its destination changes or fails, or none is relayed for
     /// [`flow::IDLE`]. When it returns, `from` is closed: a later datagram begins another flow.
     pub fn datagrams(
@@ -42,11 +51,22 @@ impl Outbound {
         to: Deliver,
         original_dst: OriginalDestination,
     ) -> BoxFuture<'_, ()> {
-        Box::pin(self.relay_datagrams(from, to, original_dst))
+        let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
+        Box::pin(self.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, never_denied()))
     }
 
-    async fn relay_datagrams(&self, from: mpsc::Receiver<Bytes>, to: Deliver, original_dst: OriginalDestination) {
-        let ingress = IngressKind::Captured(Arc::new(OriginalDestination { udp: true, ..original_dst }));
+    /// Like [`Self::datagrams`], for a flow that arrived at a gateway. It also ends when it is `denied`.
+    pub fn gateway_datagrams(
+        &self,
+        (from, to): (mpsc::Receiver<Bytes>, Deliver),
+        context: RequestContext,
+        denied: UntilDenied,
+    ) -> BoxFuture<'_, ()> {
+        let ingress = IngressKind::Gateway(Arc::new(RequestContext { udp: true, ..context }));
+        Box::pin(self.relay_datagrams(LocalEndpoint::Queue(from, to), ingress, denied))
+    }
+
+    async fn relay_datagrams(&self, local: LocalEndpoint, ingress: IngressKind, denied: UntilDenied) {
         let host = ingress.host();
         let mut view = self.0.view();
         let route = FlowRoute::new(&self.0, &view, &ingress);
@@ -56,15 +76,20 @@ impl Outbound {
         self.0.set_source(&mut record, &view, ingress.peer());
         record.set_telemetry(&view, || ingress.downstream());
         record.set_downstream_address(ingress.source(), None);
-        let local = LocalEndpoint::Queue(from, to);
         let (share, early) = (Share::default(), &mut EarlyData::default());
+        let source = ingress.share_source();
         let established =
-            self.0.establish_within((&share, Source::Own), (&view, &decision), &ingress, early, &mut record).await;
+            self.0.establish_within((&share, source), (&view, &decision), &ingress, early, &mut record).await;
         drop(view);
         match established {
             Ok(Established { connected, chosen, permit, attempts }) => {
                 record.attempts = attempts;
-                let changed = Box::pin(route.until_changed(decision, chosen.as_ref().map(|chosen| &chosen.target)));
+                let changed = Box::pin(async {
+                    tokio::select! {
+                        () = route.until_changed(decision, chosen.as_ref().map(|it| &it.target)) => "its destination changed",
+                        _ = denied => "a policy now denies it",
+                    }
+                });
                 let refusing = Box::pin(self.0.exchange_datagrams(local, connected, record, changed, &share)).await;
                 if let Some((chosen, pod)) = chosen.zip(refusing) {
                     self.0.refusing_pods.add(chosen.key, pod, AVOIDED_FOR_UDP);
@@ -88,7 +113,7 @@ impl Engine {
         mut local: LocalEndpoint,
         connected: Connected,
         mut record: Record,
-        route_changed: impl Future<Output = ()>,
+        route_changed: impl Future<Output = &'static str>,
         share: &Share,
     ) -> Option<String> {
         let Connected { mut upstream, mut datagrams, server, hold, .. } = connected;
@@ -120,7 +145,7 @@ impl Engine {
         };
         let end = tokio::select! {
             biased;
-            () = when_woken(route_changed) => Err("its destination changed"),
+            why = when_woken(route_changed) => Err(why),
             () = share.shed() => Ok(FlowEnd::Idle),
             end = relay => end,
         };

@@ -8,6 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsVersion, View};
+use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoClientAuth, NoServerSessionStorage};
 use rustls::version::{TLS12, TLS13};
@@ -64,6 +65,18 @@ impl ServerConfigs {
         Ok(config)
     }
 
+    /// Whether the certificates that a client presented in a completed handshake are valid. Only with
+    /// [`ServerTlsMode::InsecureFallback`] has the handshake not checked that.
+    pub fn is_verified(&self, tls: &ServerTls, view: &View, chain: &[CertificateDer<'_>]) -> bool {
+        let Some((leaf, intermediates)) = chain.split_first() else { return false };
+        if tls.mode != ServerTlsMode::InsecureFallback {
+            return true;
+        }
+        let strict = ServerTls { mode: ServerTlsMode::Mutual, ..tls.clone() };
+        let verifier = self.material(tls, view).and_then(|material| client_verifier::verifier(&strict, &material));
+        verifier.is_ok_and(|verifier| verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).is_ok())
+    }
+
     /// The Secrets of the certificates in their order, then that of the client CA if there is one.
     fn material(&self, tls: &ServerTls, view: &View) -> Result<Vec<Arc<Secret>>, MaterialError> {
         tls.certificates.iter().chain(&tls.client_ca).map(|from| self.0.materials.load(from, view)).collect()
@@ -84,7 +97,10 @@ impl ServerConfigs {
             ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => {
                 return Err(refused("a passthrough server does not terminate TLS".to_owned()));
             }
-            ServerTlsMode::Simple | ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual => {}
+            ServerTlsMode::Simple
+            | ServerTlsMode::Mutual
+            | ServerTlsMode::OptionalMutual
+            | ServerTlsMode::InsecureFallback => {}
         }
         let own = &material[..tls.certificates.len().min(material.len())];
         let certificates = Certificates::new(own)?;

@@ -51,6 +51,7 @@ fn edge(view: ViewBuilder, rule: HttpRule) -> ViewBuilder {
 
 fn ingress() -> RequestContext {
     RequestContext {
+        udp: false,
         port: 80,
         source: ([192, 0, 2, 7], 40000).into(),
         remote_ip: None,

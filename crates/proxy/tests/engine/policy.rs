@@ -39,7 +39,7 @@ pub(crate) fn rule() -> HttpRule {
 }
 
 pub(crate) fn destination(name: &str) -> Destination {
-    Destination { host: Host::Cluster(service(name)), subset: None, port: Some(PORT) }
+    Destination::new(Host::Cluster(service(name)), Some(PORT))
 }
 
 pub(crate) fn to(name: &str) -> WeightedDestination {

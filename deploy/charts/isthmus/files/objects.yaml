@@ -287,6 +287,11 @@ ClusterRole isthmus-agent:
     - gateways
     - httproutes
     - grpcroutes
+    - tlsroutes
+    - tcproutes
+    - udproutes
+    - listenersets
+    - backendtlspolicies
     - referencegrants
     verbs:
     - get
@@ -299,6 +304,11 @@ ClusterRole isthmus-agent:
     - gateways/status
     - httproutes/status
     - grpcroutes/status
+    - tlsroutes/status
+    - tcproutes/status
+    - udproutes/status
+    - listenersets/status
+    - backendtlspolicies/status
     verbs:
     - patch
   - apiGroups:
@@ -3718,6 +3728,11 @@ ClusterRole isthmus-agent with managed gateways:
     - gateways
     - httproutes
     - grpcroutes
+    - tlsroutes
+    - tcproutes
+    - udproutes
+    - listenersets
+    - backendtlspolicies
     - referencegrants
     verbs:
     - get
@@ -3730,6 +3745,11 @@ ClusterRole isthmus-agent with managed gateways:
     - gateways/status
     - httproutes/status
     - grpcroutes/status
+    - tlsroutes/status
+    - tcproutes/status
+    - udproutes/status
+    - listenersets/status
+    - backendtlspolicies/status
     verbs:
     - patch
   - apiGroups:

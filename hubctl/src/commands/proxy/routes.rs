@@ -2,8 +2,8 @@
 
 use admin_api::view::View;
 use mesh::model::{
-    GatewayConfig, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Namespace, StringMatch, TcpMatch,
-    TlsMatch,
+    AttachedRoutes, GatewayConfig, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Namespace, StringMatch,
+    TcpMatch, TlsMatch,
 };
 use serde::Serialize;
 
@@ -27,9 +27,24 @@ pub(in crate::commands) fn rows(view: &View) -> Vec<RouteRow> {
     let namespace = workload.and_then(|workload| Namespace::new(&workload.namespace).ok());
     let mut rows = Vec::new();
     for (name, service) in view.destinations() {
+        rows.extend(attached_rows(name, &service.config.attached, namespace.as_ref()));
         host_rows(name, &service.config.routes, namespace.as_ref(), &mut rows);
         if let Some(routes) = &service.config.clusterset_routes {
             host_rows(&format!("{name} (clusterset)"), routes, namespace.as_ref(), &mut rows);
+        }
+    }
+    rows
+}
+
+/// The routes of the Gateway API, at the ports where no earlier ones apply to the client.
+fn attached_rows(name: &str, all: &[AttachedRoutes], namespace: Option<&Namespace>) -> Vec<RouteRow> {
+    let (mut taken, mut rows) = (std::collections::BTreeSet::new(), Vec::new());
+    for attached in all.iter().filter(|it| it.consumer.is_none() || it.consumer.as_ref() == namespace) {
+        let free = attached.ports.iter().filter(|port| taken.insert((attached.clusterset, **port)));
+        let ports: Vec<String> = free.map(u16::to_string).collect();
+        if !ports.is_empty() {
+            let scope = if attached.clusterset { " (clusterset)" } else { "" };
+            rows.extend(object_rows(&format!("{name}:{}{scope}", ports.join(",")), &attached.routes));
         }
     }
     rows
@@ -76,14 +91,15 @@ fn object_rows(host: &str, routes: &HostRoutes) -> Vec<RouteRow> {
 
 fn gateway_rows(gateway: &GatewayConfig) -> Vec<RouteRow> {
     let mut rows = Vec::new();
-    for listener in &gateway.listeners {
+    let udp = gateway.udp_listeners.iter().map(|listener| (listener, "Udp"));
+    for (listener, transport) in gateway.listeners.iter().map(|listener| (listener, "Tcp")).chain(udp) {
         for server in &listener.servers {
             let hosts: Vec<&str> = server.hosts.iter().map(|host| host.host.as_str()).collect();
             let tls = server.tls.as_ref().map(|tls| format!(", TLS {:?}", tls.mode)).unwrap_or_default();
             rows.push(RouteRow {
                 host: format!(":{} {}", listener.port, hosts.join(",")),
                 rule: server.origin.to_string(),
-                matches: format!("{}{tls}", if server.protocol.is_http() { "Http" } else { "Tcp" }),
+                matches: format!("{}{tls}", if server.protocol.is_http() { "Http" } else { transport }),
                 action: if server.https_redirect { "redirect to https" } else { "" }.to_owned(),
             });
             for host in &server.routes {

@@ -35,17 +35,15 @@ pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding
     let of_proxies = maps.get_opt(injection::PROXY_CONFIG_MAP).await.ok().flatten();
     let cluster_domain = of_proxies.and_then(|map| map.data?.remove(injection::CLUSTER_DOMAIN_KEY));
     let mut inventory = Inventory { manifests, pods, cluster_domain, ..Inventory::default() };
-    for (namespace, names) in config::resolve::secrets::wanted(&inventory) {
-        let secrets = Api::<DynamicObject>::namespaced_with(
+    for key in config::resolve::secrets::wanted(&inventory) {
+        let api = Api::<DynamicObject>::namespaced_with(
             client.clone(),
-            &namespace,
-            &Kind::Secret.descriptor().resource("v1"),
+            &key.namespace,
+            &key.kind.descriptor().resource("v1"),
         );
-        for name in names {
-            let found = secrets.get_opt(&name).await.map_err(client::explain);
-            let found = found.with_context(|| format!("Secret {namespace}/{name} cannot be read"))?;
-            inventory.manifests.extend(found.and_then(|secret| read(Kind::Secret, secret, &mut findings)));
-        }
+        let found =
+            api.get_opt(&key.name).await.map_err(client::explain).with_context(|| format!("{key} cannot be read"))?;
+        inventory.manifests.extend(found.and_then(|object| read(key.kind, object, &mut findings)));
     }
     Ok((inventory, findings))
 }

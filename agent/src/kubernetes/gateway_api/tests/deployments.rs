@@ -104,7 +104,11 @@ fn any_other_patch_makes_the_parameters_invalid() {
     ] {
         let cluster = with_patches(data);
         let status = cluster.status("web");
-        assert_eq!(conditions(&status), ["Accepted=False InvalidParameters", "Programmed=False Invalid"], "{expected}");
+        assert_eq!(
+            conditions(&status),
+            ["Accepted=False InvalidParameters", "Programmed=False Invalid", "ResolvedRefs=True ResolvedRefs"],
+            "{expected}"
+        );
         let message = status["conditions"][0]["message"].as_str().unwrap();
         assert!(message.contains(expected) && message.contains("hint: "), "{expected}: {message}");
         assert_eq!(cluster.deploy_writes(), []);
@@ -123,7 +127,10 @@ fn nothing_is_deployed_without_the_option_in_our_namespace_or_over_a_foreign_ser
         (Cluster::with(&[gateway(), foreign]), "does not belong to this Gateway"),
     ] {
         let status = cluster.status("web");
-        assert_eq!(conditions(&status), ["Accepted=True Accepted", "Programmed=False NoResources"]);
+        assert_eq!(
+            conditions(&status),
+            ["Accepted=True Accepted", "Programmed=False NoResources", "ResolvedRefs=True ResolvedRefs"]
+        );
         assert!(status["conditions"][1]["message"].to_string().contains(expected), "{status}");
         assert_eq!(cluster.deploy_writes(), []);
     }

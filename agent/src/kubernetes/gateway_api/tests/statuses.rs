@@ -54,7 +54,10 @@ fn a_gateway_on_existing_pods_has_the_address_of_their_service_and_deploys_nothi
     });
     let mut cluster = Cluster::with(&[gateway, service]);
     let status = cluster.status("web");
-    assert_eq!(conditions(&status), ["Accepted=True Accepted", "Programmed=False Pending"]);
+    assert_eq!(
+        conditions(&status),
+        ["Accepted=True Accepted", "Programmed=False Pending", "ResolvedRefs=True ResolvedRefs"]
+    );
     assert_eq!((&status["addresses"][0]["value"], cluster.deploy_writes()), (&json!("10.96.0.9"), Vec::new()));
     cluster.in_force.findings = Arc::default();
     assert_eq!(conditions(&cluster.status("web"))[1], "Programmed=True Programmed", "once it has pods");
@@ -86,7 +89,7 @@ fn a_condition_keeps_its_time_until_its_status_changes() {
     gateway["metadata"]["generation"] = json!(2);
     gateway["status"]["conditions"].as_array_mut().unwrap().push(json!({"type": "example.com/Audited"}));
     let status = deployed(gateway, json!([{"ip": "192.0.2.1"}]), 1).status_at("web", 2);
-    let [accepted, programmed, foreign] = status["conditions"].as_array().unwrap().as_slice() else {
+    let [accepted, programmed, _, foreign] = status["conditions"].as_array().unwrap().as_slice() else {
         panic!("{status}")
     };
     assert_eq!(
@@ -106,6 +109,43 @@ fn a_gateway_waits_for_its_compilation_and_for_the_list_of_services() {
     let mut cluster = Cluster::with(&[gateway()]);
     cluster.mirror.remove(&Collection::Part(Part::Service));
     assert_eq!((cluster.status("web"), cluster.deploy_writes()), (Value::Null, Vec::new()));
+}
+
+#[test]
+fn a_listener_set_adds_its_port_and_is_programmed_with_its_gateway() {
+    let listeners = json!([{"name": "dns", "port": 80, "protocol": "UDP"}]);
+    let set = object("ListenerSet", "extra", json!({"parentRef": {"name": "web"}, "listeners": listeners}));
+    let mut gateway = gateway();
+    let status = Cluster::with(&[gateway.clone(), set.clone()]).status("extra");
+    assert_eq!(conditions(&status), ["Accepted=False NotAllowed", "Programmed=False NotAllowed"]);
+
+    gateway["spec"]["allowedListeners"] = json!({"namespaces": {"from": "Same"}});
+    let cluster = Cluster::with(&[gateway.clone(), set.clone()]);
+    assert_eq!(conditions(&cluster.status("extra")), ["Accepted=True Accepted", "Programmed=False Pending"]);
+    assert_eq!(cluster.status("web")["attachedListenerSets"], 1);
+    let ports = cluster.applied().pop().unwrap()["spec"]["ports"].take();
+    assert_eq!([0, 1].map(|index| &ports[index]["protocol"]), ["TCP", "UDP"]);
+    gateway["status"] = json!({"conditions": [{"type": "Programmed", "status": "True"}]});
+    assert_eq!(conditions(&Cluster::with(&[gateway, set]).status("extra"))[1], "Programmed=True Programmed");
+}
+
+#[test]
+fn a_policy_reports_to_the_gateways_that_use_its_target_even_if_it_is_unreadable() {
+    let mut service = object("Service", "billing", json!({"ports": [{"name": "https", "port": 443}]}));
+    service["apiVersion"] = json!("v1");
+    let mut route = route("web");
+    route["spec"]["rules"] = json!([{"backendRefs": [{"name": "billing", "port": 443}]}]);
+    let validation = json!({"hostname": "billing.test", "wellKnownCACertificates": "System"});
+    let target = json!({"group": "", "kind": "Service", "name": "billing"});
+    let mut policy = object("BackendTLSPolicy", "tls", json!({"targetRefs": [target], "validation": validation}));
+    assert_eq!(Cluster::with(&[gateway(), service.clone(), policy.clone()]).status("tls"), Value::Null);
+    let status = |policy: &Value| {
+        Cluster::with(&[gateway(), service.clone(), route.clone(), policy.clone()]).status("tls")["ancestors"][0].take()
+    };
+    assert_eq!(status(&policy)["ancestorRef"]["name"], "web");
+    assert_eq!(conditions(&status(&policy))[0], "Accepted=True Accepted");
+    policy["spec"]["validation"]["newField"] = json!(1);
+    assert_eq!(conditions(&status(&policy)), ["Accepted=False Invalid"]);
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn a_secret_goes_to_the_gateway_only_with_a_grant_and_port_80_serves_without_it(
         let cluster = Cluster::with(&[&[&*gateway, route][..], &objects].concat());
         assert_eq!(cluster.listeners(), ["", conditions]);
         assert_eq!([cluster.answer("http://x/"), cluster.answer("https://x/")], ["a", answer]);
-        assert_eq!(wanted(&cluster.inventory).contains_key("shop"), is_wanted);
+        assert_eq!(wanted(&cluster.inventory).iter().any(|key| key.namespace == "shop"), is_wanted);
         let readers: Vec<_> = cluster.compiled.secrets.values().flat_map(|secret| &secret.readers).collect();
         assert_eq!(readers, Vec::from_iter(conditions.is_empty().then_some(&format!("edge~{POD}"))));
         assert_eq!(cluster.gateway().listeners[1].attached_routes, 1);
@@ -117,14 +117,14 @@ fn invalid_listeners_leave_the_others_alone() {
         ("port: 80, protocol: HTTP", ""),
         (
             "port: 81, protocol: HTTP, hostname: a.test",
-            "Accepted=HostnameConflict Conflicted=HostnameConflict Programmed=Invalid",
+            "Accepted=HostnameConflict Conflicted=HostnameConflict Programmed=HostnameConflict",
         ),
         (
             "port: 81, protocol: HTTP, hostname: a.test",
-            "Accepted=HostnameConflict Conflicted=HostnameConflict Programmed=Invalid",
+            "Accepted=HostnameConflict Conflicted=HostnameConflict Programmed=HostnameConflict",
         ),
         ("port: 81, protocol: HTTP, hostname: b.test", ""),
-        ("port: 82, protocol: UDP", "Accepted=UnsupportedProtocol Programmed=Invalid"),
+        ("port: 82, protocol: SCTP", "Accepted=UnsupportedProtocol Programmed=Invalid"),
         ("port: 15020, protocol: HTTP", "Accepted=PortUnavailable Programmed=Invalid"),
         ("port: 83, protocol: HTTPS", "Accepted=UnsupportedValue Programmed=Invalid"),
         (
@@ -138,16 +138,6 @@ fn invalid_listeners_leave_the_others_alone() {
     assert_eq!((cluster.gateway().accepted.is_true, cluster.gateway().accepted.reason), (true, "ListenersNotValid"));
     let open = &cluster.compiled.workloads[POD].gateway.as_ref().unwrap().listeners;
     assert_eq!(open.iter().map(|it| (it.port, it.servers.len())).collect::<Vec<_>>(), [(80, 1), (81, 1), (85, 1)]);
-}
-
-#[test]
-fn a_listener_that_should_verify_clients_does_not_serve_without_that() {
-    let listener = "listeners: [{name: l, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: tls}]}}]";
-    let gateway =
-        format!("Gateway infra/edge {{gatewayClassName: isthmus, tls: {{frontend: {{default: {{}}}}}}, {listener}}}");
-    let cluster = Cluster::with(&[&gateway, &format!("Secret infra/tls {KEY_PAIR}")]);
-    assert!(!cluster.gateway().accepted.is_true);
-    assert_eq!(cluster.compiled.workloads[POD].gateway.as_ref().unwrap().listeners, []);
 }
 
 #[test]

@@ -95,6 +95,13 @@ fn of_bank(inventory: &Inventory) -> String {
         // These rules decide about mTLS for the clients of all namespaces.
         let rules = found.services.get(name).into_iter().flat_map(|config| &config.destinations);
         let rules: Vec<_> = rules.filter(|rules| rules.of_service).collect();
+        let attached = found.services.get(name).into_iter().flat_map(|config| &config.attached);
+        let of_others = attached.filter(|it| it.consumer.as_ref().is_none_or(|it| it.as_str() != "shop"));
+        let origins = of_others.flat_map(|it| {
+            let routes = &it.routes;
+            routes.http.iter().map(|rule| &rule.origin).chain(routes.tcp.iter().map(|rule| &rule.origin))
+        });
+        text += &format!("{:?}\n", Vec::from_iter(origins));
         text += &format!("{name}\n{:?}\n{:?}\n{rules:?}\n", service.endpoints, service.export);
     }
     let secrets = found.secrets.iter().flat_map(|(key, shared)| shared.readers.iter().map(move |reader| (key, reader)));
@@ -135,7 +142,11 @@ fn api_backends(found: &Compiled) -> Vec<(&str, &Server, &Origin, Option<&Servic
     let mut all = Vec::new();
     for (pod, config) in &found.workloads {
         let servers = config.gateway.iter().flat_map(|it| &it.listeners).flat_map(|it| &it.servers);
-        for server in servers.filter(|server| server.protocol == ServerProtocol::IsolatedHttp) {
+        for server in servers.filter(|it| !matches!(it.protocol, ServerProtocol::Http | ServerProtocol::Tcp)) {
+            for rule in server.routes.iter().flat_map(|host| &host.routes.tcp) {
+                let backends = rule.destinations.iter().map(|it| it.destination.host.service());
+                all.extend(backends.map(|backend| (pod.as_str(), &**server, &rule.origin, backend)));
+            }
             for rule in server.routes.iter().flat_map(|host| &host.routes.http) {
                 let HttpAction::Route(backends) = &rule.action else { continue };
                 let destinations =

@@ -55,7 +55,7 @@ fn unknown_hosts_are_refused_or_sent_through_a_proxy() {
         "{outboundTrafficPolicy: {mode: ALLOW_ANY, egressProxy: {host: reviews.default.svc.cluster.local, port: {number: 9080}}}}",
     ));
     let host = Host::Cluster(name("default/reviews"));
-    let expected = UnknownHosts::Through(Destination { host, subset: None, port: Some(9080) });
+    let expected = UnknownHosts::Through(Destination::new(host, Some(9080)));
     assert_eq!(outbound(&through).unknown, expected);
 }
 

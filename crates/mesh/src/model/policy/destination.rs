@@ -282,7 +282,7 @@ pub enum ClientTls {
 }
 
 /// TLS origination.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 pub struct OriginateTls {
     /// Present a certificate (`MUTUAL`).
     pub mutual: bool,
@@ -300,7 +300,7 @@ pub struct OriginateTls {
 }
 
 /// Where certificates and keys come from.
-#[derive(Debug, Clone, PartialEq, Eq, Default, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum TlsMaterial {
     /// No client certificate; the system's roots.

@@ -13,6 +13,9 @@ use crate::model::{Derived, Namespace};
 pub struct GatewayConfig {
     /// By port; each port occurs once.
     pub listeners: Vec<Listener>,
+    /// The UDP ports, each with one server.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub udp_listeners: Vec<Listener>,
     /// Every connection to a listener begins with a header of the PROXY protocol (`gatewayTopology.proxyProtocol`).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub proxy_protocol: bool,
@@ -23,6 +26,11 @@ impl GatewayConfig {
     pub fn listener(&self, port: u16) -> Option<&Listener> {
         let bound = || self.listeners.iter().find(|listener| listener.target_port == port);
         self.listeners.iter().find(|listener| listener.port == port).or_else(bound)
+    }
+
+    /// The UDP listener whose service port this is.
+    pub fn udp_listener(&self, port: u16) -> Option<&Listener> {
+        self.udp_listeners.iter().find(|listener| listener.port == port)
     }
 }
 
@@ -117,12 +125,15 @@ pub enum ServerProtocol {
     IsolatedHttp,
     /// Opaque bytes (TCP, TLS, MONGO, MYSQL …).
     Tcp,
+    /// A TLS, TCP or UDP listener of the Gateway API. The TCP rule of the most specific host that matches the SNI applies,
+    /// also if TLS is passed through.
+    IsolatedOpaque,
 }
 
 impl ServerProtocol {
     /// Whether clients send requests.
     pub fn is_http(self) -> bool {
-        self != Self::Tcp
+        matches!(self, Self::Http | Self::IsolatedHttp)
     }
 }
 
@@ -187,6 +198,8 @@ pub enum ServerTlsMode {
     Mutual,
     /// Terminated here; clients may present a certificate.
     OptionalMutual,
+    /// Terminated here; clients may present any certificate, and only a valid one is passed on.
+    InsecureFallback,
     /// The mesh's own mTLS.
     IstioMutual,
 }

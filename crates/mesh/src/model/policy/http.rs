@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{ClaimMatch, ObjectRef, Origin, Pattern, StringMatch, TcpRule, TlsRule, Visibility};
+use super::{ClaimMatch, ObjectRef, Origin, OriginateTls, Pattern, StringMatch, TcpRule, TlsRule, Visibility};
 use crate::model::{Host, Labels, Namespace, RetryPolicy};
 
 /// The gateway name for sidecars.
@@ -31,6 +31,22 @@ pub struct HostRoutes {
     /// TCP rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tcp: Vec<Arc<TcpRule>>,
+}
+
+/// The merged routes of the Gateway API for some ports and clients of a service. A client gets the first that applies.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct AttachedRoutes {
+    /// The parent is the ServiceImport, so they are for the clusterset name and not for the cluster's own.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub clusterset: bool,
+    /// The only namespace whose clients they are for; `None` if the routes are in the service's namespace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub consumer: Option<Namespace>,
+    /// Ports of the service.
+    pub ports: BTreeSet<u16>,
+    /// Either HTTP rules or one TCP rule. The origin is the oldest route.
+    pub routes: Arc<HostRoutes>,
 }
 
 /// One HTTP rule.
@@ -160,6 +176,17 @@ pub struct Destination {
     /// The service port; `None` = the requested one, or the service's only port.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
+    /// TLS that a BackendTLSPolicy requires, whatever a DestinationRule says. Only endpoints of this cluster are used
+    /// then. Only servers of the Gateway API have it, so no proxy that would ignore it gets it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tls: Option<Arc<OriginateTls>>,
+}
+
+impl Destination {
+    /// A port of a host, without a subset.
+    pub fn new(host: Host, port: Option<u16>) -> Self {
+        Self { host, subset: None, port, tls: None }
+    }
 }
 
 /// Header operations; names are lower case and valid.

@@ -75,7 +75,7 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
     let mut decision = RouteDecision::undecided_without_client(view, request);
     if call.target.is_none() && call.purpose == CallPurpose::Provider {
         // An older agent does not say which ServiceEntry is meant, and the provider must work during an upgrade.
-        let to = Destination { host: request.host.clone(), subset: None, port: Some(request.port) };
+        let to = Destination::new(request.host.clone(), Some(request.port));
         destination::decide(&Context::new(view, request), &to, None, &mut decision);
     } else {
         if https {

@@ -24,7 +24,8 @@ pub(super) fn decide(
     decision: &mut RouteDecision,
 ) {
     if let Host::Unresolved(why) = &destination.host {
-        decision.reasons.push(Reason::Note { text: format!("the answer is 500: {why}") });
+        let effect = if context.request.http.is_some() { "the answer is 500" } else { "the flow is rejected" };
+        decision.reasons.push(Reason::Note { text: format!("{effect}: {why}") });
         decision.outcome = RouteOutcome::Direct;
         return;
     }
@@ -43,6 +44,7 @@ pub(super) fn decide(
     }
     let same = |client: &&ResolvedService<'_>| client.clusterset && client.service.name == resolved.service.name;
     resolved.clusterset |= requested_service.is_some_and(|client| same(&client));
+    resolved.tls = destination.tls.as_deref();
     // An alias that accepts every port keeps the requested one.
     let any_port = requested_service
         .is_some_and(|client| resolved.service.config.alias.is_some() && client.service.name == resolved.service.name);
@@ -168,6 +170,12 @@ pub(super) fn route_to_service(
         decision.reasons.push(Reason::TrafficPolicy { object, subset });
     }
     cacheable &= !apply_session_affinity(service, decision);
+    if let Some(tls) = resolved.tls {
+        let tls = ClientTls::Originate(Box::new(tls.clone()));
+        (decision.policy, cacheable) =
+            (Arc::new(TrafficPolicy { tls, ..TrafficPolicy::clone(&decision.policy) }), false);
+        decision.reasons.push(Reason::Note { text: "a BackendTLSPolicy requires TLS".to_owned() });
+    }
     let labels = chosen.and_then(|(_, labels)| labels).unwrap_or(&targets::NO_LABELS);
     select_endpoints(context, resolved, (labels, cacheable), decision);
 }

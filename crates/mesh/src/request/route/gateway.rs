@@ -19,7 +19,9 @@ type GatewayRoutes<'a> = (&'a str, &'a HostRoutes);
 pub(super) fn decide(context: &Context<'_>, port: u16, decision: &mut RouteDecision) {
     decision.service = None;
     let config = context.workload().and_then(|workload| workload.config.gateway.as_ref());
-    let Some(listener) = config.and_then(|config| config.listener(port)) else { return decision.no_route(None) };
+    let is_udp = context.request.connection.udp;
+    let listener = config.and_then(|config| if is_udp { config.udp_listener(port) } else { config.listener(port) });
+    let Some(listener) = listener else { return decision.no_route(None) };
     match context.request.http {
         Some(http) => request(context, listener, http, decision),
         None => connection(context, listener, decision),
@@ -160,6 +162,9 @@ fn select<'a>(context: &Context<'_>, http: &HttpRequest<'_>, bound: &[GatewayRou
 fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDecision) {
     let servers = || listener.servers.iter().map(Arc::as_ref);
     let sni = context.request.connection.sni;
+    if let Some(server) = isolated_opaque_server(listener, sni) {
+        return decide_isolated_opaque(context, server, decision);
+    }
     let encrypted = most_specific(servers().filter(|server| sni.is_some() && server.tls.is_some()), sni);
     let auto = encrypted.iter().any(|server| has_mode(server, ServerTlsMode::AutoPassthrough));
     if let Some(destination) = sni.filter(|_| auto).and_then(destination_from_sni) {
@@ -178,6 +183,29 @@ fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDe
     match opaque::tcp_rule(context, all_bound(context, &candidates).flat_map(tcp_of)) {
         Some(rule) => opaque::apply_tcp(context, rule, None, decision),
         None => decision.no_route(None),
+    }
+}
+
+/// The TLS, TCP or UDP listener of the Gateway API that a connection belongs to.
+fn isolated_opaque_server<'a>(listener: &'a Listener, sni: Option<&str>) -> Option<&'a Server> {
+    let servers = || listener.servers.iter().map(Arc::as_ref);
+    // The SNI of mesh mTLS names no server.
+    let may_be_mesh = sni.is_none() && servers().any(|server| has_mode(server, ServerTlsMode::IstioMutual));
+    let server = most_specific(servers(), sni).into_iter().next()?;
+    (server.protocol == ServerProtocol::IsolatedOpaque && !may_be_mesh).then_some(server)
+}
+
+fn decide_isolated_opaque(context: &Context<'_>, server: &Server, decision: &mut RouteDecision) {
+    let host = match context.request.connection.sni {
+        Some(sni) => server.routes_for(&sni.to_ascii_lowercase()).next(),
+        None => server.routes.last().filter(|it| it.host.as_str() == "*"),
+    };
+    match host.and_then(|it| it.routes.tcp.first()) {
+        Some(rule) => opaque::apply_tcp(context, rule, None, decision),
+        None => {
+            decision.reasons.push(Reason::Note { text: format!("no route of {} matches", server.origin) });
+            decision.no_route(None);
+        }
     }
 }
 
@@ -205,5 +233,5 @@ fn destination_from_sni(sni: &str) -> Option<Destination> {
     let (subset, host) = rest.split_once("_.")?;
     let host = Host::parse(host, &Namespace::new("default").ok()?);
     let subset = Some(subset.to_owned()).filter(|subset| !subset.is_empty());
-    Some(Destination { host, subset, port: Some(port.parse().ok()?) })
+    Some(Destination { subset, ..Destination::new(host, Some(port.parse().ok()?)) })
 }

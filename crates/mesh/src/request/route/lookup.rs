@@ -6,7 +6,8 @@ use std::sync::Arc;
 use super::context::Context;
 use super::index;
 use crate::model::{
-    CLUSTER_ZONE, ClusterName, Host, Import, ImportPod, Service, ServiceEntryConfig, ServiceName, SpiffeId,
+    CLUSTER_ZONE, ClusterName, Host, HostRoutes, Import, ImportPod, OriginateTls, Service, ServiceEntryConfig,
+    ServiceName, SpiffeId,
 };
 use crate::request::ip_to_label;
 
@@ -32,6 +33,8 @@ pub(super) struct ResolvedService<'a> {
     pub(super) pod: Option<DialledPod>,
     /// The Service of type ExternalName by whose name it was found.
     pub(super) alias: Option<&'a ServiceName>,
+    /// TLS that the route requires. It cannot be originated towards another cluster.
+    pub(super) tls: Option<&'a OriginateTls>,
 }
 
 /// One pod that a client dialled by its own address.
@@ -44,11 +47,23 @@ pub(super) struct DialledPod {
 
 impl<'a> ResolvedService<'a> {
     fn of(service: &'a Service) -> Self {
-        Self { service, clusterset: false, wildcard: service.name.name().starts_with('*'), pod: None, alias: None }
+        let wildcard = service.name.name().starts_with('*');
+        Self { service, clusterset: false, wildcard, pod: None, alias: None, tls: None }
     }
 
     pub(super) fn entry(&self) -> Option<&'a ServiceEntryConfig> {
         self.service.config.entry.as_ref()
+    }
+
+    /// The routes of the Gateway API that decide this client's request or connection, if any do.
+    pub(super) fn attached_routes(&self, context: &Context<'_>) -> Option<&'a HostRoutes> {
+        let attached = self.service.config.attached.iter().find(|it| {
+            it.clusterset == self.clusterset
+                && it.ports.contains(&context.request.port)
+                && it.consumer.as_ref().is_none_or(|namespace| context.is_in(namespace))
+        })?;
+        let applies = self.pod.is_none() && (context.request.http.is_some() || !attached.routes.tcp.is_empty());
+        applies.then_some(&attached.routes)
     }
 }
 
@@ -67,6 +82,27 @@ pub(super) fn find<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
         };
     }
     found
+}
+
+/// The Gateway API attaches routes to a service's address, while Istio goes by the `Host` header. If the two lead to
+/// different places and one of them has such routes, the address wins.
+pub(super) fn by_dialled_address<'a>(context: &Context<'a>, named: LookupResult<'a>) -> LookupResult<'a> {
+    let (LookupResult::Service(by_name), Some(address)) = (&named, context.request.connection.destination_ip) else {
+        return named;
+    };
+    let service = by_name.service;
+    let own = if by_name.clusterset { &service.clusterset_addresses } else { &service.cluster_addresses };
+    if own.contains(&address) || matches!(context.request.host, Host::Address(dialled) if *dialled == address) {
+        return named;
+    }
+    match find(context, &Host::Address(address)) {
+        LookupResult::Service(dialled)
+            if [by_name, &dialled].iter().any(|it| it.attached_routes(context).is_some()) =>
+        {
+            LookupResult::Service(dialled)
+        }
+        _ => named,
+    }
 }
 
 fn find_host<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {

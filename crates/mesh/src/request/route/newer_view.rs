@@ -2,7 +2,7 @@
 
 use super::decision::{RouteDecision, RouteOutcome, ServiceScope, Target};
 use super::{RouteRequest, route_to};
-use crate::model::{Denial, Destination, Host, View};
+use crate::model::{Denial, Destination, Host, HttpAction, View};
 
 /// The decision with the targets that its service, port and subset have in a newer view. Its rule stays, because the
 /// request has been rewritten by it. `None` if the client chose the target, or the traffic policy has changed.
@@ -12,7 +12,11 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
         ServiceScope::Cluster => Host::Cluster(service),
         ServiceScope::Clusterset => Host::Clusterset(service),
     };
-    let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port) };
+    let tls = decision.rule.as_ref().zip(decision.destination).and_then(|(rule, index)| match &rule.action {
+        HttpAction::Route(destinations) => destinations.get(index)?.destination.tls.clone(),
+        _ => None,
+    });
+    let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port), tls };
     let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
     request.connection.udp = decision.protocol.is_udp();
     let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } =

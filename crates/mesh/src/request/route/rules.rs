@@ -17,8 +17,11 @@ pub(super) struct SelectedRule<'a> {
     pub(super) matched: Option<usize>,
 }
 
-/// Decides for a client's own requests: by the first object with routes for the service, else by the service alone.
+/// Decides for a client's own requests: by its mesh routes, else by the first VirtualService, else by the service alone.
 pub(super) fn decide(context: &Context<'_>, resolved: &ResolvedService<'_>, decision: &mut RouteDecision) {
+    if let Some(routes) = resolved.attached_routes(context) {
+        return by_attached_routes(context, routes, decision);
+    }
     let config = &resolved.service.config;
     let of_clusterset = config.clusterset_routes.as_ref().filter(|_| resolved.clusterset);
     let routes = of_clusterset.unwrap_or(&config.routes).iter().map(Arc::as_ref).filter(|routes| {
@@ -32,6 +35,16 @@ pub(super) fn decide(context: &Context<'_>, resolved: &ResolvedService<'_>, deci
     };
     if !decided {
         destination::by_default(context, resolved, decision);
+    }
+}
+
+/// A backend names its scope by its kind, so the requested service does not widen it as it does for a VirtualService.
+fn by_attached_routes(context: &Context<'_>, routes: &HostRoutes, decision: &mut RouteDecision) {
+    let selected = context.request.http.and_then(|http| select(context, MESH_GATEWAY, http, &routes.http));
+    match (selected, routes.tcp.first()) {
+        (Some(selected), _) => apply(context, &selected, None, decision),
+        (None, Some(rule)) => opaque::apply_tcp(context, rule, None, decision),
+        (None, None) => decision.no_route(Some(&routes.origin)),
     }
 }
 

@@ -83,7 +83,7 @@ fn compute_tiers(
     });
     let mut remote = Vec::new();
     let shared = resolved.clusterset || service.global;
-    if shared && clusters::rules(service).mode == ClusterMode::LocalOnly {
+    if shared && (resolved.tls.is_some() || clusters::rules(service).mode == ClusterMode::LocalOnly) {
         decision.reasons.push(Reason::ClusterScope);
     } else if filter.address.is_none() && shared {
         remote = remote_groups(context.view, service, filter.labels, decision);

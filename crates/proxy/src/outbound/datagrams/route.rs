@@ -54,8 +54,9 @@ impl<'a> FlowRoute<'a> {
     }
 
     fn decide_on(&self, view: &View) -> RouteDecision {
-        let RouteQuery { host, port, connection, .. } = &self.query;
-        let request = RouteRequest { connection: *connection, entropy: self.entropy, ..RouteRequest::to(host, *port) };
+        let RouteQuery { host, port, connection, entry, .. } = &self.query;
+        let (connection, entry_point, entropy) = (*connection, *entry, self.entropy);
+        let request = RouteRequest { connection, entry_point, entropy, ..RouteRequest::to(host, *port) };
         mesh::request::route(view, &request)
     }
 }

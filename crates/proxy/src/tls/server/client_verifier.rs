@@ -25,6 +25,8 @@ struct ClientVerifier {
     names: Vec<String>,
     certificates: Vec<String>,
     keys: Vec<String>,
+    /// A certificate that fails the checks does not fail the handshake. The client must still have its key.
+    admits_any: bool,
 }
 
 /// The verifier of a server. The roots are in the last Secret: that of the client CA comes after the certificates.
@@ -45,7 +47,7 @@ pub(super) fn verifier(
     if revocation {
         builder = builder.with_crls(trust.crls).only_check_end_entity_revocation().enforce_revocation_expiration();
     }
-    if tls.mode == ServerTlsMode::OptionalMutual {
+    if matches!(tls.mode, ServerTlsMode::OptionalMutual | ServerTlsMode::InsecureFallback) {
         builder = builder.allow_unauthenticated();
     }
     let chain = builder.build();
@@ -58,6 +60,7 @@ pub(super) fn verifier(
         names: tls.subject_alt_names.clone(),
         certificates: tls.certificate_hashes.clone(),
         keys: tls.spki_hashes.clone(),
+        admits_any: tls.mode == ServerTlsMode::InsecureFallback,
     }))
 }
 
@@ -103,6 +106,9 @@ impl ClientCertVerifier for ClientVerifier {
         intermediates: &[CertificateDer<'_>],
         now: UnixTime,
     ) -> Result<ClientCertVerified, Error> {
+        if self.admits_any {
+            return Ok(ClientCertVerified::assertion());
+        }
         let verified = self.verify_chain(end_entity, intermediates, now)?;
         let unpinned = self.certificates.is_empty() && self.keys.is_empty();
         if !unpinned && !is_pinned(end_entity, &self.certificates, &self.keys) {

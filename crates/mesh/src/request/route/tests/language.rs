@@ -443,5 +443,5 @@ pub(crate) fn destination(text: &str) -> Destination {
         None => (host, None),
     });
     let subset = words.next().map(str::to_owned);
-    Destination { host: Host::parse(host, &namespace("default")), subset, port }
+    Destination { host: Host::parse(host, &namespace("default")), subset, port, tls: None }
 }

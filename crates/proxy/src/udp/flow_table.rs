@@ -1,20 +1,22 @@
-//! The open UDP flows of a workload, with either kind of capture.
+//! The open UDP flows of one socket: those of a workload, or those of a gateway's clients.
 
+use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::io;
+use std::net::IpAddr;
 use std::os::fd::AsFd;
 use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use nix::sys::socket::{setsockopt, sockopt};
-use proxy::outbound::{OriginalDestination, Outbound};
-use proxy::udp::flow::{Deliver, QUEUE_CAPACITY};
 use tokio::sync::mpsc::{self, error::TrySendError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::task::JoinSet;
 use tokio::time::Instant;
+
+use super::flow::QUEUE_CAPACITY;
 
 /// How long flows may take to end after their owner.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -28,22 +30,16 @@ const SHORT_QUEUE: usize = 4;
 /// Requested size of a socket's receive buffer, in bytes. The kernel counts about 1 KiB for a small datagram.
 const RECEIVE_BUFFER: usize = 2 << 20;
 
-/// Makes room for a burst on a socket that receives the workload's datagrams.
-pub(crate) fn enlarge_receive_buffer(socket: &impl AsFd) -> io::Result<()> {
+/// Makes room for a burst on a socket that receives the datagrams of many flows.
+pub fn enlarge_receive_buffer(socket: &impl AsFd) -> io::Result<()> {
     // Without `CAP_NET_ADMIN`, the kernel grants at most `net.core.rmem_max`.
     let forced = setsockopt(socket, sockopt::RcvBufForce, &RECEIVE_BUFFER);
     Ok(forced.or_else(|_| setsockopt(socket, sockopt::RcvBuf, &RECEIVE_BUFFER))?)
 }
 
-/// The destination of a flow, and where its responses go.
-pub(crate) struct NewFlow {
-    pub(crate) original_destination: OriginalDestination,
-    pub(crate) deliver: Deliver,
-}
-
-/// A limited number of flows by key `K`. One more ends those whose workload was idle for longest.
-pub(crate) struct FlowTable<K> {
-    outbound: Outbound,
+/// A limited number of flows by key `K`. One more ends the idlest flows of the client that has the most.
+pub struct FlowTable<K> {
+    count_dropped: Box<dyn Fn() + Send + Sync>,
     max_flows: usize,
     open: HashMap<K, Flow>,
     tasks: JoinSet<()>,
@@ -75,14 +71,16 @@ fn queued(payload: &[u8], waiting: usize, burst_bytes: &Arc<Semaphore>) -> Optio
 
 struct Flow {
     queue: mpsc::Sender<Bytes>,
-    /// When the workload last sent.
+    client: IpAddr,
+    /// When the client last sent.
     last_sent: Instant,
 }
 
 impl<K: Eq + Hash + Clone> FlowTable<K> {
-    pub(crate) fn new(outbound: Outbound, max_flows: usize) -> Self {
+    /// `count_dropped` is called for each datagram that is dropped.
+    pub fn new(max_flows: usize, count_dropped: impl Fn() + Send + Sync + 'static) -> Self {
         Self {
-            outbound,
+            count_dropped: Box::new(count_dropped),
             max_flows,
             open: HashMap::new(),
             tasks: JoinSet::new(),
@@ -91,8 +89,13 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
     }
 
     /// Queues a datagram for its flow, which begins if there is none. Never blocks: a datagram for a full queue is
-    /// dropped.
-    pub(crate) fn send(&mut self, key: &K, payload: &[u8], begin: impl FnOnce() -> Option<NewFlow>) {
+    /// dropped. `begin` returns the task that reads the queue of a new flow.
+    pub fn send<F: Future<Output = ()> + Send + 'static>(
+        &mut self,
+        (key, client): (&K, IpAddr),
+        payload: &[u8],
+        begin: impl FnOnce(mpsc::Receiver<Bytes>) -> Option<F>,
+    ) {
         let sent = self.open.get_mut(key).map(|flow| {
             flow.last_sent = Instant::now();
             let waiting = QUEUE_CAPACITY - flow.queue.capacity();
@@ -103,34 +106,31 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
         });
         match sent {
             Some(Ok(())) => return,
-            Some(Err(TrySendError::Full(_))) => return self.outbound.count_dropped_datagram(),
+            Some(Err(TrySendError::Full(_))) => return self.dropped(),
             // It ended, or there was none.
             Some(Err(TrySendError::Closed(_))) | None => {}
         }
-        let Some(NewFlow { original_destination, deliver }) = begin() else {
-            return self.outbound.count_dropped_datagram();
-        };
-        self.make_room();
         let (queue, from) = mpsc::channel(QUEUE_CAPACITY);
+        let Some(task) = begin(from) else { return self.dropped() };
+        self.make_room();
         // The queue has capacity for the first.
         let _ = queue.try_send(Bytes::copy_from_slice(payload));
-        let outbound = self.outbound.clone();
-        self.tasks.spawn(async move { outbound.datagrams(from, deliver, original_destination).await });
-        self.open.insert(key.clone(), Flow { queue, last_sent: Instant::now() });
+        self.tasks.spawn(task);
+        self.open.insert(key.clone(), Flow { queue, client, last_sent: Instant::now() });
     }
 
     /// Counts a datagram that belongs to no flow.
-    pub(crate) fn dropped(&self) {
-        self.outbound.count_dropped_datagram();
+    pub fn dropped(&self) {
+        (self.count_dropped)();
     }
 
     /// Waits until a flow has ended; `None` at once while there is none.
-    pub(crate) async fn ended(&mut self) -> Option<()> {
+    pub async fn ended(&mut self) -> Option<()> {
         self.tasks.join_next().await.map(drop)
     }
 
     /// Ends all; each writes its record.
-    pub(crate) async fn end(mut self) {
+    pub async fn end(mut self) {
         self.open.clear();
         let _ = tokio::time::timeout(DRAIN_TIMEOUT, async { while self.ended().await.is_some() {} }).await;
     }
@@ -142,15 +142,34 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
         self.open.retain(|_, flow| !flow.queue.is_closed());
         // A sixteenth at once, so that a workload with a new socket for each query does not cause a search for each.
         let excess = self.open.len().saturating_sub(self.max_flows - self.max_flows.div_ceil(16));
-        let mut by_age: Vec<_> = self.open.iter().map(|(key, flow)| (flow.last_sent, key.clone())).collect();
-        by_age.sort_unstable_by_key(|(last_sent, _)| *last_sent);
-        by_age.iter().take(excess).for_each(|(_, key)| drop(self.open.remove(key)));
+        let flows = self.open.iter().map(|(key, flow)| (flow.client, flow.last_sent, key.clone())).collect();
+        in_order_of_eviction(flows).take(excess).for_each(|key| drop(self.open.remove(&key)));
     }
+}
+
+/// A flow goes the earlier, the more flows its client has that were used more recently.
+fn in_order_of_eviction<K>(mut flows: Vec<(IpAddr, Instant, K)>) -> impl Iterator<Item = K> {
+    flows.sort_unstable_by_key(|(_, last_sent, _)| Reverse(*last_sent));
+    let mut counts: HashMap<IpAddr, usize> = HashMap::new();
+    let rank = |(client, last_sent, key)| {
+        let newer = *counts.entry(client).and_modify(|count| *count += 1).or_default();
+        (Reverse(newer), last_sent, key)
+    };
+    let mut ranked: Vec<_> = flows.into_iter().map(rank).collect();
+    ranked.sort_unstable_by_key(|(newer, last_sent, _)| (*newer, *last_sent));
+    ranked.into_iter().map(|(.., key)| key)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_client_with_many_flows_loses_its_own_before_the_older_flow_of_another() {
+        let (start, quiet, busy) = (Instant::now(), IpAddr::from([10, 0, 0, 1]), IpAddr::from([10, 0, 0, 2]));
+        let flow = |second: u64| (if second == 0 { quiet } else { busy }, start + Duration::from_secs(second), second);
+        assert_eq!(Vec::from_iter(in_order_of_eviction((0..5).map(flow).collect())), [1, 2, 3, 0, 4]);
+    }
 
     #[test]
     fn a_queue_takes_a_burst_of_small_datagrams_and_all_queues_together_are_bounded() {

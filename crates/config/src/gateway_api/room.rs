@@ -1,0 +1,35 @@
+//! How much configuration each namespace may attach to a parent, so that none can crowd out the others.
+
+use std::collections::BTreeMap;
+
+/// The most bytes that one namespace may attach to a Gateway. A rule counts once for each listener and host.
+pub(super) const NAMESPACE_BYTES_MAX: usize = 4 << 20;
+
+/// Sizes in a proxy's configuration, in bytes.
+pub(super) struct Room<'a> {
+    for_each: usize,
+    left: usize,
+    used: BTreeMap<&'a str, usize>,
+}
+
+impl<'a> Room<'a> {
+    /// The configuration of an older proxy must fit into one message of 16 MiB.
+    pub(super) fn of_gateway() -> Self {
+        Self { for_each: NAMESPACE_BYTES_MAX, left: 12 << 20, used: BTreeMap::new() }
+    }
+
+    /// Every client of a service gets all of its routes, so the limits are lower.
+    pub(super) fn of_service() -> Self {
+        Self { for_each: 512 << 10, left: 2 << 20, used: BTreeMap::new() }
+    }
+
+    /// Takes the bytes if there is room for all of them.
+    pub(super) fn take(&mut self, namespace: &'a str, bytes: usize) -> bool {
+        let used = self.used.entry(namespace).or_default();
+        let fits = *used + bytes <= self.for_each && bytes <= self.left;
+        if fits {
+            (*used, self.left) = (*used + bytes, self.left - bytes);
+        }
+        fits
+    }
+}

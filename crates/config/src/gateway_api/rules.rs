@@ -1,0 +1,67 @@
+//! The compiled rules of a route, and how those of several routes are merged.
+
+use std::sync::Arc;
+
+use mesh::model::{Destination, HostRoutes, HttpAction, HttpRule, ObjectRef, TcpRule, Visibility};
+
+use super::matches::Rank;
+
+/// A rule with one match, and its precedence among the rules of a host.
+#[derive(Clone)]
+pub(super) struct RankedRule {
+    pub(super) rank: Rank,
+    pub(super) rule: Arc<HttpRule>,
+}
+
+/// The rules of one route. Clones share them.
+#[derive(Clone, Default)]
+pub(super) struct Rules {
+    /// Those of an HTTPRoute or a GRPCRoute.
+    pub(super) requests: Arc<[RankedRule]>,
+    /// That of a TLSRoute, a TCPRoute or a UDPRoute.
+    pub(super) connections: Option<Arc<TcpRule>>,
+}
+
+impl Rules {
+    /// Everything that gets traffic, mirrors included.
+    pub(super) fn destinations(&self) -> impl Iterator<Item = &Destination> {
+        let rules = || self.requests.iter().map(|ranked| &ranked.rule);
+        let routed =
+            rules().flat_map(|rule| if let HttpAction::Route(all) = &rule.action { all.as_slice() } else { &[] });
+        let weighted = routed.chain(self.connections.iter().flat_map(|rule| &rule.destinations));
+        weighted.map(|it| &it.destination).chain(rules().flat_map(|rule| &rule.mirrors).map(|it| &it.destination))
+    }
+
+    /// A copy in which each of those has been changed.
+    pub(super) fn with_destinations(&self, change: impl Fn(&mut Destination)) -> Self {
+        let (mut requests, mut connections) = (self.requests.to_vec(), self.connections.clone());
+        for rule in requests.iter_mut().map(|ranked| Arc::make_mut(&mut ranked.rule)) {
+            if let HttpAction::Route(all) = &mut rule.action {
+                all.iter_mut().for_each(|it| change(&mut it.destination));
+            }
+            rule.mirrors.iter_mut().for_each(|it| change(&mut it.destination));
+        }
+        let weighted = connections.iter_mut().flat_map(|rule| &mut Arc::make_mut(rule).destinations);
+        weighted.for_each(|it| change(&mut it.destination));
+        Self { requests: requests.into(), connections }
+    }
+}
+
+/// The rules of routes of one kind, which come oldest first, in the order in which a proxy tries them.
+pub(super) fn merge<'a>(
+    origin: ObjectRef,
+    gateway: &str,
+    routes: impl Iterator<Item = &'a Rules> + Clone,
+) -> HostRoutes {
+    let mut ranked: Vec<&RankedRule> = routes.clone().flat_map(|rules| rules.requests.iter()).collect();
+    // The sort is stable, so the older route and its earlier rule win a tie.
+    ranked.sort_by_key(|it| std::cmp::Reverse(it.rank));
+    HostRoutes {
+        origin,
+        visible_to: Visibility::Everywhere,
+        gateways: [gateway.to_owned()].into(),
+        http: ranked.into_iter().map(|it| Arc::clone(&it.rule)).collect(),
+        tls: Vec::new(),
+        tcp: routes.take(1).filter_map(|rules| rules.connections.clone()).collect(),
+    }
+}
