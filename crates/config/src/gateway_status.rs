@@ -6,7 +6,8 @@ use federation_crds::ManifestKey;
 use federation_crds::gateway_api::ParentReference;
 use mesh::model::ServiceName;
 
-/// The features of the conformance suite that are implemented, sorted as `supportedFeatures` must be.
+/// The features of the conformance suite that a GatewayClass lists, sorted as `supportedFeatures` must be. Those of the
+/// mesh do not belong there.
 pub const SUPPORTED_FEATURES: &[&str] = &[
     "BackendTLSPolicy",
     "BackendTLSPolicySANValidation",
@@ -50,16 +51,6 @@ pub const SUPPORTED_FEATURES: &[&str] = &[
     "HTTPRouteRetryConnectionError",
     "HTTPRouteSchemeRedirect",
     "ListenerSet",
-    "Mesh",
-    "MeshClusterIPMatching",
-    "MeshConsumerRoute",
-    "MeshHTTPRouteBackendRequestHeaderModification",
-    "MeshHTTPRouteNamedRouteRule",
-    "MeshHTTPRouteQueryParamMatching",
-    "MeshHTTPRouteRedirectPath",
-    "MeshHTTPRouteRedirectPort",
-    "MeshHTTPRouteRewritePath",
-    "MeshHTTPRouteSchemeRedirect",
     "ReferenceGrant",
     "TCPRoute",
     "TLSRoute",

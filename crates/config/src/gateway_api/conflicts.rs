@@ -57,12 +57,14 @@ pub(super) fn find(gateways: &mut [Gateway<'_>], compiled: &Compiled) {
             let of_pods = pods.iter().map(move |(pod, workload)| Place::Pod(pod, target_port(workload, port)));
             of_pods.chain([Place::Gateway(gateway, port)])
         };
+        for listener in group.listeners.iter_mut().filter(|listener| listener.is_open()) {
+            listener.conflict = places(listener.port).find_map(|place| taken.get(&place)?.conflict_with(listener));
+        }
+        // A listener that has lost to another object does not take its siblings with it.
         let open = || group.listeners.iter().enumerate().filter(|(_, listener)| listener.is_open());
         let conflict = |(index, listener): (usize, &Listener<'_>)| {
             let mut siblings = open().filter(|(other, it)| *other != index && it.port == listener.port);
-            let of_siblings = siblings.find_map(|(_, it)| Claims::of_listener(it).conflict_with(listener));
-            let of_others = || places(listener.port).find_map(|place| taken.get(&place)?.conflict_with(listener));
-            Some((index, of_siblings.or_else(of_others)?))
+            Some((index, siblings.find_map(|(_, it)| Claims::of_listener(it).conflict_with(listener))?))
         };
         for (index, problem) in Vec::from_iter(open().filter_map(conflict)) {
             group.listeners[index].conflict = Some(problem);

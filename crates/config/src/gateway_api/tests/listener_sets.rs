@@ -45,7 +45,10 @@ fn the_gateway_and_then_the_older_set_keep_a_host() {
     let listener = |host: &str| format!("{{name: {host}, port: 80, protocol: HTTP, hostname: {host}.test}}");
     let cluster = Cluster::with(&[
         &gateway("allowedListeners: {namespaces: {from: All}},"),
-        &set("bank/first", &format!("{}, {}", listener("own"), listener("shared"))),
+        &set(
+            "bank/first",
+            &format!("{}, {}, {{name: tcp, port: 80, protocol: TCP}}", listener("own"), listener("shared")),
+        ),
         &set("shop/second", &listener("shared")),
         "HTTPRoute infra/r {rules: [{backendRefs: [{name: a, port: 80}]}]}",
     ]);
