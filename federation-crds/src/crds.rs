@@ -18,6 +18,7 @@ use crate::istio::{
 use crate::manifest::Kind;
 use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
+use crate::response_policy::ResponsePolicy;
 
 pub use schema::Strictness;
 
@@ -29,6 +30,7 @@ pub fn crds() -> Vec<(&'static str, CustomResourceDefinition)> {
     vec![
         ("isthmus.dev_clustertrafficpolicies.yaml", with_columns(ClusterTrafficPolicy::crd())),
         ("isthmus.dev_ratelimitpolicies.yaml", with_columns(RateLimitPolicy::crd())),
+        ("isthmus.dev_responsepolicies.yaml", with_columns(ResponsePolicy::crd())),
         ("multicluster.x-k8s.io_serviceexports.yaml", mcs(with_columns(ServiceExport::crd()))),
         ("multicluster.x-k8s.io_serviceimports.yaml", mcs(ServiceImport::crd())),
     ]

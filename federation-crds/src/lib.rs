@@ -27,6 +27,7 @@ mod parse;
 mod patterns;
 pub mod pem;
 pub mod rate_limit_policy;
+pub mod response_policy;
 mod schema;
 mod suggest;
 mod unsupported_kinds;

@@ -22,6 +22,7 @@ use crate::istio::{
 };
 use crate::mcs::{ServiceExport, ServiceImport};
 use crate::rate_limit_policy::RateLimitPolicy;
+use crate::response_policy::ResponsePolicy;
 
 /// One line per kind: its Rust type, its name, plural, API, scope and status, and its description.
 macro_rules! kinds {
@@ -150,6 +151,8 @@ kinds! {
         "Access control for workloads.";
     RateLimitPolicy: "RateLimitPolicy", "ratelimitpolicies", ISTHMUS, Namespaced, Programmed,
         "Rate limits of workloads and gateways.";
+    ResponsePolicy: "ResponsePolicy", "responsepolicies", ISTHMUS, Namespaced, Programmed,
+        "Response headers and compression of gateways.";
     ClusterTrafficPolicy: "ClusterTrafficPolicy", "clustertrafficpolicies", ISTHMUS, Namespaced, Programmed,
         "How requests are distributed between clusters.";
     Telemetry: "Telemetry", "telemetries", TELEMETRY, Namespaced, Programmed,

@@ -12,7 +12,8 @@ const UNSUPPORTED_KINDS: &[(&str, &[&str], &str)] = &[
     (
         "networking.istio.io",
         &["EnvoyFilter"],
-        "it patches Envoy, which Isthmus does not use. Use a RateLimitPolicy for rate limits; an \
+        "it patches Envoy, which Isthmus does not use. Use a RateLimitPolicy for rate limits; a \
+         ResponsePolicy for compression and for response headers of a whole gateway; an \
          AuthorizationPolicy with action CUSTOM and an extension provider for external authorization; a \
          VirtualService for headers, retries, timeouts, faults, CORS and direct responses; a DestinationRule \
          for connection limits and TLS; and gatewayTopology in MeshConfig for trusted proxies",

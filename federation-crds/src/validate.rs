@@ -12,6 +12,7 @@ mod metadata;
 mod peer_authentication;
 mod rate_limit_policy;
 mod request_authentication;
+mod response_policy;
 mod rules;
 mod service;
 mod service_entry;
@@ -86,6 +87,7 @@ pub(crate) fn check(manifest: &Manifest, errors: &mut FieldErrors) {
         Manifest::RequestAuthentication(object) => request_authentication::check(object, errors),
         Manifest::AuthorizationPolicy(object) => authorization_policy::check(object, errors),
         Manifest::RateLimitPolicy(object) => rate_limit_policy::check(object, errors),
+        Manifest::ResponsePolicy(object) => response_policy::check(object, errors),
         Manifest::ClusterTrafficPolicy(object) => cluster_traffic_policy::check(object, errors),
         Manifest::Telemetry(object) => telemetry::check(object, errors),
         Manifest::ApiGateway(object) => gateway_api::check_listeners(&object.spec.listeners, errors),

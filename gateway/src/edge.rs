@@ -14,6 +14,7 @@ mod directory;
 mod forwarded;
 mod listeners;
 mod requests;
+mod responses;
 mod servers;
 
 use std::net::{IpAddr, SocketAddr};
@@ -78,6 +79,7 @@ pub(crate) struct Edge {
     outbound: Outbound,
     guard: PolicyEnforcer,
     reauthorizer: Reauthorizer,
+    responses: responses::ResponseEditor,
     tls: ServerConfigs,
     recorder: Recorder,
     life: Lifecycle,
@@ -125,6 +127,7 @@ impl Edge {
         let edge = Arc::new(Self {
             reauthorizer: Reauthorizer::start(guard.clone(), parts.directory.clone()),
             guard,
+            responses: responses::ResponseEditor::new(&parts.registry),
             tls: ServerConfigs::new(parts.credentials.clone()),
             handshakes: Semaphore::new(limits.max_handshakes),
             directory: parts.directory,

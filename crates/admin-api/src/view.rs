@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use mesh::model::{GatewayConfig, InboundPolicy, OutboundPolicy, ServiceConfig};
+use mesh::model::{GatewayConfig, InboundPolicy, OutboundPolicy, ResponseRules, ServiceConfig};
 use serde::{Deserialize, Serialize};
 
 use crate::lenient::or_default;
@@ -148,4 +148,7 @@ pub struct WorkloadConfig {
     /// The listeners of an ingress or egress gateway.
     #[serde(deserialize_with = "or_default")]
     pub gateway: Option<GatewayConfig>,
+    /// What a gateway does to all of its responses.
+    #[serde(deserialize_with = "or_default")]
+    pub responses: Option<ResponseRules>,
 }

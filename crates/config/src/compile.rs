@@ -3,7 +3,7 @@
 use crate::compiled::Compiled;
 use crate::input::Input;
 use crate::resolve::Resolved;
-use crate::{gateway_api, gateways, security, telemetry, traffic};
+use crate::{gateway_api, gateways, responses, security, telemetry, traffic};
 
 /// Compiles the configuration of a cluster. It never fails and does not depend on the order of the manifests.
 pub fn compile(input: &Input<'_>) -> Compiled {
@@ -28,6 +28,7 @@ pub(crate) fn compile_sidecars(resolved: &Resolved<'_>) -> Compiled {
 
 fn add_workloads(resolved: &Resolved<'_>, mut compiled: Compiled) -> Compiled {
     security::compile(resolved, &mut compiled);
+    responses::compile(resolved, &mut compiled);
     telemetry::compile(resolved, &mut compiled);
     let mesh_config = &resolved.mesh_config;
     if !mesh_config.paths.is_default() || mesh_config.istio_access_log || resolved.local.cluster_domain.is_some() {

@@ -31,6 +31,7 @@ pub mod local;
 pub mod mesh_config;
 mod object;
 pub mod resolve;
+mod responses;
 mod security;
 pub mod support;
 mod telemetry;

@@ -25,6 +25,7 @@ mod rate_limit;
 mod raw_target;
 mod remote_ip;
 mod resolve;
+mod response_policy;
 mod retry;
 mod route;
 mod source_connection_cap;
@@ -73,6 +74,9 @@ pub(crate) use resolve::ip_to_label;
 pub use resolve::{
     ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind,
     WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve,
+};
+pub use response_policy::{
+    accepted_encoding, edit_response, edit_response_headers, is_never_compressed, mark_compressed, remove_digests,
 };
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{

@@ -13,5 +13,6 @@ mod share;
 
 pub use memory_guard::shares_of_process;
 pub use mesh::request::Source;
+pub use pressure::is_memory_tight;
 pub use report::{OverShare, OverloadReport, Resource};
 pub use share::{Cost, Direction, SHED, Share, Shares};

@@ -395,6 +395,41 @@ fn rate_limit_policy() {
 }
 
 #[test]
+fn response_policy() {
+    let large = format!("{{headers: {{set: {{a: {}}}}}}}", "a".repeat(20_000));
+    check(
+        "isthmus.dev/v1alpha1",
+        "ResponsePolicy",
+        &[
+            ("the defaults", "{compression: {}}", &[]),
+            ("headers", "{headers: {set: {X-A: '100%'}, add: {x-a: ''}, remove: [Server]}}", &[]),
+            ("settings", "{compression: {encodings: [br, gzip], contentTypes: [font/ttf], minBytes: 0}}", &[]),
+            ("nothing", "{headers: {}}", &["spec: at least one"]),
+            (
+                "framing",
+                "{headers: {set: {Content-Length: '1'}}}",
+                &["spec.headers.set[\"Content-Length\"]: the header"],
+            ),
+            ("one hop", "{headers: {remove: [connection]}}", &["spec.headers.remove[0]: the header"]),
+            ("internal", "{headers: {add: {x-isthmus-a: b}}}", &["spec.headers.add[\"x-isthmus-a\"]: the header"]),
+            ("no name", "{headers: {remove: [':status']}}", &["spec.headers.remove[0]: invalid header name"]),
+            ("two lines", "{headers: {set: {a: \"b\\nc\"}}}", &["spec.headers.set[\"a\"]: invalid header value"]),
+            ("twice", "{headers: {set: {A: b, a: c}}}", &["spec.headers.set[\"a\"]: is listed twice"]),
+            ("too large", &large, &["spec.headers: must have at most"]),
+            ("no encoding", "{compression: {encodings: [deflate]}}", &["spec.compression.encodings[0]: unknown"]),
+            ("a wildcard", "{compression: {contentTypes: ['text/*']}}", &["spec.compression.contentTypes[0]: invalid"]),
+            (
+                "events",
+                "{compression: {contentTypes: [text/event-stream]}}",
+                &["spec.compression.contentTypes[0]: text/"],
+            ),
+            ("negative", "{compression: {minBytes: -1}}", &["spec.compression.minBytes: must be 0"]),
+            ("off and on", "{compression: {disabled: true, minBytes: 1}}", &["spec.compression.disabled: cannot"]),
+        ],
+    );
+}
+
+#[test]
 fn cluster_traffic_policy() {
     let tiers = |clusters: &str| format!("{{tiers: [{{clusters: [{clusters}]}}]}}");
     check(

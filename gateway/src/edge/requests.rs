@@ -5,7 +5,7 @@ use std::sync::Arc;
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Listener, Reason, ServerProtocol, ServerTlsMode, View};
-use mesh::request::{HeadRules, HttpRequest, InboundPeer, PortScope};
+use mesh::request::{HeadRules, HttpRequest, InboundPeer, PortScope, edit_response_headers};
 use proxy::error::flag;
 use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
@@ -25,6 +25,7 @@ use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
 use super::connection_info::ConnectionInfo;
+use super::responses::{self, ResponsePlan};
 use super::servers::{is_misdirected, listener};
 use super::{Edge, client_auth, forwarded};
 
@@ -36,7 +37,10 @@ impl Edge {
         let handle: serve::Handler = Box::new(move |request, share| {
             let (edge, connection) = (edge.clone(), connection.clone());
             Box::pin(async move {
-                let mut response = edge.handle_request(request, share, &connection).await;
+                let view = edge.view();
+                let plan = ResponsePlan::of(&view, &request);
+                let mut response = edge.handle_request(request, share, view, &connection).await;
+                edge.responses.apply(plan, &mut response);
                 if connection.peer.is_none() {
                     // Clients outside the mesh do not get internal headers.
                     headers::strip_internal(response.headers_mut());
@@ -44,7 +48,13 @@ impl Edge {
                 response
             })
         });
-        if let Some(why) = serve::serve(io, &self.limits, life, handle).await {
+        let directory = self.directory.clone();
+        let error_headers: serve::ErrorHeaders = Arc::new(move |headers| {
+            if let Some(rules) = responses::rules(&directory.view()) {
+                edit_response_headers(rules, headers);
+            }
+        });
+        if let Some(why) = serve::serve_with_error_headers(io, &self.limits, life, handle, error_headers).await {
             let mut record = self.begin("http", String::new(), &self.view(), &of_connection);
             record.error = (why == serve::Http1ParseError::Malformed).then(|| {
                 format!(
@@ -78,9 +88,9 @@ impl Edge {
         &self,
         request: Request<Body>,
         share: Share,
+        view: Arc<View>,
         connection: &ConnectionInfo,
     ) -> Response<Body> {
-        let view = self.view();
         let StartedRequest { mut request, authority, mut record } = match self.start_request(request, &view, connection)
         {
             Ok(started) => started,
@@ -302,13 +312,16 @@ impl PeerHandler for MeshConnection {
             let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
             let view = self.edge.view();
-            if let Some(connection) = port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
-                return self.edge.handle_request(request, share, &connection).await;
-            }
-            match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
-                Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
-                Err(rejection) => *rejection,
-            }
+            let plan = ResponsePlan::of(&view, &request);
+            let mut response = match port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
+                Some(connection) => self.edge.handle_request(request, share, view, &connection).await,
+                None => match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {
+                    Ok(started) => unknown_port(reply::is_grpc(started.request.headers())).respond(started.record),
+                    Err(rejection) => *rejection,
+                },
+            };
+            self.edge.responses.apply(plan, &mut response);
+            response
         })
     }
 

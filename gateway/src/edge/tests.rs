@@ -3,6 +3,7 @@
 mod proof;
 mod proxy_protocol;
 mod records;
+mod responses;
 mod websocket;
 
 use std::collections::BTreeMap;

@@ -207,6 +207,7 @@ rules:
   - isthmus.dev
   resources:
   - ratelimitpolicies
+  - responsepolicies
   - clustertrafficpolicies
   verbs:
   - get
@@ -216,6 +217,7 @@ rules:
   - isthmus.dev
   resources:
   - ratelimitpolicies/status
+  - responsepolicies/status
   - clustertrafficpolicies/status
   verbs:
   - get
@@ -429,6 +431,7 @@ rules:
   - isthmus.dev
   resources:
   - ratelimitpolicies
+  - responsepolicies
   - clustertrafficpolicies
   verbs:
   - get
@@ -490,6 +493,7 @@ rules:
   - isthmus.dev
   resources:
   - ratelimitpolicies
+  - responsepolicies
   - clustertrafficpolicies
   verbs:
   - create
@@ -1295,6 +1299,16 @@ webhooks:
     - UPDATE
     resources:
     - ratelimitpolicies
+    scope: Namespaced
+  - apiGroups:
+    - isthmus.dev
+    apiVersions:
+    - "*"
+    operations:
+    - CREATE
+    - UPDATE
+    resources:
+    - responsepolicies
     scope: Namespaced
   - apiGroups:
     - isthmus.dev

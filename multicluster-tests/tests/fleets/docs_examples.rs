@@ -97,6 +97,7 @@ async fn has_effect(scenario: &Scenario, certificates: &Certificates, name: &str
         "authorization-policy 1" => allowed(scenario).await,
         "authorization-policy 2" => denied(scenario).await,
         "rate-limit-policy 1" => limited(scenario).await,
+        "response-policy 1" => response_rules(scenario).await,
         _ => return false,
     }
     true
@@ -165,6 +166,12 @@ async fn ingress(scenario: &Scenario, certificates: &Certificates) {
         let answered = answer(curl("bookinfo.example.com", at, path, certificates, &[]).await);
         assert!(answered.whoami.pod.starts_with(pod), "{path}: {answered:?}");
     }
+}
+
+async fn response_rules(scenario: &Scenario) {
+    let pod = &scenario.fleet.cluster("east").expect("east").edges[0].name;
+    let policies = scenario.ok(&["policies", &format!("east/{pod}")]).await;
+    assert!(policies.contains("set x-content-type-options; compress with zstd, br, gzip"), "{policies}");
 }
 
 async fn leads_to(scenario: &Scenario, to: &str, expected: &[&str]) {

@@ -28,6 +28,7 @@ mod observability;
 mod refusals;
 mod released_data;
 mod released_surface;
+mod response_policy;
 mod security;
 mod tasks;
 mod traffic;

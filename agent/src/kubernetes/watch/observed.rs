@@ -203,8 +203,8 @@ impl Observed {
         all
     }
 
-    /// Whether everything that these watches read is known. Secrets, Telemetry objects and objects of the Gateway
-    /// API that the agent may not read count as absent.
+    /// Whether everything that these watches read is known. Secrets, Telemetry objects, ResponsePolicies and objects
+    /// of the Gateway API that the agent may not read count as absent.
     pub(super) fn is_complete<'a>(&self, mut watches: impl Iterator<Item = &'a Watch>) -> bool {
         watches
             .all(|watch| self.watches.get(watch).is_some_and(|watched| watched.is_known(watch) || watched.is_overdue))
@@ -303,7 +303,7 @@ impl Watched {
 
     fn is_denied(&self, watch: &Watch) -> bool {
         // A cluster may have the CRDs of these kinds, and a role from before Isthmus read them.
-        let is_recent = |kind: Kind| kind == Kind::Telemetry || is_of_gateway_api(kind);
+        let is_recent = |kind: Kind| matches!(kind, Kind::Telemetry | Kind::ResponsePolicy) || is_of_gateway_api(kind);
         let is_optional = watch.is_secret() || matches!(watch, Watch::Manifests(kind) if is_recent(*kind));
         is_optional && self.lost.as_ref().is_some_and(|(_, loss)| loss.forbidden)
     }
@@ -375,10 +375,11 @@ mod tests {
     }
 
     #[test]
-    fn only_secrets_may_be_forbidden() {
+    fn only_secrets_and_recent_kinds_may_be_forbidden() {
         let secret =
             Watch::Secret(ManifestKey { kind: Kind::Secret, namespace: "shop".to_owned(), name: "tls".to_owned() });
-        for (watch, complete) in [(Watch::Nodes, false), (secret, true)] {
+        for (watch, complete) in [(Watch::Nodes, false), (secret, true), (Watch::Manifests(Kind::ResponsePolicy), true)]
+        {
             let mut observed = Observed::default();
             observed.handle(&watch, lost(true), NOW);
             assert_eq!(observed.is_complete([watch].iter()), complete);

@@ -1,4 +1,4 @@
-//! Selectors that select nothing.
+//! Selectors that select nothing that their object applies to.
 
 use federation_crds::Kind;
 use mesh::model::{Labels, Workload};
@@ -8,7 +8,7 @@ use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
 use crate::resolve::Resolved;
 use crate::resolve::gateways::GATEWAY_LABEL;
-use crate::resolve::policies::{Policy, Selection};
+use crate::resolve::policies::{Level, Policy, Selection};
 
 pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
     // Whether a workload in scope has the labels, or too little is known to say that none has.
@@ -40,6 +40,22 @@ pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Finding
         let hint = "correct the selector, or the labels of the pods";
         findings.add_for(manifest, codes::NO_MATCHING_WORKLOADS, FindingDetails { path, message, hint });
     }
+    let response_policies = resolved.policies.iter().filter(|it| it.manifest.kind() == Kind::ResponsePolicy);
+    for policy in response_policies.filter(|it| selects_only_sidecars(resolved, gaps, &it.selection)) {
+        let message = "the policy selects no ingress or egress gateway, and sidecars do not apply it".to_owned();
+        let hint = "create the policy in the gateway's namespace and select the gateway; for the response headers of \
+                    calls between workloads, use a VirtualService";
+        findings.add_for(policy.manifest, codes::OBJECT_WITHOUT_EFFECT, FindingDetails { path: "spec", message, hint });
+    }
+}
+
+fn selects_only_sidecars(resolved: &Resolved<'_>, gaps: &Gaps, selection: &Selection) -> bool {
+    let mut selected = resolved.local.workloads.iter().filter(|(pod, it)| selection.selects(pod, it)).peekable();
+    // An excerpt may lack the gateways of a namespace, or the labels that identify a pod as a gateway.
+    let is_known = !gaps.excerpt || selection.level() == Level::Workload;
+    is_known
+        && selected.peek().is_some()
+        && selected.all(|(pod, _)| !resolved.gateways.is_gateway(pod) && !gaps.partly_known.contains(pod))
 }
 
 fn describe(labels: &Labels) -> String {

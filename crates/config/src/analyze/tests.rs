@@ -137,6 +137,13 @@ fn two_virtual_services_for_one_host_conflict_where_both_are_seen() {
 }
 
 #[test]
+fn a_response_policy_for_sidecars_is_found() {
+    let policy = "apiVersion: isthmus.dev/v1alpha1\nkind: ResponsePolicy\nmetadata: {name: a, namespace: default}\nspec: {selector: {matchLabels: {app: X}}, compression: {}}\n";
+    check(&policy.replace('X', "reviews"), &["ISM0002 ResponsePolicy default/a spec"]);
+    check(&policy.replace('X', "nobody"), &["IST0127 ResponsePolicy default/a spec.selector.matchLabels"]);
+}
+
+#[test]
 fn selectors_without_workloads_are_found() {
     let strict = "apiVersion: security.istio.io/v1\nkind: PeerAuthentication\nmetadata: {name: pa, namespace: default}\nspec: {selector: {matchLabels: {app: X}}, mtls: {mode: STRICT}}\n";
     check(&strict.replace('X', "reviews"), &[]);

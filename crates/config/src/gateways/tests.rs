@@ -401,3 +401,27 @@ fn the_proxy_protocol_is_enabled_by_mesh_config_or_by_the_annotation_of_the_pod(
         );
     }
 }
+
+#[test]
+fn the_most_specific_response_policy_decides_on_each_header_and_on_compression() {
+    let policy = |name: &str, namespace: &str, spec: &str| {
+        let metadata = format!("{{name: {name}, namespace: {namespace}}}");
+        format!("---\napiVersion: isthmus.dev/v1alpha1\nkind: ResponsePolicy\nmetadata: {metadata}\nspec: {{{spec}}}\n")
+    };
+    let all = policy("all", "istio-system", "headers: {set: {a: all, b: all, c: all}}, compression: {minBytes: 9}");
+    let rules = |more: &[String]| {
+        let compiled = compile(&format!("{all}{}", more.concat()));
+        assert_eq!(compiled.workloads.keys().collect::<Vec<_>>(), [INGRESS], "sidecars get nothing");
+        compiled.workloads[INGRESS].responses.clone().unwrap()
+    };
+    let selector = "selector: {matchLabels: {istio: ingressgateway}}";
+    let merged = rules(&[
+        policy("one", "istio-system", &format!("{selector}, headers: {{add: {{A: one}}, remove: [B]}}")),
+        policy("two", "istio-system", &format!("{selector}, headers: {{add: {{a: two}}}}")),
+        policy("foreign", "default", &format!("{selector}, headers: {{set: {{d: foreign}}}}")),
+    ]);
+    assert_eq!(format!("{:?} {:?} {:?}", merged.set, merged.add, merged.remove), r#"{"c": "all"} {"a": "one"} ["b"]"#);
+    assert_eq!(merged.compression.as_ref().unwrap().min_bytes, 9);
+    let off = policy("plain", "istio-system", &format!("{selector}, compression: {{disabled: true}}"));
+    assert_eq!(rules(&[off]).compression, None);
+}

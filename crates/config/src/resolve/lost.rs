@@ -124,6 +124,7 @@ fn of_kind(kind: Option<Kind>, object: Option<&ObjectRef>, root: &str) -> Reach 
             | Kind::ServiceImport
             | Kind::ClusterTrafficPolicy
             | Kind::RateLimitPolicy
+            | Kind::ResponsePolicy
             | Kind::Telemetry
             | Kind::GatewayClass
             | Kind::ApiGateway
@@ -165,7 +166,7 @@ impl Lookup<'_> {
                 let workloads = self.selected(object, outline, scope);
                 Reach { services: self.services_of(&workloads), guarded: workloads.clone(), workloads, ..none }
             }
-            Kind::RateLimitPolicy | Kind::Telemetry => {
+            Kind::RateLimitPolicy | Kind::ResponsePolicy | Kind::Telemetry => {
                 Reach { workloads: self.selected(object, outline, scope), ..none }
             }
             Kind::Gateway => Reach { workloads: self.gateway_pods(outline, &scope), secrets: scope, ..none },

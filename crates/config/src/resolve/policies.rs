@@ -133,6 +133,7 @@ impl<'a> Targets<'a> {
                 of_policy(&it.spec.selector, it.spec.target_ref.as_ref(), &it.spec.target_refs)
             }
             Manifest::RateLimitPolicy(it) => of_policy(&it.spec.selector, None, &it.spec.target_refs),
+            Manifest::ResponsePolicy(it) => of_policy(&it.spec.selector, None, &it.spec.target_refs),
             Manifest::Telemetry(it) => Self {
                 root_selector: RootSelector::OwnNamespace,
                 ..of_policy(&it.spec.selector, it.spec.target_ref.as_ref(), &it.spec.target_refs)

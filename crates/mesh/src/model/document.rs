@@ -17,7 +17,8 @@ use serde_path_to_error::Track;
 use step::{Step, child, get, steps, text};
 
 /// Lists and maps of which every element stands alone.
-const ELEMENTS: [&str; 16] = [
+const ELEMENTS: [&str; 17] = [
+    "encodings",
     "attached",
     "udp_listeners",
     "routes",

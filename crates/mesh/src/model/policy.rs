@@ -32,6 +32,7 @@ mod opaque;
 mod operator;
 mod path_normalization;
 mod pool;
+mod response;
 mod retry;
 mod telemetry;
 mod template;
@@ -61,6 +62,7 @@ pub use opaque::*;
 pub(crate) use operator::{FormatSegment, Operator, format_segments};
 pub use path_normalization::*;
 pub use pool::*;
+pub use response::*;
 pub use retry::*;
 pub use telemetry::*;
 pub use template::Template;
@@ -244,6 +246,9 @@ pub struct WorkloadConfig {
     /// Listeners and routes of an ingress or egress gateway.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gateway: Option<GatewayConfig>,
+    /// What an ingress or egress gateway does to all of its responses (ResponsePolicy).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub responses: Option<Arc<ResponseRules>>,
     /// How the paths of requests that it sends and receives are normalized (MeshConfig).
     #[serde(default, skip_serializing_if = "PathNormalization::is_default")]
     pub paths: PathNormalization,

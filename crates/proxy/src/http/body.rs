@@ -47,6 +47,9 @@ pub enum BodyError {
     /// It is not in the encoding that its head names.
     #[error("the body is not valid base64")]
     Base64,
+    /// Its encoder failed.
+    #[error("the body cannot be compressed")]
+    Compression(#[source] std::io::Error),
     /// The request is being sent again or has failed, so this copy of its body is void.
     #[error("the attempt was superseded")]
     Superseded,

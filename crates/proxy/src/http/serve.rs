@@ -21,7 +21,7 @@ use crate::io::stream::{BoxFuture, BoxedStream};
 use crate::io::when_woken::when_woken;
 use activity::Activity;
 use client_stream::{ClientStream, SlowHead};
-pub use handler::{Handler, handler};
+pub use handler::{ErrorHeaders, Handler, handler};
 pub use http1::upgraded_stream;
 pub use parse_error::Http1ParseError;
 
@@ -34,7 +34,18 @@ pub fn serve<'a>(
     life: &'a Lifecycle,
     handle: Handler,
 ) -> BoxFuture<'a, Option<Http1ParseError>> {
-    Box::pin(serve_connection(io, limits, life, handle))
+    Box::pin(serve_connection(io, limits, life, handle, None))
+}
+
+/// Like [`serve`], with headers for the listener's own error responses.
+pub fn serve_with_error_headers<'a>(
+    io: BoxedStream,
+    limits: &'a ListenerLimits,
+    life: &'a Lifecycle,
+    handle: Handler,
+    error_headers: ErrorHeaders,
+) -> BoxFuture<'a, Option<Http1ParseError>> {
+    Box::pin(serve_connection(io, limits, life, handle, Some(error_headers)))
 }
 
 async fn serve_connection(
@@ -42,9 +53,11 @@ async fn serve_connection(
     limits: &ListenerLimits,
     life: &Lifecycle,
     handle: Handler,
+    error_headers: Option<ErrorHeaders>,
 ) -> Option<Http1ParseError> {
     let activity = Activity::new();
     let mut io = ClientStream::new(io, limits.header_timeout, activity.clone());
+    io.error_headers = error_headers;
     let untimed = io.untimed.clone();
     let idle = async {
         // Where a slow head cannot be told from idling, the shorter time counts.

@@ -15,6 +15,11 @@ pub(crate) fn is_tight() -> watch::Receiver<bool> {
     IS_TIGHT.subscribe()
 }
 
+/// Whether the process should avoid using memory for optional work.
+pub fn is_memory_tight() -> bool {
+    *IS_TIGHT.borrow()
+}
+
 pub(super) fn set_tight(is_tight: bool) {
     IS_TIGHT.send_if_modified(|state| std::mem::replace(state, is_tight) != is_tight);
 }

@@ -186,6 +186,7 @@ ClusterRole isthmus-agent:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - get
@@ -195,6 +196,7 @@ ClusterRole isthmus-agent:
     - isthmus.dev
     resources:
     - ratelimitpolicies/status
+    - responsepolicies/status
     - clustertrafficpolicies/status
     verbs:
     - get
@@ -408,6 +410,7 @@ ClusterRole isthmus-view:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - get
@@ -469,6 +472,7 @@ ClusterRole isthmus-edit:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - create
@@ -2347,6 +2351,16 @@ ValidatingWebhookConfiguration isthmus-validator:
       - CREATE
       - UPDATE
       resources:
+      - responsepolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
       - clustertrafficpolicies
       scope: Namespaced
     sideEffects: None
@@ -2610,6 +2624,16 @@ ValidatingWebhookConfiguration isthmus-validator:
       - UPDATE
       resources:
       - ratelimitpolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
+      - responsepolicies
       scope: Namespaced
     - apiGroups:
       - isthmus.dev
@@ -3017,6 +3041,16 @@ ValidatingWebhookConfiguration isthmus-validator beside Istio:
       - CREATE
       - UPDATE
       resources:
+      - responsepolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
       - clustertrafficpolicies
       scope: Namespaced
     sideEffects: None
@@ -3303,6 +3337,16 @@ ValidatingWebhookConfiguration isthmus-validator beside Istio:
       - CREATE
       - UPDATE
       resources:
+      - responsepolicies
+      scope: Namespaced
+    - apiGroups:
+      - isthmus.dev
+      apiVersions:
+      - "*"
+      operations:
+      - CREATE
+      - UPDATE
+      resources:
       - clustertrafficpolicies
       scope: Namespaced
     sideEffects: None
@@ -3426,6 +3470,7 @@ ClusterRole isthmus-view beside Istio:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - get
@@ -3456,6 +3501,7 @@ ClusterRole isthmus-edit beside Istio:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - create
@@ -3627,6 +3673,7 @@ ClusterRole isthmus-agent with managed gateways:
     - isthmus.dev
     resources:
     - ratelimitpolicies
+    - responsepolicies
     - clustertrafficpolicies
     verbs:
     - get
@@ -3636,6 +3683,7 @@ ClusterRole isthmus-agent with managed gateways:
     - isthmus.dev
     resources:
     - ratelimitpolicies/status
+    - responsepolicies/status
     - clustertrafficpolicies/status
     verbs:
     - get

@@ -2,7 +2,8 @@
 
 use admin_api::view::{View, WorkloadConfig};
 use mesh::model::{
-    AuthorizationAction, AuthorizationRules, InboundPolicy, JwksSource, MtlsMode, OutboundPolicy, UnknownHosts,
+    AuthorizationAction, AuthorizationRules, InboundPolicy, JwksSource, MtlsMode, OutboundPolicy, ResponseRules,
+    UnknownHosts,
 };
 use serde::Serialize;
 
@@ -18,7 +19,8 @@ pub(in crate::commands) struct PolicyRow {
 
 pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
     let workload = view.workload.as_ref();
-    let WorkloadConfig { inbound, outbound, .. } = workload.and_then(|it| it.config.read().ok()).unwrap_or_default();
+    let WorkloadConfig { inbound, outbound, responses, .. } =
+        workload.and_then(|it| it.config.read().ok()).unwrap_or_default();
     let mut rows = mtls(&inbound, workload.and_then(|it| it.mtls.as_deref()));
     let mut add = |policy, object: String, says: String| rows.push(PolicyRow { policy, object, says });
     for token in &inbound.tokens {
@@ -43,8 +45,22 @@ pub(in crate::commands) fn rows(view: &View) -> Vec<PolicyRow> {
     for limit in &inbound.body_limits {
         add("limit", limit.origin.to_string(), format!("bodies of at most {} bytes", limit.max_bytes));
     }
+    rows.extend(responses.as_ref().map(response_rules));
     rows.push(reach(&outbound));
     rows
+}
+
+fn response_rules(rules: &ResponseRules) -> PolicyRow {
+    let mut says: Vec<_> = rules.remove.iter().map(|name| format!("remove {name}")).collect();
+    says.extend(rules.set.keys().map(|name| format!("set {name}")));
+    says.extend(rules.add.keys().map(|name| format!("add {name}")));
+    let encodings: Vec<_> = rules.compression.iter().flat_map(|it| &it.encodings).map(|it| it.as_str()).collect();
+    says.push(if encodings.is_empty() {
+        "no compression".to_owned()
+    } else {
+        format!("compress with {}", encodings.join(", "))
+    });
+    PolicyRow { policy: "response", object: rules.origins.join(", "), says: says.join("; ") }
 }
 
 fn mtls(inbound: &InboundPolicy, default: Option<&str>) -> Vec<PolicyRow> {

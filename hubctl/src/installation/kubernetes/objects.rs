@@ -57,7 +57,8 @@ async fn list(client: &Client, kind: Kind, selected: &ListParams) -> Result<Vec<
             Err(kube::Error::Api(status)) if status.code == 404 => {}
             // Roles that were written before Isthmus read these kinds do not allow them.
             Err(kube::Error::Api(status))
-                if status.code == 403 && (kind == Kind::Telemetry || is_of_gateway_api(kind)) => {}
+                if status.code == 403
+                    && (matches!(kind, Kind::Telemetry | Kind::ResponsePolicy) || is_of_gateway_api(kind)) => {}
             Err(error) => {
                 return Err(client::explain(error)).with_context(|| format!("{kind} objects cannot be listed"));
             }

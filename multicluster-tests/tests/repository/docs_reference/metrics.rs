@@ -74,7 +74,11 @@ const SECTIONS: [Section; 10] = [
                        gateway leaves the mesh.",
         files: &["gateway/src/metrics.rs", "gateway/src/clusters.rs"],
     },
-    Section { title: "Ingress and egress gateways", introduction: "", files: &["gateway/src/edge.rs"] },
+    Section {
+        title: "Ingress and egress gateways",
+        introduction: "",
+        files: &["gateway/src/edge.rs", "gateway/src/edge/responses.rs"],
+    },
     Section {
         title: "Sidecars",
         introduction: "See [how the application's metrics are merged](../observability/metrics.md#merge-your-applications-metrics).",

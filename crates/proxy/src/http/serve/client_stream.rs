@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, Bytes};
+use http::HeaderMap;
 use mesh::request::{HTTP2_PREFACE, Http1Scanner, Scanned, TARGET_MAX, escape_target};
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, ReadBuf};
 use tokio::time::{Sleep, sleep};
@@ -15,6 +16,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
 use super::current_request::CurrentRequest;
+use super::handler::ErrorHeaders;
 use super::outbox::Outbox;
 use crate::http::target::RawTarget;
 use crate::io::batch::Corked;
@@ -53,6 +55,7 @@ pub(super) struct ClientStream<T> {
     pub(super) raw_targets: RawTargets,
     pub(super) outbox: Outbox,
     pub(super) current: CurrentRequest,
+    pub(super) error_headers: Option<ErrorHeaders>,
     activity: Activity,
     head_timeout: Duration,
     /// With the number of the head that it is for.
@@ -73,6 +76,7 @@ impl<T> ClientStream<T> {
             raw_targets,
             outbox,
             current,
+            error_headers: None,
             activity,
             head_timeout,
             head_deadline: None,
@@ -127,6 +131,26 @@ impl<T> ClientStream<T> {
         let escaped = escape_target(target);
         self.raw_targets.lock().push_back(escaped.is_some().then(|| RawTarget::new(target)));
         escaped.map(String::into_bytes)
+    }
+
+    /// How many bytes at the start of one of hyper's writes must not reach the client as they are, if any.
+    fn intercept(&self, written: &[u8]) -> Option<usize> {
+        self.outbox.suppressed(written).or_else(|| self.replace_rejection(written))
+    }
+
+    /// Queues hyper's response to a request that it cannot parse, with the error headers. hyper has no hook for that
+    /// response, but it is the only head that hyper writes while no request is under way.
+    fn replace_rejection(&self, written: &[u8]) -> Option<usize> {
+        let edit = self.error_headers.as_ref()?;
+        let is_rejection = written.starts_with(b"HTTP/1.")
+            && written.ends_with(b"\r\n\r\n")
+            && !self.scanner.is_http2()
+            && self.current.is_none();
+        let open_head = written.strip_suffix(b"\r\n").filter(|_| is_rejection)?;
+        let mut headers = HeaderMap::new();
+        edit(&mut headers);
+        self.outbox.push_head(open_head, &headers);
+        Some(written.len())
     }
 
     /// Ready when a head is overdue. Its time runs from when the parser first waits for it.
@@ -185,7 +209,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
 
 impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
-        let written = match self.outbox.suppressed(buf) {
+        let written = match self.intercept(buf) {
             Some(count) => Poll::Ready(Ok(count)),
             None => Pin::new(&mut self.inner).poll_write(cx, buf),
         };
@@ -197,7 +221,7 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
         cx: &mut Context<'_>,
         bufs: &[IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let written = match bufs.iter().find(|buf| !buf.is_empty()).and_then(|first| self.outbox.suppressed(first)) {
+        let written = match bufs.iter().find(|buf| !buf.is_empty()).and_then(|first| self.intercept(first)) {
             Some(count) => Poll::Ready(Ok(count)),
             None => Pin::new(&mut self.inner).poll_write_vectored(cx, bufs),
         };

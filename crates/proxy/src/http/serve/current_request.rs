@@ -27,6 +27,11 @@ impl CurrentRequest {
         self.share().insert(Share::default()).clone()
     }
 
+    /// Whether the responses to all requests so far have left the proxy's buffers.
+    pub(super) fn is_none(&self) -> bool {
+        self.share().is_none()
+    }
+
     /// Notes the result of a write or flush.
     pub(super) fn note_write<T>(&self, written: Poll<T>) -> Poll<T> {
         self.0.is_write_blocked.store(written.is_pending(), Ordering::Relaxed);

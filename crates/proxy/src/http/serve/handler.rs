@@ -1,6 +1,8 @@
 //! What a listener does with a request.
 
-use http::{Request, Response};
+use std::sync::Arc;
+
+use http::{HeaderMap, Request, Response};
 
 use crate::http::body::Body;
 use crate::io::stream::BoxFuture;
@@ -8,6 +10,9 @@ use crate::overload::{Cost, Share, Shares, Source};
 
 /// Answers the requests of one connection. The listener ends a request whose [`Share`] is shed.
 pub type Handler = Box<dyn Fn(Request<Body>, Share) -> BoxFuture<'static, Response<Body>> + Send + Sync>;
+
+/// Edits the headers of the error responses that a listener sends by itself, which no [`Handler`] sees.
+pub type ErrorHeaders = Arc<dyn Fn(&mut HeaderMap) + Send + Sync>;
 
 /// The handler of a function whose futures are not boxed yet, and which admits every request.
 pub fn handler<F>(handle: impl Fn(Request<Body>) -> F + Send + Sync + 'static) -> Handler

@@ -13,7 +13,7 @@ use http_body::Body as _;
 
 use super::activity::{ActiveRequest, Activity};
 use super::client_stream::ClientStream;
-use super::handler::Handler;
+use super::handler::{ErrorHeaders, Handler};
 use crate::http::body::{self, Body};
 use crate::http::extended_connect::{self, PendingWebSocket};
 use crate::http::h2body::{self, H2Body};
@@ -37,9 +37,10 @@ pub(super) async fn serve(
         extended_connect: limits.http2_websockets,
         ..Settings::for_application(peer)
     };
+    let error_headers = io.error_headers.clone();
     let server = Server::handshake(Box::new(io), &settings).await?;
     let accept = |request, respond, connection: &ServerState| {
-        spawn_stream(request, respond, (peer, &connection.meter), &handle, activity.begin());
+        spawn_stream(request, respond, (peer, &connection.meter), &handle, error_headers.as_ref(), activity.begin());
     };
     server.run(drain, accept).await
 }
@@ -49,6 +50,7 @@ fn spawn_stream(
     mut respond: SendResponse<Bytes>,
     (peer, meter): (PeerKind, &ConnectionMeter),
     handle: &Handler,
+    error_headers: Option<&ErrorHeaders>,
     mut active: ActiveRequest,
 ) {
     let (mut head, received) = request.into_parts();
@@ -56,6 +58,7 @@ fn spawn_stream(
         true => (body::empty(), Some(PendingWebSocket::translate(&mut head, Receiver::of_flow(received, meter)))),
         false => (H2Body::wrap(received, &head.headers, meter), None),
     };
+    let error_headers = error_headers.filter(|_| websocket.is_some()).cloned();
     let request = Request::from_parts(head, body);
     let relay = InterimRelay::of(&request);
     let share = Share::default();
@@ -71,8 +74,13 @@ fn spawn_stream(
         drop(handler);
         active.mark_answered();
         if let Some(websocket) = websocket {
+            let status = response.status();
             let Some(declined) = websocket.complete(&mut respond, response) else { return };
             response = declined;
+            // Another status means that the handler's response was replaced.
+            if let Some(edit) = error_headers.filter(|_| response.status() != status) {
+                edit(response.headers_mut());
+            }
         }
         complete_head(&mut response);
         if let Some((stream, body)) = h2body::send_head(&mut respond, response) {

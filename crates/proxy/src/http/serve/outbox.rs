@@ -10,7 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, ready};
 
-use http::Response;
+use http::{HeaderMap, Response};
 use tokio::io::AsyncWrite;
 
 /// What hyper writes by itself when the body of a request with `expect: 100-continue` is first polled.
@@ -22,7 +22,7 @@ pub(super) struct Outbox(Arc<State>);
 
 #[derive(Default)]
 struct State {
-    /// Interim responses that are not written yet.
+    /// Heads that are not written yet.
     unsent: Mutex<Vec<u8>>,
     is_flush_requested: AtomicBool,
     suppresses_continue: AtomicBool,
@@ -35,10 +35,16 @@ impl Outbox {
 
     /// Queues an interim response. The final response must wait until [`Outbox::poll_flushed`] is ready.
     pub(super) fn push(&self, head: &Response<()>) {
-        let (mut unsent, status) = (self.unsent(), head.status());
+        let status = head.status();
         let reason = status.canonical_reason().unwrap_or_default();
-        unsent.extend_from_slice(format!("HTTP/1.1 {} {reason}\r\n", status.as_u16()).as_bytes());
-        for (name, value) in head.headers() {
+        self.push_head(format!("HTTP/1.1 {} {reason}\r\n", status.as_u16()).as_bytes(), head.headers());
+    }
+
+    /// Queues a head that consists of the complete lines in `start`, and `headers`.
+    pub(super) fn push_head(&self, start: &[u8], headers: &HeaderMap) {
+        let mut unsent = self.unsent();
+        unsent.extend_from_slice(start);
+        for (name, value) in headers {
             unsent.extend_from_slice(&[name.as_str().as_bytes(), b": ", value.as_bytes(), b"\r\n"].concat());
         }
         unsent.extend_from_slice(b"\r\n");
