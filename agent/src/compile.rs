@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use config::incremental::compile_workloads;
+use config::incremental::{RouteCompiler, RouteUpdate, compile_workloads};
 use config::{Compiled, Finding, ImportedService, LocalCluster};
 use discovery::Kind;
 use discovery::server::Snapshot;
@@ -43,8 +43,9 @@ pub struct Compiler {
     /// Every service, but only the workloads that are being compiled.
     local: LocalCluster,
     imported: Arc<BTreeMap<ServiceName, ImportedService>>,
-    /// Without the workloads: nothing reads them again.
+    /// Of the workloads, only those that run Gateways: nothing reads the others again.
     configured: Compiled,
+    routes: RouteCompiler,
     listeners: BTreeMap<ServicePortKey, u16>,
     addresses: AddressIndex,
     snapshot: Snapshot,
@@ -55,6 +56,8 @@ pub struct Compiler {
 pub enum Recompiled {
     /// Configuration changed, or something that it depends on.
     Everything,
+    /// Routes changed, and perhaps endpoints or pods.
+    Routes,
     /// Only endpoints or pods changed, here or in another cluster.
     Touched {
         /// Services that were compiled.
@@ -74,6 +77,7 @@ impl Compiler {
             imported: Arc::new(imported(&sources)),
             sources,
             configured: Compiled::default(),
+            routes: RouteCompiler::default(),
             listeners: BTreeMap::new(),
             addresses: AddressIndex::default(),
             snapshot: Snapshot::default(),
@@ -90,7 +94,7 @@ impl Compiler {
         })
     }
 
-    /// Updates the snapshot if only endpoints or pods changed. After `None`, the compiler still has its snapshot and
+    /// Updates the snapshot if only routes, endpoints or pods changed. After `None`, the compiler still has its snapshot and
     /// can make [interim](Self::interim) ones, but cannot be updated.
     pub(crate) fn update_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
         let before = self.sources.clone();
@@ -124,9 +128,11 @@ impl Compiler {
     fn compile_everything(&mut self, allocate: AllocatePorts<'_>) {
         let keys = workloads::all(&self.sources);
         workloads::select(&mut self.local, &self.sources, &keys);
-        self.configured = config::compile(&self.input());
+        (self.routes, self.configured) = RouteCompiler::start(&self.input());
         self.listeners = allocate(&unmeshed_ports(&self.configured, &self.sources));
         let mut configs = std::mem::take(&mut self.configured.workloads);
+        let gateways = configs.iter().filter(|(_, config)| config.gateway.is_some());
+        self.configured.workloads = gateways.map(|(key, config)| (key.clone(), config.clone())).collect();
         let losses = self.sources.content.losses();
         lost::close(&mut configs, &keys, &losses);
         self.snapshot.held = lost::held(&losses);
@@ -138,11 +144,12 @@ impl Compiler {
 
     /// `None` if that is not enough. The snapshot and the configuration are then unchanged.
     fn compile_touched(&mut self, sources: &Sources, allocate: AllocatePorts<'_>) -> Option<Recompiled> {
-        let Changes { mut services, workloads } = Changes::between(&self.sources, sources)?;
+        let Changes { mut services, workloads, has_routes } = Changes::between(&self.sources, sources)?;
         if sources.accepted != self.sources.accepted && imported(sources) != *self.imported {
             return None;
         }
         let losses = Some(sources.content.losses()).filter(|losses| lost::held(losses) == self.snapshot.held)?;
+        let routes = if has_routes { Some(self.compile_routes(sources)?) } else { None };
         let before = self.configure(&workloads)?;
         self.addresses
             .touch(sources.content.local.pod_addresses.changed_since(&self.sources.content.local.pod_addresses));
@@ -164,8 +171,34 @@ impl Compiler {
 
         lost::close(&mut after.workloads, &workloads, &losses);
         workloads::put(&mut self.snapshot, sources, &mut self.local, after.workloads, &workloads);
+        services.extend(routes.map(|update| self.put_routes(update)).unwrap_or_default());
         self.put_topology_and_services(&services);
-        Some(Recompiled::Touched { services: services.len(), workloads: workloads.len() })
+        let touched = Recompiled::Touched { services: services.len(), workloads: workloads.len() };
+        Some(if has_routes { Recompiled::Routes } else { touched })
+    }
+
+    /// What the routes of `sources` change, if they can be compiled apart from the rest.
+    fn compile_routes(&mut self, sources: &Sources) -> Option<RouteUpdate> {
+        // What a lost object may have configured is decided from all objects.
+        if !sources.content.inventory.lost.is_empty() {
+            return None;
+        }
+        workloads::select(&mut self.local, &self.sources, &self.configured.workloads.keys().cloned().collect());
+        let mut routes = std::mem::take(&mut self.routes);
+        let before = self.input();
+        let update =
+            routes.update(&before, &config::Input { manifests: &sources.content.inventory.manifests, ..before });
+        self.routes = routes;
+        update
+    }
+
+    /// Puts the gateways with their new routes into the snapshot. Returns the services whose routes changed.
+    fn put_routes(&mut self, update: RouteUpdate) -> BTreeSet<ServiceName> {
+        let services = update.apply(&mut self.configured);
+        let (gateways, keys) = (self.configured.workloads.clone(), self.configured.workloads.keys().cloned().collect());
+        workloads::select(&mut self.local, &self.sources, &keys);
+        workloads::put(&mut self.snapshot, &self.sources, &mut self.local, gateways, &keys);
+        services
     }
 
     /// The configuration of some workloads, if it can be compiled apart from the rest.

@@ -194,7 +194,7 @@ impl Publisher {
         };
         let recompiled = touched.unwrap_or(Recompiled::Everything);
         tracing::debug!(?recompiled, "compiled the configuration");
-        if recompiled == Recompiled::Everything {
+        if matches!(recompiled, Recompiled::Everything | Recompiled::Routes) {
             self.report(compiler.findings().to_vec());
             self.report_lost(&content.inventory.lost);
         }
@@ -265,10 +265,10 @@ impl Publisher {
         self.metrics.lost_objects(lost.len());
     }
 
-    /// Logs new findings, publishes all.
+    /// Logs new findings, publishes all. They are sorted.
     fn report(&self, findings: Vec<Finding>) {
         let known = Arc::clone(&self.findings.borrow());
-        for finding in findings.iter().filter(|finding| !known.contains(finding)) {
+        for finding in findings.iter().filter(|finding| known.binary_search(finding).is_err()) {
             tracing::warn!(object = %finding.object, code = %finding.code, path = finding.path, "{}", finding.message);
         }
         self.findings.send_if_modified(|current| {

@@ -15,18 +15,21 @@ pub(super) struct Changes {
     pub(super) services: BTreeSet<ServiceName>,
     /// Changed workloads, as `<namespace>/<name>`, including deleted workloads.
     pub(super) workloads: BTreeSet<String>,
+    /// Whether any route came, went or changed.
+    pub(super) has_routes: bool,
 }
 
 impl Changes {
-    /// `None` if configuration changed, or a service, an export or a cluster came or went.
+    /// `None` if configuration other than routes changed, or a service, an export or a cluster came or went.
     pub(super) fn between(before: &Sources, after: &Sources) -> Option<Self> {
-        if before.mesh != after.mesh || !before.content.inventory.is_configured_like(&after.content.inventory) {
+        let (old, new) = (&before.content.inventory, &after.content.inventory);
+        if before.mesh != after.mesh || !old.is_configured_like_except_routes(new) {
             return None;
         }
         if before.revocations != after.revocations || before.trust.revoked != after.trust.revoked {
             return None;
         }
-        let mut changes = Self::default();
+        let mut changes = Self { has_routes: old.manifests != new.manifests, ..Self::default() };
         changes.add_local(before, after)?;
         changes.add_remote(before, after)?;
         let addresses = [

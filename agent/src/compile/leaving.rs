@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use api::discovery as wire;
 use config::{LocalCluster, LocalService};
 use discovery::Kind;
-use discovery::server::Snapshot;
+use discovery::server::{EncodedResource, Snapshot};
 use mesh::model::{ServiceName, Workload, WorkloadPort, changed_shared_keys};
 use prost::Message;
 
@@ -56,8 +56,7 @@ impl LeavingPods {
         for key in changed_shared_keys(&before, &after) {
             let left = self.pods.remove(key).map(|pod| pod.left).unwrap_or_default();
             let versions = before.get(key).zip(after.get(key));
-            let pod =
-                versions.and_then(|(before, after)| LeavingPod::after_change(&before.bytes, &after.bytes, left, now));
+            let pod = versions.and_then(|(before, after)| LeavingPod::after_change(before, after, left, now));
             self.pods.extend(pod.map(|pod| (key.clone(), pod)));
         }
         self.pods.retain(|_, pod| {
@@ -70,7 +69,7 @@ impl LeavingPods {
                 let Some(service) = local.services.get(name) else { continue };
                 departure.ports.iter().for_each(|former| keep_port(&mut workload.ports, former, name, service));
             }
-            snapshot.insert(Kind::Workload, key.clone(), &wire::Workload::from(&workload));
+            snapshot.insert_workload(key.clone(), &workload);
         }
         snapshot
     }
@@ -79,17 +78,18 @@ impl LeavingPods {
 impl LeavingPod {
     /// Updates the Services that a pod has `left`, given two versions of its resource. `None` if it keeps nothing.
     fn after_change(
-        before: &[u8],
-        after: &[u8],
+        before: &EncodedResource,
+        after: &EncodedResource,
         mut left: BTreeMap<ServiceName, Departure>,
         now: Instant,
     ) -> Option<Self> {
-        let (before, after) = (wire::Workload::decode(before).ok()?, wire::Workload::decode(after).ok()?);
+        let decode = |bytes: &[u8]| wire::Workload::decode(bytes).ok();
         // One policy can change every workload of a cluster, and parsing all their configurations would take long.
-        if left.is_empty() && before.ports == after.ports {
+        if left.is_empty() && decode(&before.bytes)?.ports == decode(&after.bytes)?.ports {
             return None;
         }
-        let (before, workload) = (Workload::try_from(&before).ok()?, Workload::try_from(&after).ok()?);
+        let (before, workload) = (decode(&before.bytes)?, decode(after.whole())?);
+        let (before, workload) = (Workload::try_from(&before).ok()?, Workload::try_from(&workload).ok()?);
         for name in services(&before) {
             let ports = before.ports.iter().filter(|port| port.services.contains(name)).cloned().collect();
             left.insert(name.clone(), Departure { ports, until: now + KEPT_FOR });

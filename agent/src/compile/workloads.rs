@@ -59,7 +59,7 @@ pub(super) fn put(
             SpiffeId::new(sources.mesh.trust_domain.clone(), workload.namespace.clone(), account).ok()
         });
         match workload.filter(|_| owner.is_some()) {
-            Some(workload) => snapshot.insert(Kind::Workload, key.clone(), &api::discovery::Workload::from(&workload)),
+            Some(workload) => snapshot.insert_workload(key.clone(), &workload),
             None => snapshot.remove(Kind::Workload, key),
         }
         snapshot.set_owner(key, owner);

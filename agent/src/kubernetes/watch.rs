@@ -79,7 +79,11 @@ pub(crate) async fn run(
                     metrics.source_failed();
                 }
                 if observed.handle(watch, change, SystemTime::now()) {
-                    pace.handle_change(Instant::now());
+                    if source.complete && matches!(watch, Watch::Manifests(kind) if config::is_route(*kind)) {
+                        pace.handle_route_change(Instant::now());
+                    } else {
+                        pace.handle_change(Instant::now());
+                    }
                     // Only news: while the server is unavailable, watches fail again and again.
                     if let Some(error) = failure {
                         tracing::error!(

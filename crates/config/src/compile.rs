@@ -2,8 +2,16 @@
 
 use crate::compiled::Compiled;
 use crate::input::Input;
+use crate::memo::Memo;
 use crate::resolve::Resolved;
 use crate::{gateway_api, gateways, responses, security, telemetry, traffic};
+
+/// The compiled routes of one compilation. They are valid for the next if it has the same other objects and services.
+#[derive(Debug, Default)]
+pub(crate) struct RouteMemo {
+    virtual_services: Memo<traffic::Remembered>,
+    gateway_api: Memo<gateway_api::Remembered>,
+}
 
 /// Compiles the configuration of a cluster. It never fails and does not depend on the order of the manifests.
 pub fn compile(input: &Input<'_>) -> Compiled {
@@ -11,11 +19,26 @@ pub fn compile(input: &Input<'_>) -> Compiled {
 }
 
 pub(crate) fn compile_resolved(resolved: &Resolved<'_>) -> Compiled {
+    compile_remembering(resolved, &mut RouteMemo::default())
+}
+
+pub(crate) fn compile_remembering(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> Compiled {
     let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
-    let routes = traffic::compile(resolved, &mut compiled);
+    let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
+    traffic::compile_policies(resolved, &mut compiled);
     gateways::compile(resolved, &routes, &mut compiled);
-    gateway_api::compile(resolved, &mut compiled);
+    gateway_api::compile(resolved, &mut memo.gateway_api, &mut compiled);
     add_workloads(resolved, compiled)
+}
+
+/// Runs only the steps that read routes. Of the rest, a step may depend on routes only through `entries`.
+pub(crate) fn compile_routes(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> Compiled {
+    let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
+    let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
+    gateways::compile(resolved, &routes, &mut compiled);
+    gateway_api::compile(resolved, &mut memo.gateway_api, &mut compiled);
+    compiled.findings.sort();
+    compiled
 }
 
 /// Compiles workloads that run no Gateway. It skips the steps that visit every service, so services get no configuration.

@@ -31,6 +31,7 @@ use federation_crds::Manifest;
 
 use crate::analyze::codes;
 use crate::compiled::Compiled;
+use crate::memo::Memo;
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::{api_age, parent_key};
@@ -46,9 +47,10 @@ pub use crate::gateway_status::{
 pub use crate::resolve::gateway_api::{CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER};
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub use listener::RESERVED_PORTS;
+pub(crate) use route::Remembered;
 
 /// Compiles them into `compiled`, which has the listeners of Istio's Gateways and the routes of VirtualServices already.
-pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, compiled: &mut Compiled) {
     let api = &resolved.gateway_api;
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
@@ -57,13 +59,15 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     }
     conflicts::find(&mut gateways, compiled);
 
-    let mut routes: Vec<Route<'_>> = resolved.manifests.iter().filter_map(|it| Route::new(resolved, it)).collect();
+    let mut routes: Vec<Route<'_>> =
+        resolved.manifests.iter().filter_map(|it| Route::new(resolved, it, memo)).collect();
     routes.sort_by_cached_key(|route| api_age(route.manifest));
     let policies = BackendPolicies::new(resolved, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
     routes.iter_mut().for_each(|route| parents.attach(route, &mut compiled.findings));
     service_parents::attach(resolved, &mut routes, compiled);
-    status.routes.extend(routes.into_iter().filter_map(|route| route.finish(&mut compiled.findings)));
+    status.routes = routes.into_iter().filter_map(|route| route.finish(memo, &mut compiled.findings)).collect();
+    memo.finish();
     status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
 
     for gateway in &gateways {

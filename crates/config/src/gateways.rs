@@ -21,14 +21,14 @@ pub(crate) use secrets::{CredentialKind, check_secret, gateway_node_id, material
 
 /// Compiles them into `compiled`. `bound` are the VirtualServices, in order of precedence.
 pub(crate) fn compile(resolved: &Resolved<'_>, bound: &[BoundRoutes], compiled: &mut Compiled) {
-    let trusted_hops = resolved.mesh_config.trusted_hops;
+    let (trusted_hops, bindings) = (resolved.mesh_config.trusted_hops, bind::Bindings::new(bound));
     for (key, workload) in &resolved.local.workloads {
         if trusted_hops > 0 && resolved.gateways.is_gateway(key) {
             compiled.workloads.entry(key.clone()).or_default().inbound.trusted_hops = trusted_hops;
         }
         let mine: Vec<_> = resolved.gateways.run_by(key).map(|it| SelectedGateway::new(it.gateway)).collect();
         if !mine.is_empty() {
-            let context = Context { resolved, key, workload, bound };
+            let context = Context { resolved, key, workload, bindings: &bindings };
             let listeners = listeners::build(&context, &mine, compiled);
             let proxy_protocol = mine.iter().fold(false, |expects, gateway| {
                 expects | expects_proxy_protocol(resolved, key, (&gateway.origin, "spec.selector"), compiled)

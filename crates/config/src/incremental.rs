@@ -1,7 +1,9 @@
 //! What a change of pods and endpoints does to the result of [`compile`](crate::compile()), without compiling it all.
 //!
 //! Mostly nothing but the configuration of those pods. This module knows the exceptions: whatever in the compiler reads
-//! endpoints, or lets a workload affect more than itself, must be named here.
+//! endpoints, or lets a workload affect more than itself, must be named here. [`RouteCompiler`] does the same for routes.
+
+mod routes;
 
 use federation_crds::{Kind, Manifest};
 use mesh::model::{Endpoint, ServiceName, Workload};
@@ -11,6 +13,8 @@ use crate::compiled::Compiled;
 use crate::input::Input;
 use crate::object::{self, has_labels};
 use crate::resolve::Resolved;
+
+pub use routes::{RouteCompiler, RouteUpdate};
 
 /// The kinds that are no part of a sidecar's own configuration. They are most of a cluster's objects.
 const ABOUT_SERVICES: [Kind; 15] = [

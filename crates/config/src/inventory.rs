@@ -13,7 +13,7 @@ use federation_crds::Manifest;
 use imbl::OrdMap;
 use mesh::model::{Labels, MtlsMode};
 
-pub use configuration::Configuration;
+pub use configuration::{Configuration, is_route};
 pub use lost::{LostObject, Outline};
 pub use shared::SharedInventory;
 pub use slices::Slices;

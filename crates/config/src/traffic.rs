@@ -22,20 +22,29 @@ mod traffic_policy;
 mod virtual_service;
 
 use crate::compiled::Compiled;
+use crate::memo::Memo;
 use crate::resolve::Resolved;
 
-pub(crate) use virtual_service::BoundRoutes;
+pub(crate) use virtual_service::{BoundRoutes, Remembered};
 
-/// Compiles them into `compiled`. Returns the VirtualServices in order of precedence, which gateways bind too.
-pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) -> Vec<BoundRoutes> {
+/// Compiles the hosts and their routes. Returns the VirtualServices in order of precedence, which gateways bind too.
+pub(crate) fn compile_routes(
+    resolved: &Resolved<'_>,
+    memo: &mut Memo<Remembered>,
+    compiled: &mut Compiled,
+) -> Vec<BoundRoutes> {
     service_entry::compile(resolved, compiled);
-    let routes = virtual_service::compile(resolved, &mut compiled.findings);
+    let routes = virtual_service::compile(resolved, memo, &mut compiled.findings);
     bind::routes(resolved, &routes, compiled);
+    routes
+}
+
+/// Compiles the other kinds, for the hosts that `compiled` has.
+pub(crate) fn compile_policies(resolved: &Resolved<'_>, compiled: &mut Compiled) {
     destination_rule::compile(resolved, compiled);
     sidecar::compile(resolved, compiled);
     clusters::compile(resolved, &resolved.mesh_config, compiled);
     services::compile(resolved, compiled);
-    routes
 }
 
 /// Compiles only what the configuration of a sidecar's own workload, or a finding about it, can depend on.

@@ -1,6 +1,7 @@
 //! The client of discovery: one per proxy. It gets the proxy's SVID, keeps it fresh, follows the agent, and publishes
 //! whole views.
 
+mod buffer;
 mod bundles;
 mod cache;
 mod connect;
@@ -117,7 +118,7 @@ impl Client {
         let mut session = Session::new(node.clone());
         let cache = cache::Cache::new(&config.cache_dir, &node);
         let cache_age = cache.restore(&mut session);
-        let mut subscriptions = SubscriptionLru::default();
+        let mut subscriptions = SubscriptionLru::new(config.role);
         session.subscribed().iter().for_each(|name| drop(subscriptions.touch(name, Instant::now())));
 
         let anchors = bundles::TrustAnchors::new(&config.credential).map_err(StartError::Credential)?;

@@ -7,6 +7,7 @@
 //! Invariants:
 //! * A view is replaced as a whole; nobody sees half of a response.
 //! * A change of endpoints sends no configuration, and no service arrives without its endpoints.
+//! * A change of a gateway's routes sends only the virtual hosts that differ, and all of them in one message.
 //! * A resource that cannot be converted is rejected by name and its previous version is kept; the others apply.
 //! * Without its agent a client keeps its last view and reports its age. What the view lacks comes from the standby
 //!   copy of all Services and addresses (ADR 16).
@@ -21,6 +22,7 @@ mod endpoints;
 pub mod keep_alive;
 mod kind;
 mod resource;
+mod routes;
 pub mod server;
 mod standby;
 pub mod traffic;

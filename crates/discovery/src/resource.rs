@@ -23,6 +23,8 @@ pub(crate) enum ResourceError {
     NameMismatch(String),
     #[error("the update contains only endpoints, for a configuration that this proxy does not have")]
     OtherConfiguration,
+    #[error("the update contains only changed routes, for a version that this proxy does not have")]
+    OtherRoutes,
 }
 
 /// The parts of a resource that are not in effect because its reader does not know them.

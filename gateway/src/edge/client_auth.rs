@@ -24,7 +24,7 @@ pub(super) fn is_client_authenticated(connection: &ConnectionInfo, server: &Serv
     match tls.mode {
         ServerTlsMode::IstioMutual => connection.peer.as_ref().is_some_and(|peer| allows_peer(tls, peer)),
         ServerTlsMode::Mutual => {
-            let handshake = connection.server.as_ref().and_then(|server| server.tls.as_ref());
+            let handshake = connection.server.as_ref().map(|server| &server.tls);
             handshake.is_some_and(|handshake| has_same_client_auth(handshake, tls))
         }
         _ => true,

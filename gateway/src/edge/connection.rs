@@ -18,7 +18,7 @@ use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, client_certifica
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
-use super::connection_info::ConnectionInfo;
+use super::connection_info::{ConnectionInfo, HandshakeServer};
 use super::servers::{listener, select_server};
 use super::{Edge, client_auth};
 
@@ -84,6 +84,8 @@ impl Edge {
         let Some(listener) = listener(&view, connection.port) else { return };
         if listener.servers.iter().all(|server| server.tls.is_none()) {
             let protocol = listener.servers.first().map_or(ServerProtocol::Tcp, |server| server.protocol);
+            // A connection must not keep old routes in memory.
+            drop(view);
             return self.serve_protocol(io, protocol, connection, life).await;
         }
         let timeout = self.limits.handshake_timeout;
@@ -114,6 +116,7 @@ impl Edge {
         let io = Rewind::new(first, io);
         match tls.mode {
             ServerTlsMode::Passthrough | ServerTlsMode::AutoPassthrough => {
+                drop(view);
                 self.forward_tcp(Box::new(io), connection).await
             }
             _ => {
@@ -132,7 +135,9 @@ impl Edge {
                 };
                 let stream =
                     if connection.peer.is_some() { TlsClose::strict(stream) } else { TlsClose::lenient(stream) };
-                self.serve_until_peer_expires(Box::new(stream), server.protocol, connection, life).await;
+                let protocol = server.protocol;
+                drop(view);
+                self.serve_until_peer_expires(Box::new(stream), protocol, connection, life).await;
             }
         }
     }
@@ -181,7 +186,7 @@ impl Edge {
             connection.certificate_parts = client_certificate(leaf).map(Arc::new);
         }
         connection.scheme = "https";
-        connection.server = Some(server.clone());
+        connection.server = Some(Arc::new(HandshakeServer { protocol: server.protocol, tls: tls.clone() }));
         Some((stream, connection))
     }
 

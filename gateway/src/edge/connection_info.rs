@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use identity::PeerIdentity;
-use mesh::model::{Server, SpiffeId};
+use mesh::model::{ServerProtocol, ServerTls, SpiffeId};
 use mesh::request::ClientCertificate;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
@@ -31,7 +31,13 @@ pub(super) struct ConnectionInfo {
     /// The gateway's identity, on a connection with mesh mTLS.
     pub(super) local_identity: Option<SpiffeId>,
     /// The server that terminated TLS, as configured then.
-    pub(super) server: Option<Arc<Server>>,
+    pub(super) server: Option<Arc<HandshakeServer>>,
+}
+
+/// What a connection keeps of its server. The server itself would keep old routes in memory while the connection is open.
+pub(super) struct HandshakeServer {
+    pub(super) protocol: ServerProtocol,
+    pub(super) tls: ServerTls,
 }
 
 impl ConnectionInfo {

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use mesh::model::{HostPattern, Listener, Server, ServerProtocol, View};
+use mesh::model::{Listener, Server, ServerProtocol, View};
 
 use super::connection_info::ConnectionInfo;
 
@@ -23,13 +23,6 @@ pub(super) fn is_misdirected(listener: &Listener, connection: &ConnectionInfo, h
 
 /// The server whose hosts match the SNI, most specific host first; without SNI one for any host.
 pub(super) fn select_server<'a>(listener: &'a Listener, sni: Option<&str>) -> Option<&'a Arc<Server>> {
-    let matches = |host: &HostPattern| sni.map_or(host.as_str() == "*", |name| host.matches(name));
-    let best = |server: &Arc<Server>| {
-        let hosts = server.hosts.iter().map(|own| &own.host).filter(|host| matches(host));
-        hosts.map(HostPattern::specificity).max()
-    };
-    let encrypted = listener.servers.iter().filter(|server| server.tls.is_some());
-    let ranked = encrypted.filter_map(|server| Some((best(server)?, server)));
-    // Among servers of equal rank, pick the first, which is the oldest.
-    ranked.rev().max_by_key(|(rank, _)| *rank).map(|(_, server)| server)
+    // Among servers of equal rank, the first is the oldest.
+    listener.servers_for(sni.unwrap_or("*")).map(|it| it.server).find(|server| server.tls.is_some())
 }

@@ -29,6 +29,7 @@ mod refusals;
 mod released_data;
 mod released_surface;
 mod response_policy;
+mod route_changes;
 mod security;
 mod tasks;
 mod traffic;

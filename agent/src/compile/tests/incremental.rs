@@ -1,5 +1,7 @@
 //! A snapshot that was reached by changes is the one that is compiled from nothing.
 
+mod routes;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
@@ -71,6 +73,8 @@ fn change() -> impl Strategy<Value = Change> {
 struct Cluster {
     /// Which of [`OBJECTS`] it has.
     objects: Vec<bool>,
+    /// Other objects, each under a number.
+    added: BTreeMap<usize, Manifest>,
     pods: BTreeMap<String, Pod>,
     slices: BTreeMap<usize, BTreeMap<usize, (u8, usize)>>,
     reversed: bool,
@@ -83,9 +87,19 @@ struct Cluster {
 impl Cluster {
     fn new(mut objects: Vec<bool>) -> Self {
         objects[..SERVICES].fill(true);
-        let (pods, slices, reversed, has_lost) = Default::default();
+        let (added, pods, slices, reversed, has_lost) = Default::default();
         let compiler = Compiler::new(START.clone(), &mut super::allocate);
-        Self { objects, pods, slices, reversed, has_lost, first_listener: 20_000, sources: START.clone(), compiler }
+        Self {
+            objects,
+            added,
+            pods,
+            slices,
+            reversed,
+            has_lost,
+            first_listener: 20_000,
+            sources: START.clone(),
+            compiler,
+        }
     }
 
     /// Compiles some changes together, and compares with a compilation of everything.
@@ -106,6 +120,7 @@ impl Cluster {
         if recompiled != Recompiled::Everything {
             let whole = Compiler::new(self.sources.clone(), allocate);
             assert_eq!(self.compiler.findings(), whole.findings());
+            assert_eq!(self.compiler.gateway_api(), whole.gateway_api());
             assert_eq!(self.compiler.snapshot(), whole.snapshot());
         }
         recompiled
@@ -163,6 +178,7 @@ impl Cluster {
             manifests.reverse();
         }
         manifests.extend(OBJECTS.iter().zip(&self.objects).filter(|(_, has)| **has).map(|(object, _)| object.clone()));
+        manifests.extend(self.added.values().cloned());
         let object = ObjectRef { kind: "AuthorizationPolicy".into(), namespace: "default".into(), name: "lost".into() };
         let outline = Outline::of(Kind::AuthorizationPolicy, &json!({"selector": {"matchLabels": {"app": "a1"}}}));
         let lost =

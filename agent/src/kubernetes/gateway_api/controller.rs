@@ -25,6 +25,9 @@ use crate::kubernetes::status::InForce;
 
 /// Changes within this time are planned together.
 const SETTLE_TIME: Duration = Duration::from_millis(50);
+/// The pause after a plan, as a multiple of its duration. A plan reads every route, and must leave the agent's threads to
+/// the changes that proxies wait for.
+const PAUSE_FACTOR: u32 = 9;
 /// Between two plans if nothing happens.
 const RESYNC_INTERVAL: Duration = Duration::from_secs(1800);
 /// Lists of writes in one round, so that a Gateway does not wait for thousands of routes.
@@ -41,12 +44,14 @@ pub(super) struct Controller {
     mirror: Mirror,
     deployed: Ledger,
     reported: Ledger,
+    /// No plan is made before then.
+    paused_until: Instant,
 }
 
 impl Controller {
     pub(super) fn new(requests: Requests, pods: Option<injection::Options>) -> Self {
         let (mirror, deployed, reported) = Default::default();
-        Self { requests, pods, watches: StreamMap::new(), mirror, deployed, reported }
+        Self { requests, pods, watches: StreamMap::new(), mirror, deployed, reported, paused_until: Instant::now() }
     }
 
     /// Runs until it is dropped.
@@ -67,7 +72,7 @@ impl Controller {
                     }
                 }
                 Some((collection, event)) = self.watches.next() => self.handle_event(&collection, event),
-                () = tokio::time::sleep_until(due) => {
+                () = tokio::time::sleep_until(due.max(self.paused_until)) => {
                     due = match &in_force {
                         Some(in_force) => self.reconcile(in_force).boxed().await,
                         None => Instant::now() + RESYNC_INTERVAL,
@@ -98,9 +103,12 @@ impl Controller {
         let writes = self.deployed.due(deploy::writes(&inputs, &deployments), Instant::now());
         let has_deployed = execute(&self.requests, writes, &mut self.deployed, &mut self.mirror).await;
 
+        let began = Instant::now();
         let outcomes = Outcomes { deployments: &deployments, rejected: &self.deployed.rejected };
         let writes = status::writes(&Inputs::new(in_force, &self.mirror), outcomes, Timestamp::now());
         let writes = self.reported.due(writes.into_iter().map(|write| vec![write]).collect(), Instant::now());
+        // The writes that do not fit into this round follow without a pause.
+        self.paused_until = began + began.elapsed() * if writes.len() > ROUND_MAX { 0 } else { 1 + PAUSE_FACTOR };
         let has_reported = execute(&self.requests, writes, &mut self.reported, &mut self.mirror).await;
 
         let retry = self.deployed.next_retry.into_iter().chain(self.reported.next_retry).min();

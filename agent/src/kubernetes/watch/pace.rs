@@ -8,6 +8,8 @@ use tokio::time::Instant;
 const SETTLE: Duration = Duration::from_millis(40);
 /// The least time between two updates: a rollout changes EndpointSlices many times a second.
 const INTERVAL: Duration = Duration::from_millis(250);
+/// The time for which a change of a route waits for others. Somebody waits for each one, and it is cheap to compile.
+const ROUTE_SETTLE: Duration = Duration::from_millis(10);
 
 /// Whether something waits to be handed on, and until when.
 #[derive(Debug, Default)]
@@ -21,6 +23,11 @@ impl Pace {
     pub(super) fn handle_change(&mut self, now: Instant) {
         let earliest = self.last.map_or(now, |last| last + INTERVAL);
         self.due.get_or_insert((now + SETTLE).max(earliest));
+    }
+
+    /// Records that a route changed at `now`. What else is waiting goes with it, because the route may depend on it.
+    pub(super) fn handle_route_change(&mut self, now: Instant) {
+        self.due = self.due.into_iter().chain([now + ROUTE_SETTLE]).min();
     }
 
     /// Everything was handed on.
@@ -56,5 +63,16 @@ mod tests {
         }
         assert_eq!(updates, [4, 29, 54]);
         assert!(tokio::time::timeout(Duration::from_secs(3600), pace.due()).await.is_err(), "nothing changed");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_route_does_not_wait_for_the_pace_of_endpoints() {
+        let (mut pace, start) = (Pace::default(), Instant::now());
+        pace.handle_update(start);
+        pace.handle_change(start);
+        pace.handle_route_change(start);
+        pace.handle_change(start);
+        pace.due().await;
+        assert_eq!(start.elapsed(), ROUTE_SETTLE);
     }
 }

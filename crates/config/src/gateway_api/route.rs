@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use federation_crds::gateway_api::{ConnectionRule, GrpcRouteRule, HttpRouteRule, ParentReference, RouteSpec};
 use federation_crds::{CostlyPattern, Manifest, ManifestKey, costly_pattern};
-use mesh::model::{HostPattern, HttpMatch, HttpRule, Origin};
+use mesh::model::{HostPattern, HttpAction, HttpMatch, HttpRule, Origin};
 
 use super::backends::{Backends, Caller};
 use super::matches::{self, Rank, hostname};
@@ -15,6 +15,7 @@ use super::rule::{self, RuleSpec};
 use super::rules::{RankedRule, Rules};
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
+use crate::memo::Memo;
 use crate::object::reference_of;
 use crate::resolve::Resolved;
 
@@ -27,10 +28,15 @@ pub(super) struct Route<'a> {
     pub(super) manifest: &'a Manifest,
     pub(super) parents: &'a [ParentReference],
     compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
-    /// By the index of the reference.
-    statuses: BTreeMap<usize, ParentStatus>,
+    remembered: Remembered,
+    /// With the index of the reference. Most routes have one, and a map would allocate room for eleven.
+    statuses: Vec<(usize, ParentStatus)>,
     rejections: Vec<Problem>,
 }
+
+/// The forms in which a route was compiled: for the Gateways of a namespace, or with `None` for sidecars.
+#[derive(Default)]
+pub(crate) struct Remembered(Vec<(Option<String>, Arc<CompiledRoute>)>);
 
 #[derive(Default)]
 pub(super) struct CompiledRoute {
@@ -43,13 +49,13 @@ pub(super) struct CompiledRoute {
     unresolved: Vec<Problem>,
     /// Why rules reject their traffic.
     invalid_rules: Vec<Problem>,
-    /// The findings of fields without effect.
+    /// The findings that have no condition.
     ignored: Vec<Finding>,
 }
 
 impl<'a> Route<'a> {
     /// `None` if the object is not a route.
-    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest) -> Option<Self> {
+    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest, memo: &mut Memo<Remembered>) -> Option<Self> {
         let parents = match manifest {
             Manifest::HttpRoute(route) => &route.spec.parent_refs,
             Manifest::GrpcRoute(route) => &route.spec.parent_refs,
@@ -57,14 +63,23 @@ impl<'a> Route<'a> {
             Manifest::TcpRoute(route) | Manifest::UdpRoute(route) => &route.spec.parent_refs,
             _ => return None,
         };
-        let (compiled, statuses, rejections) = Default::default();
-        Some(Self { resolved, manifest, parents, compiled, statuses, rejections })
+        let (compiled, statuses, rejections) = (BTreeMap::new(), Vec::with_capacity(parents.len()), Vec::new());
+        let remembered = memo.take(manifest).unwrap_or_default();
+        Some(Self { resolved, manifest, parents, compiled, remembered, statuses, rejections })
     }
 
     /// The route as a caller runs it.
     pub(super) fn compiled(&mut self, caller: Caller<'a>) -> Arc<CompiledRoute> {
         let backends = Backends { resolved: self.resolved, route: self.manifest, caller, unresolved: Vec::new() };
-        Arc::clone(self.compiled.entry(caller).or_insert_with(|| Arc::new(compile(backends))))
+        let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace) } else { None };
+        let known = self.remembered.0.iter().find(|(of, _)| of.as_deref() == namespace).map(|(_, it)| Arc::clone(it));
+        let route = known.unwrap_or_else(|| {
+            let route = Arc::new(compile(backends));
+            self.remembered.0.push((namespace.map(str::to_owned), Arc::clone(&route)));
+            route
+        });
+        self.compiled.insert(caller, Arc::clone(&route));
+        route
     }
 
     /// Records the outcome of the reference with this index.
@@ -81,16 +96,23 @@ impl<'a> Route<'a> {
             let (reason, message) = (problem.reason, format!("Dropped Rule, whose {effect}: {problem}"));
             conditions.push(Condition { kind: "PartiallyInvalid", is_true: true, reason, message });
         }
-        self.statuses.insert(index, ParentStatus { parent: self.parents[index].clone(), controller, conditions });
+        self.statuses.push((index, ParentStatus { parent: self.parents[index].clone(), controller, conditions }));
         self.rejections.extend(rejection);
     }
 
     /// Adds its findings. Returns its status, if it has a parent of ours.
-    pub(super) fn finish(self, findings: &mut Vec<Finding>) -> Option<(ManifestKey, RouteStatus)> {
+    pub(super) fn finish(
+        mut self,
+        memo: &mut Memo<Remembered>,
+        findings: &mut Vec<Finding>,
+    ) -> Option<(ManifestKey, RouteStatus)> {
+        memo.keep(self.manifest, self.remembered);
         let problems = self.compiled.values().flat_map(|it| it.unresolved.iter().chain(&it.invalid_rules));
         findings.extend(problems.chain(&self.rejections).map(|problem| problem.finding(self.manifest)));
         findings.extend(self.compiled.values().flat_map(|it| &it.ignored).cloned());
-        let (generation, parents) = (self.manifest.metadata().generation, Vec::from_iter(self.statuses.into_values()));
+        self.statuses.sort_by_key(|(index, _)| *index);
+        let parents: Vec<_> = self.statuses.into_iter().map(|(_, status)| status).collect();
+        let generation = self.manifest.metadata().generation;
         (!parents.is_empty()).then(|| (self.manifest.key(), RouteStatus { generation, parents }))
     }
 }
@@ -207,6 +229,14 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
                 .push(problem);
             failing
         });
+        // Other meshes send such requests to the parent.
+        if backends.caller == Caller::Sidecars
+            && spec.backends.is_empty()
+            && matches!(rule.action, HttpAction::Route(_))
+        {
+            let (message, hint) = ("the rule has no backend, so it answers 500", "add the parent to backendRefs");
+            route.ignored.push(Problem::unsupported(&rule.origin.path, message, hint).finding(backends.route));
+        }
         let size = json_size(&rule);
         for (rank, condition) in conditions {
             route.bytes += size + json_size(&condition);

@@ -41,6 +41,7 @@ pub(super) fn add(resolved: &Resolved<'_>, gateway: &Gateway<'_>, compiled: &mut
                         target_port,
                         bind: None,
                         servers: vec![Arc::clone(server)],
+                        derived: Derived::default(),
                     });
                 }
             }

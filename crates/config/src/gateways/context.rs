@@ -4,10 +4,10 @@ use federation_crds::Kind;
 use federation_crds::istio::Gateway;
 use mesh::model::{ObjectRef, Workload};
 
+use super::bind::Bindings;
 use crate::object;
 use crate::resolve::Resolved;
 use crate::resolve::secrets::ResolvedSecret;
-use crate::traffic::BoundRoutes;
 
 /// A gateway workload and the routes that it may run.
 pub(super) struct Context<'a> {
@@ -15,8 +15,7 @@ pub(super) struct Context<'a> {
     /// `<namespace>/<pod>`.
     pub(super) key: &'a str,
     pub(super) workload: &'a Workload,
-    /// VirtualServices, in order of precedence.
-    pub(super) bound: &'a [BoundRoutes],
+    pub(super) bindings: &'a Bindings<'a>,
 }
 
 impl<'a> Context<'a> {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use mesh::model::{HostPattern, Listener, Server, ServerProtocol};
+use mesh::model::{Derived, HostPattern, Listener, Server, ServerProtocol};
 
 use super::context::{Context, SelectedGateway};
 use super::servers;
@@ -26,6 +26,7 @@ pub(super) fn build(context: &Context<'_>, gateways: &[SelectedGateway<'_>], com
                 target_port,
                 bind,
                 servers: Vec::new(),
+                derived: Derived::default(),
             });
             if let Some(message) = conflict(listener, bind, &compiled_server) {
                 let finding = object::finding(&own.origin, path, codes::CONFLICTING_GATEWAYS, message);

@@ -6,7 +6,7 @@ use federation_crds::istio::gateway::{self, TlsMode};
 use mesh::model::{Origin, Server, ServerHost, ServerProtocol};
 
 use super::context::{Context, SelectedGateway};
-use super::{bind, tls};
+use super::tls;
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::object;
@@ -39,7 +39,7 @@ pub(super) fn compile(
         origin: Origin { object: Arc::new(own.origin.clone()), path: path.clone(), name: server.name.clone() },
         protocol: protocol(server),
         grpc_web: server.port.protocol.eq_ignore_ascii_case("GRPC-WEB"),
-        routes: bind::routes(context, &gateway, &hosts),
+        routes: context.bindings.routes((&gateway, &context.workload.namespace), &hosts, protocol(server)),
         derived: mesh::model::Derived::default(),
         gateway,
         hosts,

@@ -5,9 +5,17 @@ use std::net::IpAddr;
 use std::ops::Deref;
 use std::sync::Arc;
 
-use federation_crds::Manifest;
+use federation_crds::{Kind, Manifest};
 
 use crate::object::namespace;
+
+/// Whether objects of a kind are routes, whose changes are compiled apart from the other objects.
+pub fn is_route(kind: Kind) -> bool {
+    matches!(
+        kind,
+        Kind::VirtualService | Kind::HttpRoute | Kind::GrpcRoute | Kind::TlsRoute | Kind::TcpRoute | Kind::UdpRoute
+    )
+}
 
 /// A list of manifests. Clones share it, and are compared by address.
 #[derive(Debug, Clone, Default)]
@@ -38,6 +46,12 @@ impl Configuration {
     #[must_use]
     pub fn followed_by(&self, manifests: Vec<Manifest>) -> Self {
         if self.0.manifests == manifests { self.clone() } else { Self(Arc::new(Indexed::new(manifests))) }
+    }
+
+    /// Whether both lists have the same objects, apart from [routes](is_route).
+    pub(crate) fn equals_except_routes(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(|list| list.iter().filter(|manifest| !is_route(manifest.kind())));
+        Arc::ptr_eq(&self.0, &other.0) || own.eq(others)
     }
 
     /// Whether a WorkloadEntry has an address.

@@ -41,6 +41,11 @@ impl SharedInventory {
         self.lost == other.lost && self.manifests == other.manifests
     }
 
+    /// Whether the objects of both differ in pods, EndpointSlices and routes at most.
+    pub fn is_configured_like_except_routes(&self, other: &Self) -> bool {
+        self.lost == other.lost && self.manifests.equals_except_routes(&other.manifests)
+    }
+
     /// Every object in effect. EndpointSlices come last.
     pub fn all_manifests(&self) -> impl Iterator<Item = &Manifest> {
         self.manifests.iter().chain(self.slices.iter())

@@ -29,10 +29,10 @@ pub(super) struct Touched<'a> {
 }
 
 impl<'a> Touched<'a> {
-    /// `None` if more than pods and EndpointSlices changed.
+    /// `None` if more than pods, EndpointSlices and routes changed.
     pub(super) fn between(versions: Versions<'a>) -> Option<Self> {
         let ([before, after], owners) = (versions.map(|it| it.0), versions.map(|it| it.1));
-        if !before.is_configured_like(after) || before.problems != after.problems {
+        if !before.is_configured_like_except_routes(after) || before.problems != after.problems {
             return None;
         }
         let mut services: BTreeSet<_> = after.slices.changed_since(&before.slices).map(service_of).collect();

@@ -82,11 +82,11 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     wanted
 }
 
-/// Whether [`wanted`] can differ between two versions. It is cheap if only pods and EndpointSlices changed.
+/// Whether [`wanted`] can differ between two versions. It is cheap if only pods, EndpointSlices and routes changed.
 pub fn may_want_others(before: &SharedInventory, after: &SharedInventory) -> bool {
     let pods = changed_shared_keys(&before.pods, &after.pods).into_iter();
     let mut versions = pods.flat_map(|key| before.pods.get(key).into_iter().chain(after.pods.get(key)));
-    before.manifests != after.manifests || versions.any(may_run_gateways)
+    !before.manifests.equals_except_routes(&after.manifests) || versions.any(may_run_gateways)
 }
 
 fn may_run_gateways(pod: &Pod) -> bool {

@@ -15,6 +15,7 @@ use super::objects::{Notes, Object, in_order};
 use super::opaque;
 use crate::analyze::codes;
 use crate::finding::Finding;
+use crate::memo::Memo;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_names::{gateway, gateways};
 use crate::resolve::hosts::Hosts;
@@ -33,34 +34,53 @@ pub(crate) struct BoundRoutes {
     pub(crate) routes: Arc<HostRoutes>,
 }
 
+/// The result of a VirtualService that has no delegates.
+pub(crate) struct Remembered {
+    bound: BoundRoutes,
+    findings: Vec<Finding>,
+}
+
 /// VirtualServices without hosts, by namespace and name.
 pub(super) type Delegates<'a> = BTreeMap<(String, String), (Object, &'a VirtualService)>;
 
 /// All VirtualServices that have hosts, in Istio's precedence: by the reach of `exportTo`, then by age. Delegates are
 /// merged into those that name them.
-pub(super) fn compile(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> Vec<BoundRoutes> {
+pub(super) fn compile(
+    resolved: &Resolved<'_>,
+    memo: &mut Memo<Remembered>,
+    findings: &mut Vec<Finding>,
+) -> Vec<BoundRoutes> {
     let hosts = &resolved.hosts;
-    let all = in_order(&resolved.manifests, |manifest| match manifest {
-        Manifest::VirtualService(object) => Some(object.as_ref()),
+    let all = in_order(&resolved.manifests, |manifest| (manifest.kind() == Kind::VirtualService).then_some(manifest));
+    let all = all.into_iter().filter_map(|(object, manifest)| match manifest {
+        Manifest::VirtualService(it) => Some((object, manifest, it.as_ref())),
         _ => None,
     });
-    let (roots, delegates): (Vec<_>, Vec<_>) = all.into_iter().partition(|(_, object)| !object.spec.hosts.is_empty());
+    let (roots, delegates): (Vec<_>, Vec<_>) = all.partition(|(.., it)| !it.spec.hosts.is_empty());
     let key = |object: &Object| (object.reference.namespace.clone(), object.reference.name.clone());
-    let with_hosts: BTreeSet<_> = roots.iter().map(|(object, _)| key(object)).collect();
-    let delegates: Delegates<'_> = delegates.into_iter().map(|(object, it)| (key(&object), (object, it))).collect();
+    let with_hosts: BTreeSet<_> = roots.iter().map(|(object, ..)| key(object)).collect();
+    let delegates: Delegates<'_> = delegates.into_iter().map(|(object, _, it)| (key(&object), (object, it))).collect();
     let mut used = BTreeSet::new();
     let mut bound = Vec::new();
-    for (object, virtual_service) in roots {
-        let mut notes = Notes { object: Arc::clone(&object.reference), findings };
-        let mut compiler = VirtualServiceCompiler {
-            hosts,
-            scoping: &resolved.scoping,
-            delegates: &delegates,
-            with_hosts: &with_hosts,
-            used: &mut used,
-            notes: &mut notes,
-        };
-        bound.push(compiler.bound(&object, virtual_service));
+    for (object, manifest, virtual_service) in roots {
+        let result = memo.take(manifest).unwrap_or_else(|| {
+            let mut findings = Vec::new();
+            let mut compiler = VirtualServiceCompiler {
+                hosts,
+                scoping: &resolved.scoping,
+                delegates: &delegates,
+                with_hosts: &with_hosts,
+                used: &mut used,
+                notes: &mut Notes { object: Arc::clone(&object.reference), findings: &mut findings },
+            };
+            Remembered { bound: compiler.bound(&object, virtual_service), findings }
+        });
+        bound.push(result.bound.clone());
+        findings.extend_from_slice(&result.findings);
+        // Delegates are routes too, and can change while this object does not.
+        if virtual_service.spec.http.iter().all(|rule| rule.delegate.is_none()) {
+            memo.keep(manifest, result);
+        }
     }
     for (key, (object, _)) in delegates.iter().filter(|(key, _)| !used.contains(*key)) {
         let mut notes = Notes { object: Arc::clone(&object.reference), findings };
@@ -68,6 +88,7 @@ pub(super) fn compile(resolved: &Resolved<'_>, findings: &mut Vec<Finding>) -> V
         let hint = format!("add spec.hosts, or delegate: {{name: {}, namespace: {}}} to a rule", key.1, key.0);
         notes.add(codes::OBJECT_WITHOUT_EFFECT, "spec.hosts", message, hint);
     }
+    memo.finish();
     by_reach(&bound)
 }
 

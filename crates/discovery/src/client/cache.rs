@@ -12,6 +12,7 @@ use prost::Message;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
+use super::buffer;
 use super::session::{ExportedState, Session};
 use crate::types::NodeId;
 
@@ -89,8 +90,12 @@ fn encode(node: &str, responses: &[DeltaDiscoveryResponse], now: SystemTime) -> 
         nonce: millis.to_string(),
         ..DeltaDiscoveryResponse::default()
     };
-    let all = std::iter::once(&header).chain(responses);
-    all.flat_map(Message::encode_length_delimited_to_vec).collect()
+    let all = || std::iter::once(&header).chain(responses);
+    let mut bytes = buffer::for_length(all().map(Message::encoded_len).sum());
+    for response in all() {
+        let _a_vector_has_room = response.encode_length_delimited(&mut bytes);
+    }
+    bytes
 }
 
 fn decode(mut bytes: &[u8]) -> Option<(DeltaDiscoveryResponse, Vec<DeltaDiscoveryResponse>)> {

@@ -7,12 +7,14 @@ use std::sync::Arc;
 
 use api::xds::{Any, DeltaDiscoveryRequest, DeltaDiscoveryResponse, Node, Resource, Status};
 use imbl::{OrdMap, OrdSet};
-use mesh::model::View;
+use mesh::model::{View, Workload};
 
+use super::buffer;
 use super::resource_name::ResourceName;
 use crate::endpoints::{self, is_only_endpoints};
 use crate::kind::Kind;
 use crate::resource::{NotUnderstood, ResourceError};
+use crate::routes::{self, is_only_changes};
 use crate::standby::{Lookup, StandbyCopy};
 use crate::types::{NAMED_MAX, NodeId, WILDCARD};
 
@@ -24,6 +26,7 @@ const INVALID_ARGUMENT: i32 = 3;
 /// The resources of one kind as they were received: what goes into the cache and, as versions, to a new stream.
 #[derive(Debug, Clone, Default)]
 struct ReceivedResources {
+    /// The workload of a gateway has no body here. Its routes are large, and the view has them.
     by_name: OrdMap<String, Arc<Resource>>,
     /// The unrecognized parts of each resource that has any, by resource name.
     not_understood: OrdMap<String, NotUnderstood>,
@@ -57,6 +60,7 @@ pub(crate) struct ExportedState {
     revision: u64,
     kinds: Vec<(Kind, ReceivedResources)>,
     absent: OrdSet<ResourceName>,
+    workload: Option<Arc<Workload>>,
 }
 
 impl ExportedState {
@@ -67,9 +71,9 @@ impl ExportedState {
 
     fn response(&self, kind: Kind, received: &ReceivedResources) -> DeltaDiscoveryResponse {
         let resources = received.by_name.iter().map(|(name, resource)| match received.not_understood.get(name) {
-            None => Resource::clone(resource),
+            None => self.with_body(resource),
             // New endpoints may have cost the message its unknown fields: an upgraded proxy must get it again.
-            Some(_) => Resource { version: String::new(), ..Resource::clone(resource) },
+            Some(_) => Resource { version: String::new(), ..self.with_body(resource) },
         });
         let absent = self.absent.iter().filter(|absent| absent.kind() == kind);
         DeltaDiscoveryResponse {
@@ -79,6 +83,17 @@ impl ExportedState {
             removed_resources: absent.map(ResourceName::name).collect(),
             ..DeltaDiscoveryResponse::default()
         }
+    }
+
+    fn with_body(&self, resource: &Resource) -> Resource {
+        let of_view = || {
+            let (workload, mut config) = (self.workload.as_deref()?, buffer::transient());
+            serde_json::to_writer(&mut config, &*workload.config).ok()?;
+            let rest = api::discovery::Workload::from(&Workload { config: Arc::default(), ..workload.clone() });
+            let value = buffer::encoded(&api::discovery::Workload { config, ..rest });
+            Some(Any { type_url: Kind::Workload.type_url().to_owned(), value })
+        };
+        Resource { resource: resource.resource.clone().or_else(of_view), ..without_body(resource) }
     }
 }
 
@@ -249,7 +264,8 @@ impl Session {
         // Private keys stay in memory.
         let complete = self.state.complete.iter().filter(|kind| **kind != Kind::Secret);
         let kinds = complete.map(|kind| (*kind, self.received.get(kind).cloned().unwrap_or_default())).collect();
-        ExportedState { revision: self.state.view.revision, kinds, absent: self.state.absent.clone() }
+        let (revision, workload) = (self.state.view.revision, self.state.view.workload.clone());
+        ExportedState { revision, kinds, absent: self.state.absent.clone(), workload }
     }
 
     /// Restores what [`Session::export`] gave; whatever does not decode is left out and returned.
@@ -335,7 +351,14 @@ impl Session {
         let (name, received) = (&resource.name, self.received.entry(kind).or_default());
         let (whole, not_understood) = match &resource.resource {
             Some(body) if body.type_url == kind.type_url() => {
-                (resource.clone(), (kind.declaration().put)(view, name, &body.value)?)
+                let not_understood = (kind.declaration().put)(view, name, &body.value)?;
+                let is_gateway = view.workload.as_ref().is_some_and(|workload| workload.config.gateway.is_some());
+                let is_in_view = kind == Kind::Workload && is_gateway && not_understood.is_empty();
+                (if is_in_view { without_body(resource) } else { resource.clone() }, not_understood)
+            }
+            Some(body) if kind == Kind::Workload && is_only_changes(resource) => {
+                let held = received.by_name.get(name).ok_or(ResourceError::OtherRoutes)?;
+                (without_body(resource), routes::apply(view, held, &body.value)?)
             }
             _ if is_only_endpoints(resource) => {
                 let held = received.by_name.get(name).ok_or(ResourceError::OtherConfiguration)?;
@@ -371,6 +394,10 @@ impl Session {
             self.state.absent.remove(&resource);
         }
     }
+}
+
+fn without_body(resource: &Resource) -> Resource {
+    Resource { name: resource.name.clone(), version: resource.version.clone(), resource: None }
 }
 
 fn status(code: i32, resources: impl Iterator<Item: ToString>) -> Status {

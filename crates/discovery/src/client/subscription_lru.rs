@@ -6,10 +6,13 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::resource_name::ResourceName;
+use crate::types::Role;
 
 /// Services, and addresses, that one sidecar subscribes to at most; of each kind the least recently used one is
 /// evicted.
 pub(crate) const MAX_PER_KIND: usize = 1000;
+/// The same for an ingress or egress gateway, which serves many applications. Agents accept 20,000 names.
+const MAX_PER_KIND_OF_EDGE: usize = 16_000;
 /// After this long without use a subscription ends.
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(10 * 60);
 
@@ -26,12 +29,18 @@ pub(crate) enum TouchOutcome {
 }
 
 /// Subscriptions by the time of their last use.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct SubscriptionLru {
+    max_per_kind: usize,
     last_used: BTreeMap<ResourceName, Instant>,
 }
 
 impl SubscriptionLru {
+    pub(crate) fn new(role: Role) -> Self {
+        let max_per_kind = if role == Role::Edge { MAX_PER_KIND_OF_EDGE } else { MAX_PER_KIND };
+        Self { max_per_kind, last_used: BTreeMap::new() }
+    }
+
     /// Notes that a name is used now.
     pub(crate) fn touch(&mut self, name: &ResourceName, now: Instant) -> TouchOutcome {
         if let Some(last_used) = self.last_used.get_mut(name) {
@@ -40,7 +49,7 @@ impl SubscriptionLru {
         }
         let mut evicted = None;
         let alike = || self.last_used.iter().filter(|(other, _)| other.kind() == name.kind());
-        if alike().count() >= MAX_PER_KIND {
+        if self.last_used.len() >= self.max_per_kind && alike().count() >= self.max_per_kind {
             evicted = alike().min_by_key(|(_, used)| **used).map(|(name, _)| name.clone());
             if let Some(name) = &evicted {
                 self.last_used.remove(name);
@@ -76,7 +85,7 @@ mod tests {
     #[test]
     fn the_least_recently_used_service_is_evicted() {
         let start = Instant::now();
-        let mut demands = SubscriptionLru::default();
+        let mut demands = SubscriptionLru::new(Role::Sidecar);
         for index in 0..MAX_PER_KIND {
             let use_at = start + Duration::from_millis(index as u64);
             assert_eq!(demands.touch(&name(index), use_at), TouchOutcome::New { evicted: None });
@@ -93,9 +102,15 @@ mod tests {
     }
 
     #[test]
+    fn a_gateway_keeps_thousands_of_backends() {
+        let (mut demands, now) = (SubscriptionLru::new(Role::Edge), Instant::now());
+        assert!((0..5000).all(|index| demands.touch(&name(index), now) == TouchOutcome::New { evicted: None }));
+    }
+
+    #[test]
     fn ten_idle_minutes_end_a_subscription() {
         let start = Instant::now();
-        let mut demands = SubscriptionLru::default();
+        let mut demands = SubscriptionLru::new(Role::Sidecar);
         demands.touch(&name(1), start);
         demands.touch(&name(2), start + IDLE_TIMEOUT / 2);
         assert_eq!(demands.remove_idle(start + IDLE_TIMEOUT), vec![name(1)]);

@@ -3,21 +3,25 @@
 use std::sync::OnceLock;
 
 use mesh::model::{Document, ServiceConfig, WorkloadConfig, document_for_level_1};
+use prost::Message;
 
 use crate::endpoints;
 use crate::kind::Kind;
 use crate::resource::NotUnderstood;
+use crate::routes::SplitWorkload;
 use crate::types::version_of;
 
 /// One resource, encoded once for all clients.
 #[derive(Debug)]
 pub struct EncodedResource {
-    /// Depends on the bytes alone.
+    /// Depends on the content alone.
     pub version: String,
-    /// The encoded message.
+    /// The encoded message, without the routes of a gateway. [`Self::whole`] has them too.
     pub bytes: Vec<u8>,
     /// Only its endpoints, if its kind has any.
     pub(super) endpoints: Option<Vec<u8>>,
+    /// Set for a gateway's workload that has routes.
+    pub(super) routes: Option<Box<SplitWorkload>>,
     /// What clients of level 1 get instead, if that differs. Made when the first of them asks.
     level_1: OnceLock<Option<Box<(Self, NotUnderstood)>>>,
 }
@@ -26,7 +30,22 @@ impl EncodedResource {
     pub(super) fn new(kind: Kind, bytes: Vec<u8>) -> Self {
         let (version, endpoints) = endpoints::split(kind, &bytes).unzip();
         let version = version.unwrap_or_else(|| version_of(&bytes));
-        Self { version, bytes, endpoints, level_1: OnceLock::new() }
+        Self { version, bytes, endpoints, routes: None, level_1: OnceLock::new() }
+    }
+
+    pub(super) fn of_gateway(workload: SplitWorkload) -> Self {
+        let (version, bytes) = (workload.version(), workload.without_routes());
+        Self { version, bytes, endpoints: None, routes: Some(Box::new(workload)), level_1: OnceLock::new() }
+    }
+
+    /// The encoded message with all of its parts.
+    pub fn whole(&self) -> &[u8] {
+        self.routes.as_ref().map_or(&self.bytes, |workload| workload.whole())
+    }
+
+    /// The encoded [`api::discovery::RouteChanges`] for a client that has `base`; `None` unless both have routes.
+    pub(super) fn changes_since(&self, base: &Self) -> Option<Vec<u8>> {
+        Some(self.routes.as_ref()?.changes_since(base.routes.as_ref()?, &base.version).encode_to_vec())
     }
 
     /// The resource for a client of a level, and what was left out for it. It has a version of its own, so that the
@@ -42,7 +61,7 @@ impl EncodedResource {
             Some(part) => (part.in_message)(&self.bytes, &mut |service| {
                 left_out = rewrite::<ServiceConfig>(&mut service.config);
             }),
-            None => declaration.workload?(&self.bytes, &mut |workload| {
+            None => declaration.workload?(self.whole(), &mut |workload| {
                 left_out = rewrite::<WorkloadConfig>(&mut workload.config);
             }),
         };
@@ -56,10 +75,10 @@ fn rewrite<T: Document>(document: &mut Vec<u8>) -> Option<NotUnderstood> {
     Some(left_out)
 }
 
-/// All else follows from the bytes.
+/// All else follows from the bytes, and the version covers the routes.
 impl PartialEq for EncodedResource {
     fn eq(&self, other: &Self) -> bool {
-        self.bytes == other.bytes
+        self.version == other.version && self.bytes == other.bytes
     }
 }
 

@@ -129,6 +129,7 @@ impl Session {
             if refused.is_some() {
                 subscription.handle_refusal();
             }
+            subscription.is_incomplete = request.error_detail.is_some();
             progress.refused = refused;
             if self.level > 1 {
                 progress.not_understood = remarks;

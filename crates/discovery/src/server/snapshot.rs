@@ -4,11 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use imbl::OrdMap;
-use mesh::model::SpiffeId;
+use mesh::model::{SpiffeId, Workload};
 use prost::Message;
 
 use super::encoded::EncodedResource;
 use crate::kind::Kind;
+use crate::routes::SplitWorkload;
 use crate::types::{NodeId, Role};
 
 /// Everything that an agent serves, at one revision. A clone shares all of the large maps that it does not change.
@@ -51,8 +52,20 @@ impl Snapshot {
     /// Adds or replaces a resource.
     pub fn insert(&mut self, kind: Kind, name: String, message: &impl Message) {
         let bytes = message.encode_to_vec();
-        if self.get(kind, &name).is_none_or(|known| known.bytes != bytes) {
+        if self.get(kind, &name).is_none_or(|known| known.routes.is_some() || known.bytes != bytes) {
             self.resources.entry(kind).or_default().insert(name, Arc::new(EncodedResource::new(kind, bytes)));
+        }
+    }
+
+    /// Adds or replaces a workload. Of a gateway's routes, it encodes only those that changed.
+    pub fn insert_workload(&mut self, name: String, workload: &Workload) {
+        let known = self.get(Kind::Workload, &name);
+        let Some(split) = SplitWorkload::new(workload, known.and_then(|known| known.routes.as_deref())) else {
+            return self.insert(Kind::Workload, name, &api::discovery::Workload::from(workload));
+        };
+        let resource = EncodedResource::of_gateway(split);
+        if known.is_none_or(|known| **known != resource) {
+            self.resources.entry(Kind::Workload).or_default().insert(name, Arc::new(resource));
         }
     }
 

@@ -1,13 +1,17 @@
 //! One kind on one stream: what the client wants and has, and the difference to a snapshot.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use api::xds::{Any, DeltaDiscoveryResponse, Resource};
 
 use super::changes::Changes;
+use super::encoded::EncodedResource;
 use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
+use crate::routes;
 use crate::types::{NAMED_MAX, WILDCARD};
 
 /// Resources in one response.
@@ -36,6 +40,10 @@ pub(super) struct Subscription {
     pub(super) is_current: bool,
     /// Names of which the client may have another version than was sent: their next change is sent whole.
     in_doubt: BTreeSet<String>,
+    /// The client rejected or omitted something, so changes of routes might not fit what it has.
+    pub(super) is_incomplete: bool,
+    /// The client's own workload as it has it, if that has routes.
+    routes_base: Option<Arc<EncodedResource>>,
     /// The names in the last response.
     last_sent: Vec<String>,
     /// What was left out of the resources because the client would reject it.
@@ -119,12 +127,8 @@ impl Subscription {
             if self.sent_versions.get(name).is_some_and(|sent| *sent == entry.version || snapshot.is_held(kind, name)) {
                 continue;
             }
-            let has_the_rest = !self.in_doubt.contains(name)
-                && self.sent_versions.get(name).is_some_and(|held| same_configuration(held, &entry.version));
-            let (type_url, bytes) = match &entry.endpoints {
-                Some(bytes) if has_the_rest && level >= endpoints::LEVEL => (endpoints::TYPE_URL, bytes),
-                _ => (kind.type_url(), &entry.bytes),
-            };
+            let (type_url, bytes) =
+                self.smallest_form(name, entry, level).unwrap_or_else(|| (kind.type_url(), entry.whole().into()));
             if !resources.is_empty() && (resources.len() >= MAX_RESOURCES || size + bytes.len() > MAX_BYTES) {
                 self.truncated = true;
                 break;
@@ -136,10 +140,16 @@ impl Subscription {
             resources.push(Resource {
                 name: name.clone(),
                 version: entry.version.clone(),
-                resource: Some(Any { type_url: type_url.to_owned(), value: bytes.clone() }),
+                resource: Some(Any { type_url: type_url.to_owned(), value: bytes.into_owned() }),
             });
         }
         self.is_current = !self.truncated;
+        if kind == Kind::Workload && level >= routes::LEVEL {
+            let own = &peer.node.workload;
+            if let Some(entry) = snapshot.get(kind, own).filter(|it| self.sent_versions.get(own) == Some(&it.version)) {
+                self.routes_base = entry.routes.is_some().then(|| Arc::clone(entry));
+            }
+        }
         if resources.is_empty() && removed.is_empty() && !self.initial_response_due {
             return None;
         }
@@ -152,6 +162,22 @@ impl Subscription {
             removed_resources: removed,
             ..DeltaDiscoveryResponse::default()
         })
+    }
+
+    /// The type URL and the bytes of a part of a resource, if the client has the rest.
+    fn smallest_form<'a>(
+        &self,
+        name: &str,
+        entry: &'a EncodedResource,
+        level: u32,
+    ) -> Option<(&'static str, Cow<'a, [u8]>)> {
+        let held = self.sent_versions.get(name).filter(|_| !self.in_doubt.contains(name))?;
+        if let Some(bytes) = &entry.endpoints {
+            let has_the_rest = level >= endpoints::LEVEL && same_configuration(held, &entry.version);
+            return has_the_rest.then(|| (endpoints::TYPE_URL, bytes.into()));
+        }
+        let base = self.routes_base.as_ref().filter(|base| base.version == *held && !self.is_incomplete)?;
+        Some((routes::TYPE_URL, entry.changes_since(base)?.into()))
     }
 
     fn removals(&mut self, kind: Kind, snapshot: &Snapshot, allowed: &dyn Fn(&str) -> bool) -> Vec<String> {

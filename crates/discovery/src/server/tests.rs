@@ -2,6 +2,7 @@
 
 mod changes;
 mod endpoints;
+mod routes;
 mod standby;
 mod versions;
 

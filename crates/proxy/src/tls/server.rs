@@ -4,6 +4,7 @@ mod certificates;
 mod cipher_suites;
 mod client_verifier;
 
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use identity::{Credentials, PeerPolicy};
@@ -17,8 +18,8 @@ use rustls::{ServerConfig, SupportedProtocolVersion};
 use super::material::{MaterialError, MaterialLoader};
 use certificates::Certificates;
 
-/// The size of the cache; a gateway has one configuration for each server and each list of protocols.
-const CONFIGS_MAX: usize = 1024;
+/// The most TLS settings in the cache. Servers with the same settings share an entry.
+const CONFIGS_MAX: usize = 4096;
 
 /// Selects the server's configuration for each handshake; clones share the cached files.
 #[derive(Clone)]
@@ -27,12 +28,12 @@ pub struct ServerConfigs(Arc<ServerConfigCache>);
 struct ServerConfigCache {
     credentials: Credentials,
     materials: MaterialLoader,
-    configs: Mutex<Vec<CachedConfig>>,
+    /// One for each list of protocols.
+    configs: Mutex<HashMap<ServerTls, Vec<CachedConfig>>>,
 }
 
 /// A configuration and its inputs. It has its own session cache, so that no session is resumed under another one.
 struct CachedConfig {
-    tls: ServerTls,
     alpn: Vec<Vec<u8>>,
     material: Vec<Arc<Secret>>,
     config: Arc<ServerConfig>,
@@ -49,19 +50,18 @@ impl ServerConfigs {
     pub fn select(&self, tls: &ServerTls, view: &View, alpn: &[&[u8]]) -> Result<Arc<ServerConfig>, MaterialError> {
         let material = self.material(tls, view)?;
         let mut configs = self.0.configs.lock().unwrap_or_else(PoisonError::into_inner);
-        let known = configs.iter().position(|built| built.tls == *tls && built.alpn == alpn);
-        if let Some(built) = known.and_then(|at| configs.get(at)).filter(|built| built.material == material) {
+        let known = configs.get(tls).and_then(|all| all.iter().find(|built| built.alpn == alpn));
+        if let Some(built) = known.filter(|built| built.material == material) {
             return Ok(built.config.clone());
         }
         let config = self.build(tls, &material, alpn)?;
-        if let Some(at) = known {
-            configs.swap_remove(at);
-        }
         if configs.len() >= CONFIGS_MAX {
             configs.clear();
         }
+        let all = configs.entry(tls.clone()).or_default();
+        all.retain(|built| built.alpn != alpn);
         let alpn = alpn.iter().map(|name| name.to_vec()).collect();
-        configs.push(CachedConfig { tls: tls.clone(), alpn, material, config: config.clone() });
+        all.push(CachedConfig { alpn, material, config: config.clone() });
         Ok(config)
     }
 

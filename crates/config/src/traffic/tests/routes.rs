@@ -86,7 +86,11 @@ fn objects_for_gateways_only_do_not_govern_sidecars() {
     let mesh = mesh_info();
     let local = local::build(&crate::Inventory::from_manifests(manifests.clone()), &mesh.trust_domain);
     let input = Input { manifests: &manifests, local: &local, mesh: &mesh, imported: &BTreeMap::new() };
-    let bound = crate::traffic::compile(&crate::resolve::Resolved::new(&input), &mut Compiled::default());
+    let bound = crate::traffic::compile_routes(
+        &crate::resolve::Resolved::new(&input),
+        &mut Default::default(),
+        &mut Compiled::default(),
+    );
     assert_eq!(bound[0].hosts[0].as_str(), "reviews.default.svc.cluster.local");
     assert_eq!(bound[0].routes.gateways, BTreeSet::from(["default/front".to_owned()]));
 }

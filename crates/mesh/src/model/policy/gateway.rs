@@ -32,6 +32,16 @@ impl GatewayConfig {
     pub fn udp_listener(&self, port: u16) -> Option<&Listener> {
         self.udp_listeners.iter().find(|listener| listener.port == port)
     }
+
+    /// The servers of all listeners.
+    pub fn servers(&self) -> impl Iterator<Item = &Arc<Server>> {
+        self.listeners.iter().chain(&self.udp_listeners).flat_map(|listener| &listener.servers)
+    }
+
+    /// The same, to replace them.
+    pub fn servers_mut(&mut self) -> impl Iterator<Item = &mut Arc<Server>> {
+        self.listeners.iter_mut().chain(&mut self.udp_listeners).flat_map(|listener| &mut listener.servers)
+    }
 }
 
 /// One port that the gateway listens on.
@@ -46,15 +56,54 @@ pub struct Listener {
     pub bind: Option<std::net::IpAddr>,
     /// Servers that share the port, most specific hosts first.
     pub servers: Vec<Arc<Server>>,
+    /// The index of `servers`, built on first use.
+    #[serde(skip)]
+    pub derived: Derived,
+}
+
+/// A server that has a host.
+#[derive(Debug, Clone, Copy)]
+pub struct ServerMatch<'a> {
+    /// The server.
+    pub server: &'a Arc<Server>,
+    /// Its position among the servers of the listener.
+    pub position: usize,
+    /// The pattern that matches the host.
+    pub pattern: &'a HostPattern,
+}
+
+/// The hosts of all servers of a listener.
+struct ServerIndex {
+    hosts: HostIndex,
+    /// For each host, the position of its server and its position in that server.
+    places: Vec<(usize, usize)>,
+}
+
+impl ServerIndex {
+    fn new(servers: &[Arc<Server>]) -> Self {
+        let places = servers.iter().enumerate().flat_map(|(at, it)| (0..it.hosts.len()).map(move |host| (at, host)));
+        let hosts = servers.iter().flat_map(|server| &server.hosts).map(|own| &own.host);
+        Self { hosts: HostIndex::new(hosts), places: places.collect() }
+    }
 }
 
 impl Listener {
+    /// The servers whose hosts match a host (lower case, no port): the most specific pattern first, and equal patterns in
+    /// the order of their servers. The host `*` finds the servers for any host.
+    pub fn servers_for(&self, host: &str) -> impl Iterator<Item = ServerMatch<'_>> {
+        let index = self.derived.get::<OnceLock<ServerIndex>>();
+        let index = index.map(|index| index.get_or_init(|| ServerIndex::new(&self.servers)));
+        let places = index.into_iter().flat_map(move |it| it.hosts.matching(host).filter_map(|at| it.places.get(at)));
+        places.filter_map(|(position, host)| {
+            let server = self.servers.get(*position)?;
+            Some(ServerMatch { server, position: *position, pattern: &server.hosts.get(*host)?.host })
+        })
+    }
+
     /// Whether gRPC-Web is translated for a host, which is in lower case and has no port.
     pub fn translates_grpc_web(&self, host: &str) -> bool {
-        let hosts = self.servers.iter().flat_map(|server| server.hosts.iter().map(|own| (&own.host, server.grpc_web)));
-        let matching = hosts.filter(|(own, _)| own.matches(host));
-        let most_specific = matching.max_by_key(|(own, _)| (!own.as_str().starts_with('*'), own.as_str().len()));
-        most_specific.is_some_and(|(_, grpc_web)| grpc_web)
+        let most_specific = self.servers_for(host).max_by_key(|it| it.pattern.specificity());
+        most_specific.is_some_and(|it| it.server.grpc_web)
     }
 }
 
@@ -87,6 +136,20 @@ pub struct Server {
 }
 
 impl Server {
+    /// A copy that has other routes.
+    #[must_use]
+    pub fn with_routes(&self, routes: Vec<VirtualHost>) -> Self {
+        Self {
+            origin: self.origin.clone(),
+            gateway: self.gateway.clone(),
+            hosts: self.hosts.clone(),
+            tls: self.tls.clone(),
+            routes,
+            derived: Derived::default(),
+            ..*self
+        }
+    }
+
     /// The virtual hosts that match a host (lower case, no port), the most specific first.
     pub fn routes_for(&self, host: &str) -> impl Iterator<Item = &VirtualHost> {
         let build = || HostIndex::new(self.routes.iter().map(|routes| &routes.host));
@@ -138,7 +201,7 @@ impl ServerProtocol {
 }
 
 /// TLS of a server.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ServerTls {
     /// The TLS mode.
@@ -174,7 +237,7 @@ pub struct ServerTls {
 }
 
 /// Supported TLS versions; 1.0 and 1.1 are not (RFC 8996: must not be used).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum TlsVersion {
     /// RFC 5246.
     #[serde(rename = "1.2")]
@@ -185,7 +248,7 @@ pub enum TlsVersion {
 }
 
 /// `tls.mode`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ServerTlsMode {
     /// Passed through, routed by SNI.

@@ -55,7 +55,7 @@ pub struct HttpRule {
     /// Where it comes from.
     pub origin: Origin,
     /// Any of them; empty = everything.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", deserialize_with = "super::compact::list")]
     pub matches: Vec<HttpMatch>,
     /// What to do.
     pub action: HttpAction,
@@ -146,7 +146,7 @@ impl HttpMatch {
 #[serde(rename_all = "kebab-case")]
 pub enum HttpAction {
     /// Forward to one of these, by weight. At least one.
-    Route(Vec<WeightedDestination>),
+    Route(#[serde(deserialize_with = "super::compact::list")] Vec<WeightedDestination>),
     /// A redirect response.
     Redirect(Redirect),
     /// A response of the proxy itself.

@@ -205,6 +205,11 @@ impl HostPattern {
     pub fn specificity(&self) -> (bool, usize) {
         (!self.is_wildcard(), self.0.len())
     }
+
+    /// A total order in which more specific patterns come first.
+    pub fn sort_key(&self) -> (std::cmp::Reverse<(bool, usize)>, &str) {
+        (std::cmp::Reverse(self.specificity()), &self.0)
+    }
 }
 
 impl FromStr for HostPattern {

@@ -30,7 +30,7 @@ pub(super) fn decide(context: &Context<'_>, port: u16, decision: &mut RouteDecis
 
 fn request(context: &Context<'_>, listener: &Listener, http: &HttpRequest<'_>, decision: &mut RouteDecision) {
     let host = http.host();
-    let mut servers = http_servers(context, listener, http);
+    let mut servers = http_servers(context, listener, (http, &host));
     if let Some(server) = isolated_server(&servers, &host)
         && decide_isolated(context, server, (http, &host), decision)
     {
@@ -39,7 +39,7 @@ fn request(context: &Context<'_>, listener: &Listener, http: &HttpRequest<'_>, d
     servers.retain(|server| server.protocol == ServerProtocol::Http);
     let redirects = |server: &Server| server.https_redirect && http.scheme != "https";
     let hosts = servers.iter().flat_map(|server| {
-        let own = server.hosts.iter().filter(|_| redirects(server)).map(|own| &own.host);
+        let own = redirects(server).then_some(&server.hosts).into_iter().flatten().map(|own| &own.host);
         visible_for(context, server, &host).take(1).map(|virtual_host| &virtual_host.host).chain(own)
     });
     let Some(pattern) = hosts.filter(|pattern| pattern.matches(&host)).max_by_key(|pattern| pattern.specificity())
@@ -90,40 +90,46 @@ fn decide_isolated(
     selected.is_some()
 }
 
-/// Plain-text servers share one table of hosts; TLS servers have one each, found by SNI.
-fn http_servers<'a>(context: &Context<'_>, listener: &'a Listener, http: &HttpRequest<'_>) -> Vec<&'a Server> {
-    let servers = || listener.servers.iter().map(Arc::as_ref).filter(|server| server.protocol.is_http());
+/// The servers that may have routes for the host. Plain-text servers share one table of hosts; TLS servers have one each,
+/// found by SNI.
+fn http_servers<'a>(
+    context: &Context<'_>,
+    listener: &'a Listener,
+    (http, host): (&HttpRequest<'_>, &str),
+) -> Vec<&'a Server> {
     let sni = context.request.connection.sni;
     if sni.is_some() || http.scheme == "https" {
-        let encrypted = most_specific(servers().filter(|server| server.tls.is_some()), sni);
+        let encrypted = most_specific(listener, sni, |server| server.protocol.is_http() && server.tls.is_some());
         if !encrypted.is_empty() {
             return encrypted;
         }
     }
-    let plain: Vec<&Server> = servers().filter(|server| server.tls.is_none()).collect();
-    if !plain.is_empty() {
-        return plain;
-    }
+    let is_plain = |server: &Server| server.protocol.is_http() && server.tls.is_none();
+    let has_plain = listener.servers.iter().any(|server| is_plain(server));
     // The SNI of mesh mTLS names no server.
-    servers().filter(|server| has_mode(server, ServerTlsMode::IstioMutual)).collect()
+    let is_mesh = |server: &Server| server.protocol.is_http() && has_mode(server, ServerTlsMode::IstioMutual);
+    let matching = listener.servers_for(host);
+    let mut found: Vec<_> =
+        matching.filter(|it| if has_plain { is_plain(it.server) } else { is_mesh(it.server) }).collect();
+    found.sort_by_key(|it| it.position);
+    found.dedup_by_key(|it| it.position);
+    found.iter().map(|it| it.server.as_ref()).collect()
 }
 
-/// The servers with the most specific host that matches the SNI; without an SNI those for any host.
-fn most_specific<'a>(servers: impl Iterator<Item = &'a Server>, sni: Option<&str>) -> Vec<&'a Server> {
-    let name = sni.unwrap_or_default().to_ascii_lowercase();
-    let matches = |host: &HostPattern| if name.is_empty() { host.as_str() == "*" } else { host.matches(&name) };
-    let mut best: ((bool, usize), Vec<&'a Server>) = ((false, 0), Vec::new());
-    for server in servers {
-        let hosts = server.hosts.iter().map(|own| &own.host).filter(|host| matches(host));
-        let Some(specificity) = hosts.map(HostPattern::specificity).max() else { continue };
-        if specificity > best.0 {
-            best = (specificity, Vec::new());
-        }
-        if specificity == best.0 {
-            best.1.push(server);
-        }
-    }
-    best.1
+/// Of the servers that are wanted, those with the most specific host that matches the SNI; without an SNI those for any
+/// host.
+fn most_specific<'a>(
+    listener: &'a Listener,
+    sni: Option<&str>,
+    is_wanted: impl Fn(&Server) -> bool,
+) -> Vec<&'a Server> {
+    let name = sni.filter(|name| !name.is_empty()).unwrap_or("*").to_ascii_lowercase();
+    let mut matching = listener.servers_for(&name).filter(|it| is_wanted(it.server)).peekable();
+    let best = matching.peek().map(|it| it.pattern);
+    let mut servers: Vec<&Server> =
+        matching.take_while(|it| Some(it.pattern) == best).map(|it| it.server.as_ref()).collect();
+    servers.dedup_by(|one, other| std::ptr::eq(*one, *other));
+    servers
 }
 
 fn visible<'a>(context: &Context<'_>, server: &'a Server) -> impl Iterator<Item = &'a VirtualHost> {
@@ -165,7 +171,7 @@ fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDe
     if let Some(server) = isolated_opaque_server(listener, sni) {
         return decide_isolated_opaque(context, server, decision);
     }
-    let encrypted = most_specific(servers().filter(|server| sni.is_some() && server.tls.is_some()), sni);
+    let encrypted = most_specific(listener, sni, |server| sni.is_some() && server.tls.is_some());
     let auto = encrypted.iter().any(|server| has_mode(server, ServerTlsMode::AutoPassthrough));
     if let Some(destination) = sni.filter(|_| auto).and_then(destination_from_sni) {
         return destination::decide(context, &destination, None, decision);
@@ -191,7 +197,7 @@ fn isolated_opaque_server<'a>(listener: &'a Listener, sni: Option<&str>) -> Opti
     let servers = || listener.servers.iter().map(Arc::as_ref);
     // The SNI of mesh mTLS names no server.
     let may_be_mesh = sni.is_none() && servers().any(|server| has_mode(server, ServerTlsMode::IstioMutual));
-    let server = most_specific(servers(), sni).into_iter().next()?;
+    let server = most_specific(listener, sni, |_| true).into_iter().next()?;
     (server.protocol == ServerProtocol::IsolatedOpaque && !may_be_mesh).then_some(server)
 }
 

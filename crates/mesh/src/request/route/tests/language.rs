@@ -341,7 +341,13 @@ impl Builder {
         };
         let gateway = Arc::make_mut(&mut self.workload.config).gateway.get_or_insert_default();
         if gateway.listener(port).is_none() {
-            gateway.listeners.push(Listener { port, target_port: port, bind: None, servers: Vec::new() });
+            gateway.listeners.push(Listener {
+                port,
+                target_port: port,
+                bind: None,
+                servers: Vec::new(),
+                derived: Default::default(),
+            });
         }
         let listener = gateway.listeners.iter_mut().find(|listener| listener.port == port).unwrap();
         listener.servers.push(Arc::new(server));
