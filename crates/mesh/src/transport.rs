@@ -6,6 +6,7 @@ mod batching;
 mod choice;
 mod connection;
 mod flow;
+mod handover;
 mod health;
 mod nearness;
 mod open_flow;
@@ -24,6 +25,7 @@ pub use connection::{
     window_share,
 };
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
+pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
 pub use nearness::{Nearness, PacketCounts};
 pub use open_flow::{exports_differ, withdrawn_export};
