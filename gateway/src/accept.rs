@@ -1,4 +1,4 @@
-//! Accepts mutual TLS connections, for the HBONE listener and the TCP listener of tunnels.
+//! Accepts mutual TLS connections, for the HBONE listener and the TCP listener of tunnels. Both also accept lanes.
 
 use std::future::Future;
 use std::net::SocketAddr;
@@ -67,6 +67,13 @@ pub(crate) async fn accept<F: Future<Output = ()> + Send>(
         tokio::spawn(async move {
             match share.unless_shed(Box::pin(pending.run(handshake(&context, stream, spec)))).await.flatten() {
                 None => {}
+                Some(Ok((stream, peer))) if stream.tls().get_ref().1.alpn_protocol() == Some(api::LANE_ALPN) => {
+                    let accepting = context.lane_offers.accept(stream.into_tls(), &peer.id, &context.shares, share);
+                    if let Err(error) = Box::pin(accepting).await {
+                        context.metrics.refuse(spec.name, "lane");
+                        tracing::info!(listener = spec.name, peer = %peer.id, %error, "lane rejected");
+                    }
+                }
                 Some(Ok((stream, peer))) => {
                     match context.shares.admit(&share, Source::ProxyOf(peer.id.clone()), Cost::PEER_CONNECTION) {
                         Ok(()) => _ = share.unless_shed(Box::pin(serve(context, stream, peer))).await,
@@ -88,7 +95,7 @@ async fn handshake(
     stream: TcpStream,
     spec: ListenerSpec,
 ) -> Result<(PeerStream, PeerIdentity), String> {
-    let config = context.credentials.server_config((spec.peers)(context), &[spec.alpn]);
+    let config = context.credentials.server_config((spec.peers)(context), &[spec.alpn, api::LANE_ALPN]);
     let config = config.map_err(|error| error.to_string())?;
     let _ = stream.set_nodelay(true);
     accept_tls(&context.credentials, config, ReadAhead::new(stream), HANDSHAKE_TIMEOUT).await.map_err(|error| {

@@ -4,11 +4,12 @@ use std::net::{IpAddr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use mesh::model::ClusterName;
 use schemars::JsonSchema;
 use serde::{Deserialize, Deserializer, Serialize};
 use settings::{ConfigError, InvalidField};
 
-use crate::transport::{Congestion, PACKET_BYTES_MAX, PACKET_BYTES_MIN, TunnelSettings};
+use crate::transport::{Congestion, LaneSettings, PACKET_BYTES_MAX, PACKET_BYTES_MIN, TunnelSettings};
 
 /// The longest drain that a configuration may set, in seconds.
 const DRAIN_MAX_SECONDS: u64 = 3600;
@@ -49,6 +50,8 @@ pub enum Role {
         quic: SocketAddr,
         /// How tunnels are run.
         tunnel: TunnelSettings,
+        /// Where busy flows may move to lanes.
+        lanes: LaneSettings,
     },
     /// Serves the Gateway objects of the configuration, as ingress or egress gateway.
     Edge {
@@ -96,7 +99,7 @@ struct Raw {
     tunnel: Option<RawTunnel>,
 }
 
-#[derive(Deserialize, JsonSchema, Clone, Copy)]
+#[derive(Deserialize, JsonSchema, Clone)]
 #[serde(deny_unknown_fields, default)]
 struct RawTunnel {
     /// Number of connections to each gateway in another cluster.
@@ -124,6 +127,11 @@ struct RawTunnel {
     /// carries.
     #[schemars(range(min = PACKET_BYTES_MIN, max = PACKET_BYTES_MAX))]
     max_packet_bytes: u16,
+    /// Whether busy flows may move to lanes between the proxies of this cluster and this gateway.
+    sidecar_lanes: bool,
+    /// Clusters with which busy flows may move to lanes between the gateways. The gateways of the other cluster must list
+    /// this cluster too. Lanes are faster on short links, but an observer of the link can tell their flows apart.
+    splice_with: Vec<String>,
 }
 
 impl Default for RawTunnel {
@@ -151,6 +159,8 @@ impl Default for RawTunnel {
             idle_timeout_seconds,
             sharing,
             max_packet_bytes,
+            sidecar_lanes: LaneSettings::default().sidecars,
+            splice_with: Vec::new(),
         }
     }
 }
@@ -251,6 +261,7 @@ fn role(raw: &Raw) -> Result<Role, InvalidField> {
                 hbone: raw.listen.hbone.ok_or_else(|| needed("listen.hbone", "for example 10.0.0.2:15008"))?,
                 quic: raw.listen.quic.ok_or_else(|| needed("listen.quic", "for example 10.0.0.2:15443"))?,
                 tunnel: tunnel(raw)?,
+                lanes: lanes(raw)?,
             })
         }
         RawRole::Ingress | RawRole::Egress => {
@@ -278,6 +289,20 @@ fn unused(raw: &Raw) -> impl Iterator<Item = (&'static str, &'static str)> {
     keys.into_iter().filter(|(_, is_there)| *is_there).map(move |(key, _)| (key, hint))
 }
 
+fn lanes(raw: &Raw) -> Result<LaneSettings, InvalidField> {
+    let RawTunnel { sidecar_lanes, splice_with, fallback, .. } = raw.tunnel.clone().unwrap_or_default();
+    let invalid = |why: String, hint| InvalidField::new("tunnel.splice_with", why, hint);
+    if !fallback && !splice_with.is_empty() {
+        let why = "lanes need the TCP port, which tunnel.fallback: false closes".to_owned();
+        return Err(invalid(why, "remove one of the two settings"));
+    }
+    let name = |text| ClusterName::new(text).map_err(|error| invalid(error.to_string(), "list the names of clusters"));
+    Ok(LaneSettings {
+        sidecars: sidecar_lanes,
+        splice_with: splice_with.into_iter().map(name).collect::<Result<_, _>>()?,
+    })
+}
+
 fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
     let RawTunnel {
         connections,
@@ -289,7 +314,8 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
         idle_timeout_seconds,
         sharing,
         max_packet_bytes,
-    } = raw.tunnel.unwrap_or_default();
+        ..
+    } = raw.tunnel.clone().unwrap_or_default();
     if !(1..=CONNECTIONS_MAX).contains(&connections) {
         let why = format!("{connections} is out of range");
         return Err(InvalidField::new(
@@ -420,6 +446,8 @@ mod tests {
             ("tunnel: {congestion: vegas}\n", "vegas"),
             ("tunnel: {batches: sometimes}\n", "batches"),
             ("tunnel: {conections: 2}\n", "conections"),
+            ("tunnel: {splice_with: [West]}\n", "tunnel.splice_with"),
+            ("tunnel: {splice_with: [west], fallback: false}\n", "tunnel.splice_with"),
             ("tunnel: null\n", "tunnel"),
         ] {
             let error = load(&format!("{GOOD}{change}")).expect_err(change);

@@ -7,9 +7,10 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use identity::{Credentials, PeerIdentity};
-use mesh::model::{ServiceName, SpiffeId, TrustDomain, View};
+use mesh::model::{ClusterName, ServiceName, SpiffeId, TrustDomain, View};
 use mesh::transport::{ClassHints, FlowClass};
 use proxy::overload::Shares;
+use proxy::transport::lane::LaneOffers;
 use telemetry::{AccessLog, Shutdown};
 use tokio::net::TcpStream;
 use tokio::sync::watch;
@@ -71,6 +72,8 @@ pub(crate) struct Context {
     pub(crate) pod_watches: Quota<SpiffeId>,
     /// The bytes of past flows to a service. Never held across an await.
     pub(crate) hints: Mutex<ClassHints<FlowKey>>,
+    /// The flows whose peers may still claim a lane.
+    pub(crate) lane_offers: LaneOffers,
 }
 
 /// The key by which the class of flows is learnt.
@@ -85,6 +88,11 @@ impl Context {
     /// Learns from the bytes of a flow.
     pub(crate) fn learn(&self, key: &FlowKey, bytes: u64) {
         self.hints.lock().unwrap_or_else(PoisonError::into_inner).record(key, bytes);
+    }
+
+    /// Whether this gateway allows lanes to and from the gateways of a cluster.
+    pub(crate) fn splices_with(&self, cluster: &ClusterName) -> bool {
+        self.paths.context().lanes.splice_with.contains(cluster)
     }
 
     /// The current view.

@@ -14,11 +14,12 @@ use std::time::{Duration, Instant};
 use api::tunnel::Accepted;
 use identity::PeerIdentity;
 use mesh::model::{ClusterName, Denial, SpiffeId, View};
-use mesh::transport::{EndpointCandidate, PacketCounts, Transport, TunnelMode, TunnelRequest};
+use mesh::transport::{EndpointCandidate, Handover, PacketCounts, Transport, TunnelMode, TunnelRequest};
 use proxy::io::copy::{CopyOutcome, Side, abort_tcp, copy_flow};
 use proxy::io::when_woken::when_woken;
 use proxy::overload::SHED;
 use proxy::policy::open_flow::UntilDenied;
+use proxy::transport::lane::{LaneOffer, Laned};
 use proxy::transport::tunnel;
 use quinn::VarInt;
 use tokio::io::AsyncWriteExt;
@@ -120,18 +121,18 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
     let mut record = FlowRecord::begin(&context, "inbound", &peer.id);
     record.transport = io.transport().as_str();
     match admit(&context, &peer, &mut io, &mut record).await {
-        Ok(Admitted::Probe) => {
+        Ok(Admitted::Probe { splices }) => {
             let PacketCounts { sent: sent_packets, lost: lost_packets } = io.flows().packet_counts();
             let accepted =
-                Accepted { gateway: context.name.clone(), sent_packets, lost_packets, ..Accepted::default() };
+                Accepted { gateway: context.name.clone(), sent_packets, lost_packets, splices, ..Accepted::default() };
             // A probe is no flow: it is neither logged nor counted.
             return send_reply_and_close(&mut io, &flow::accepted_reply(accepted)).await;
         }
         // In a task of its own, for it is no flow: it neither counts in the quota nor delays a drain.
         Ok(Admitted::WatchPods(cluster)) => return drop(tokio::spawn(serve_pod_watch(context, peer, cluster, io))),
-        Ok(Admitted::Flow(flow, withdrawn, pod, share)) => {
+        Ok(Admitted::Flow(flow, withdrawn, pod, share, offer)) => {
             let _in_use = context.pods_in_use.try_acquire(&pod);
-            forward_flow(&context, io, (*flow, withdrawn), &share, &mut record).await;
+            forward_flow(&context, io, (*flow, withdrawn), offer, &share, &mut record).await;
         }
         // Boxed: it serves requests itself, and its future is large.
         Ok(Admitted::Unmeshed(unmeshed_flow, withdrawn, pod, share)) => {
@@ -161,10 +162,13 @@ async fn serve_pod_watch(context: Arc<Context>, peer: Arc<PeerIdentity>, cluster
 
 /// An admitted request.
 enum Admitted {
-    Probe,
+    Probe {
+        /// Whether the peer's flows are offered lanes.
+        splices: bool,
+    },
     /// By a gateway of this cluster.
     WatchPods(ClusterName),
-    Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse, TunnelShare),
+    Flow(Box<ConnectedEndpoint>, UntilDenied, PodInUse, TunnelShare, Option<LaneOffer>),
     /// For an unmeshed pod.
     Unmeshed(Box<unmeshed::UnmeshedFlow>, UntilDenied, PodInUse, TunnelShare),
 }
@@ -192,8 +196,13 @@ async fn admit(
     record.revision = decision.revision;
     record.reasons = decision.reasons;
     let candidates = decision.outcome.map_err(|denial| (denial, denial_message(&parsed.request)))?;
+    let splices = context.splices_with(&cluster.name);
     if parsed.request.mode == TunnelMode::Probe {
-        return Ok(if parsed.header.watch_pods { Admitted::WatchPods(cluster.name.clone()) } else { Admitted::Probe });
+        return Ok(if parsed.header.watch_pods {
+            Admitted::WatchPods(cluster.name.clone())
+        } else {
+            Admitted::Probe { splices }
+        });
     }
     // The decision has checked that the source belongs to the peer's cluster.
     let share = context.inbound_links.admit(&cluster.name, &parsed.request.source)?;
@@ -213,11 +222,13 @@ async fn admit(
     }
     let connected = dial(context, candidates).await?;
     let pod = in_use(&connected.candidate);
+    let may_move = splices && !parsed.request.has_datagrams();
     Ok(Admitted::Flow(
         Box::new(ConnectedEndpoint { has_datagrams: parsed.request.has_datagrams(), ..connected }),
         withdrawn,
         pod,
         share,
+        may_move.then(|| context.lane_offers.offer(&peer.id, &parsed.request.source)),
     ))
 }
 
@@ -229,6 +240,7 @@ async fn forward_flow(
     context: &Context,
     mut io: TunnelIo,
     (mut connected, withdrawn): (ConnectedEndpoint, UntilDenied),
+    offer: Option<LaneOffer>,
     share: &TunnelShare,
     record: &mut FlowRecord,
 ) {
@@ -236,6 +248,7 @@ async fn forward_flow(
     let accepted = Accepted {
         gateway: context.name.clone(),
         endpoint: connected.candidate.endpoint.clone(),
+        lane: offer.as_ref().map(|offer| offer.token().into()).unwrap_or_default(),
         ..Accepted::default()
     };
     record.accepted();
@@ -245,17 +258,20 @@ async fn forward_flow(
     }
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(context);
+    let mut io = Laned::new(io, Handover::after(0, 0));
+    io.observe(record.measure_hop(context, "gateway").of_tunnel(bytes.clone(), None));
+    if let Some(offer) = offer {
+        io.await_claim(offer);
+    }
     let copying = async {
         match connected.has_datagrams {
             true => {
+                let io = io.stream_mut();
                 let relay =
                     DatagramRelay { datagrams: io.datagrams(), already_sent: &[], bytes, metrics: &context.metrics };
-                flipped(relay.run(&mut connected.stream, &mut io).await)
+                flipped(relay.run(&mut connected.stream, io).await)
             }
-            false => {
-                io.count_in(bytes);
-                copy_flow(&mut io, &mut connected.stream, &share.of_process).await
-            }
+            false => copy_flow(&mut io, &mut connected.stream, &share.of_process).await,
         }
     };
     let outcome = tokio::select! {
@@ -274,8 +290,11 @@ async fn forward_flow(
         Some(error) => {
             record.error = error.to_string();
             abort_tcp(&connected.stream);
+            if outcome.closed_by == Side::Us {
+                io.abort();
+            }
         }
-        None => io.wait_until_acked().await,
+        None => io.stream_mut().wait_until_acked().await,
     }
 }
 

@@ -27,6 +27,7 @@ mod accept;
 mod context;
 mod flow;
 mod flow_bytes;
+mod lane_meter;
 mod links;
 mod metrics;
 mod own_listeners;
@@ -57,7 +58,7 @@ mod transport;
 pub use config::{Config, Role};
 pub use run::{GatewayComponents, RunningGateway, run, start};
 pub use run_error::RunError;
-pub use transport::{Congestion, TunnelSettings};
+pub use transport::{Congestion, LaneSettings, TunnelSettings};
 pub use unmeshed_servers::IdentityProvider;
 
 #[cfg(test)]

@@ -106,8 +106,42 @@ pub(crate) struct RefusedLabels {
     pub(crate) listener: &'static str,
     /// `handshake`: TLS failed or timed out. `limit`: too many connections. `own-cluster`, `unknown-cluster`: the peer
     /// gateway is in this cluster or in an unknown cluster. `retry`: under load, a QUIC client had to prove its
-    /// address.
+    /// address. `lane`: a lane was for no open flow of its peer, or the gateway had no room for it.
     pub(crate) reason: &'static str,
+}
+
+/// Labels of the hop of a lane.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub(crate) struct HopLabels {
+    /// `sidecar`: between a proxy of this cluster and the gateway. `gateway`: between two gateways.
+    pub(crate) hop: &'static str,
+}
+
+/// Labels of attempts to move a flow to a lane.
+#[derive(Debug, Clone, PartialEq, Eq, Hash, EncodeLabelSet)]
+pub(crate) struct LaneLabels {
+    /// `sidecar`: between a proxy of this cluster and the gateway. `gateway`: between two gateways.
+    pub(crate) hop: &'static str,
+    /// `moved`, or `failed` if this gateway could not connect the lane and the flow stayed on its stream.
+    pub(crate) result: &'static str,
+}
+
+/// The metrics of lanes; clones share them.
+#[derive(Debug, Clone, Default)]
+pub(crate) struct LaneMetrics {
+    pub(crate) attempts: Family<LaneLabels, Counter>,
+    pub(crate) open: Family<HopLabels, Gauge>,
+    pub(crate) bytes: Family<HopLabels, Counter>,
+}
+
+impl LaneMetrics {
+    fn register(registry: &Registry) -> Self {
+        Self {
+            attempts: registry.make("isthmus_gateway_lane_attempts", "Attempts to move a busy flow to a lane"),
+            open: registry.make("isthmus_gateway_lanes_open", "Open lanes"),
+            bytes: registry.make("isthmus_gateway_lane_bytes", "Bytes carried by lanes, in both directions"),
+        }
+    }
 }
 
 /// Labels of the UDP socket.
@@ -149,6 +183,7 @@ pub(crate) struct Metrics {
     pub(crate) slow_readers: Family<TransportKindLabels, Counter>,
     pub(crate) refused_streams: Family<TransportKindLabels, Counter>,
     pub(crate) datagrams: Family<DatagramLabels, Counter>,
+    pub(crate) lanes: LaneMetrics,
 }
 
 impl Metrics {
@@ -193,6 +228,7 @@ impl Metrics {
             refused_streams: registry
                 .make("isthmus_gateway_refused_streams", "Streams rejected because the peer had too many open"),
             datagrams: registry.make("isthmus_gateway_datagrams", "Datagrams of UDP flows between clusters"),
+            lanes: LaneMetrics::register(registry),
         }
     }
 

@@ -28,7 +28,7 @@ use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::metrics::Metrics;
-use crate::transport::{SharedMinRtt, TunnelSettings, Windows};
+use crate::transport::{LaneSettings, SharedMinRtt, TunnelSettings, Windows};
 use crate::unready_pods::PodInUse;
 pub(crate) use connection::{Connection, FlowGuard};
 use peer::Peer;
@@ -77,6 +77,7 @@ pub(crate) struct PathsContext {
     pub(crate) view: watch::Receiver<Arc<View>>,
     pub(crate) metrics: Metrics,
     pub(crate) tunnel: TunnelSettings,
+    pub(crate) lanes: LaneSettings,
     /// The minimum RTT of all connections.
     pub(crate) min_rtt: SharedMinRtt,
 }

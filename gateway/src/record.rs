@@ -1,6 +1,7 @@
 //! One line of the access log per flow.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Instant, SystemTime, UNIX_EPOCH};
 
 use mesh::model::{Denial, Reason, View};
@@ -9,6 +10,7 @@ use serde::Serialize;
 
 use crate::context::Context;
 use crate::flow_bytes::{ByteCount, FlowBytes};
+use crate::lane_meter::LaneMeter;
 use crate::metrics::{ByteLabels, StreamLabels};
 
 /// What is recorded of a flow; at its end it becomes one line of the access log.
@@ -42,6 +44,9 @@ pub(crate) struct FlowRecord {
     pub(crate) path: String,
     /// `quic` or `tcp` between the gateways; `none` if the flow was not forwarded.
     pub(crate) transport: &'static str,
+    /// The hops at this gateway on which the flow moved to a lane: `sidecar`, `gateway` or both.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    lanes: Vec<&'static str>,
     /// Revision of the gateway's configuration.
     pub(crate) revision: u64,
     /// `accepted`, a [denial](#denials), or `failed` if the flow ended before it was accepted or denied.
@@ -68,6 +73,9 @@ pub(crate) struct FlowRecord {
     /// The bytes of the request and of the response, once the flow is forwarded.
     #[serde(skip)]
     counts: Option<[ByteCount; 2]>,
+    /// The hops that are measured, and whether each has moved.
+    #[serde(skip)]
+    hops: Vec<(&'static str, Arc<AtomicBool>)>,
 }
 
 impl FlowRecord {
@@ -100,6 +108,8 @@ impl FlowRecord {
             begun: Instant::now(),
             label: "unknown".to_owned(),
             counts: None,
+            lanes: Vec::new(),
+            hops: Vec::new(),
         }
     }
 
@@ -138,6 +148,13 @@ impl FlowRecord {
         }
     }
 
+    /// Begins to measure the hop to a `sidecar` or to a `gateway`.
+    pub(crate) fn measure_hop(&mut self, context: &Context, hop: &'static str) -> LaneMeter {
+        let has_moved = Arc::default();
+        self.hops.push((hop, Arc::clone(&has_moved)));
+        LaneMeter::new(&context.metrics.lanes, hop, has_moved)
+    }
+
     /// Forwarded bytes, both directions.
     pub(crate) fn total_bytes(&self) -> u64 {
         self.counts.iter().flatten().map(ByteCount::get).sum()
@@ -161,6 +178,7 @@ impl FlowRecord {
         if let Some([request, response]) = &self.counts {
             (self.request_bytes, self.response_bytes) = (request.get(), response.get());
         }
+        self.lanes.extend(self.hops.iter().filter(|(_, moved)| moved.load(Ordering::Relaxed)).map(|(hop, _)| hop));
         context.access.record(&self);
     }
 }

@@ -19,6 +19,7 @@ use proxy::overload::{Direction, Shares, shares_of_process};
 use proxy::records::access::Recorder;
 use proxy::records::live::Live;
 use proxy::records::redact::without_credentials;
+use proxy::transport::lane::LaneOffers;
 use proxy::transport::resolve::SystemResolver;
 use quinn::{Endpoint, VarInt};
 use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
@@ -34,7 +35,7 @@ use crate::path_traffic::PathTraffic;
 use crate::paths::{Paths, PathsContext};
 use crate::quota::{PeerQuotas, Quota};
 use crate::run_error::{RunError, bind};
-use crate::transport::{SharedMinRtt, TransportOptions, TunnelSettings};
+use crate::transport::{LaneSettings, SharedMinRtt, TransportOptions, TunnelSettings};
 use crate::unmeshed_clients::UnmeshedClientListeners;
 use crate::unmeshed_servers::{IdentityProvider, UnmeshedServers};
 use crate::{clusters, destination, edge, source, transport, unmeshed_clients, unmeshed_servers};
@@ -60,6 +61,8 @@ pub struct GatewayComponents {
     pub tcp: Option<TcpListener>,
     /// How tunnels are run.
     pub tunnel: TunnelSettings,
+    /// Where busy flows may move to lanes.
+    pub lanes: LaneSettings,
     /// Where the key of stateless resets is kept; `None`: a new one each time.
     pub state_dir: Option<PathBuf>,
     /// Where metrics go.
@@ -118,6 +121,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         view: parts.view.clone(),
         metrics: metrics.clone(),
         tunnel: parts.tunnel,
+        lanes: parts.lanes.clone(),
         min_rtt,
     });
     let ended = parts.shutdown.ended();
@@ -155,6 +159,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         pods_in_use: Quota::new(usize::MAX),
         pod_watches: Quota::new(quotas.connections_per_gateway),
         hints: Mutex::default(),
+        lane_offers: LaneOffers::default(),
     });
     tokio::spawn(paths.follow(ended.clone()));
     tokio::spawn(unmeshed_servers.follow(ended));
@@ -257,10 +262,10 @@ impl RunningGateway {
 /// Runs the gateway of a configuration until it is shut down and has drained.
 pub async fn run(config: Config, shutdown: Shutdown) -> Result<(), RunError> {
     match config.role.clone() {
-        config::Role::EastWest { hbone, quic, tunnel } => {
+        config::Role::EastWest { hbone, quic, tunnel, lanes } => {
             let stream_window = mesh::transport::quic_stream_window(telemetry::MemoryLimit::of_process().bytes);
             let listen_config =
-                EastWestListenConfig { hbone, quic, tunnel: TunnelSettings { stream_window, ..tunnel } };
+                EastWestListenConfig { hbone, quic, tunnel: TunnelSettings { stream_window, ..tunnel }, lanes };
             Box::pin(run_east_west(config, listen_config, shutdown)).await
         }
         config::Role::Edge { mtls, bind, dns } => {
@@ -274,6 +279,7 @@ struct EastWestListenConfig {
     hbone: SocketAddr,
     quic: SocketAddr,
     tunnel: TunnelSettings,
+    lanes: LaneSettings,
 }
 
 async fn run_east_west(
@@ -305,6 +311,7 @@ async fn run_east_west(
         quic: listen_config.quic,
         tcp: if listen_config.tunnel.fallback { Some(bind(listen_config.quic).await?) } else { None },
         tunnel: listen_config.tunnel,
+        lanes: listen_config.lanes,
         state_dir: Some(config.cache_dir),
         registry: registry.clone(),
         access: AccessLog::stdout(&registry).map_err(RunError::AccessLog)?,

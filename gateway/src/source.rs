@@ -2,6 +2,7 @@
 
 mod attempt;
 mod events;
+mod splice;
 
 use std::sync::Arc;
 use std::time::Instant;
@@ -10,10 +11,11 @@ use api::tunnel::{Accepted, Header, Reply};
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
-use mesh::transport::TunnelMode;
+use mesh::transport::{Handover, TunnelMode};
 use proxy::io::copy::{Side, copy_flow};
 use proxy::overload::SHED;
 use proxy::transport::hbone::{self, H2Io, H2Reader, Incoming, Responder};
+use proxy::transport::lane::{LaneToken, Laned};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpListener;
@@ -184,13 +186,21 @@ async fn forward(
     (parsed, share): (&ParsedHeader, &TunnelShare),
     attempt: Attempt,
     opened: AcceptedFlow,
-    connection: &Connection,
+    connection: &Arc<Connection>,
     record: &mut FlowRecord,
 ) {
     let AcceptedFlow { mut io, accepted, flow_guard: _in_use } = opened;
     record.accepted();
     record.endpoint.clone_from(&accepted.endpoint);
+    let request = &parsed.request;
+    let may_move = request.mode != TunnelMode::Probe && !request.has_datagrams();
+    let offered =
+        LaneToken::try_from(&accepted.lane[..]).ok().filter(|_| may_move && context.splices_with(&request.cluster));
+    // The source was admitted only if it is the TLS peer.
+    let offer = (may_move && context.paths.context().lanes.sidecars)
+        .then(|| context.lane_offers.offer(&request.source, &request.source));
     let accepted = Accepted {
+        lane: offer.as_ref().map(|offer| offer.token().into()).unwrap_or_default(),
         path: connection.id().to_owned(),
         source_gateway: context.name.clone(),
         usable_for_ms: connection.usable_for_ms(Instant::now()),
@@ -210,21 +220,28 @@ async fn forward(
         // The remote gateway has ended the stream already.
         let _ = io.shutdown().await;
     }
-    let mut client = H2Io::join(reader, writer);
     let too_slow = io.too_slow();
     let bytes = record.count_bytes(context);
     bytes.to_tunnel.add(sent.len());
+    let mut client = Laned::new(H2Io::join(reader, writer), Handover::after(0, sent.len() as u64));
+    if let Some(offer) = offer {
+        client.observe(record.measure_hop(context, "sidecar"));
+        client.await_claim(offer);
+    }
+    let mut io = Laned::new(io, Handover::after(sent.len() as u64, 0));
+    io.observe(record.measure_hop(context, "gateway").of_tunnel(bytes.clone(), Some(Arc::clone(connection.lanes()))));
+    if let Some(token) = offered {
+        io.dial_when_busy(splice::dial_lane(context, connection, request, token));
+    }
     let copying = async {
         match parsed.request.has_datagrams() {
             true => {
+                let io = io.stream_mut();
                 let relay =
                     DatagramRelay { datagrams: io.datagrams(), already_sent: &sent, bytes, metrics: &context.metrics };
-                relay.run(&mut client, &mut io).await
+                relay.run(client.stream_mut(), io).await
             }
-            false => {
-                io.count_in(bytes);
-                copy_flow(&mut client, &mut io, &share.of_process).await
-            }
+            false => copy_flow(&mut client, &mut io, &share.of_process).await,
         }
     };
     let outcome = tokio::select! {
@@ -238,9 +255,13 @@ async fn forward(
         Side::B => "server",
         Side::Us => "gateway",
     };
+    if outcome.closed_by == Side::Us {
+        client.abort();
+        io.abort();
+    }
     match outcome.error {
         Some(error) => record.error = error.to_string(),
-        None => io.wait_until_acked().await,
+        None => io.stream_mut().wait_until_acked().await,
     }
 }
 

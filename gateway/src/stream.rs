@@ -13,7 +13,9 @@ use std::time::{Duration, Instant};
 use bytes::{Buf, Bytes};
 use mesh::transport::{DecayingByteCount, FlowClass, PacketCounts, StalledFlow, Transport, stalled_to_reset};
 use proxy::io::copy::ChunkStream;
+use proxy::io::stream::BoxFuture;
 use proxy::transport::hbone::H2Io;
+use proxy::transport::lane::LaneStream;
 use quinn::{RecvStream, SendStream, VarInt};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::CancellationToken;
@@ -31,7 +33,6 @@ const SLOW_READER: VarInt = VarInt::from_u32(4);
 const ACK_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Both directions of a stream. Shutdown is the end of a direction; dropping it before is a reset of both.
-#[derive(Debug)]
 pub(crate) struct TunnelIo {
     wire: TransportStream,
     meter: FlowMeter,
@@ -39,12 +40,13 @@ pub(crate) struct TunnelIo {
     payload: Option<FlowBytes>,
 }
 
-#[derive(Debug)]
 enum TransportStream {
     Quic {
         send: SendStream,
         recv: RecvStream,
         finished: bool,
+        /// Resolves when the stream takes no more bytes; set once a lane carries them.
+        stopped: Option<BoxFuture<'static, ()>>,
     },
     /// Boxed: it is much larger, and rare.
     Tcp(Box<H2Io>),
@@ -55,7 +57,7 @@ impl TunnelIo {
         let meter = flows.register();
         // Fails only on a stream that has ended.
         let _ = send.set_priority(meter.priority);
-        Self { wire: TransportStream::Quic { send, recv, finished: false }, meter, payload: None }
+        Self { wire: TransportStream::Quic { send, recv, finished: false, stopped: None }, meter, payload: None }
     }
 
     pub(crate) fn tcp(io: H2Io, flows: &ConnectionFlows) -> Self {
@@ -187,6 +189,27 @@ impl ChunkStream for TunnelIo {
     }
 }
 
+impl LaneStream for TunnelIo {
+    fn poll_broken(&mut self, cx: &mut Context<'_>) -> Poll<io::Error> {
+        if self.meter.class == FlowClass::Bulk {
+            // No bytes pass the stream any more, so nothing else would let it stop counting as bulk.
+            self.record_bytes(0);
+        }
+        match &mut self.wire {
+            TransportStream::Quic { send, stopped, .. } => {
+                let waiting = stopped.get_or_insert_with(|| {
+                    let stopped = send.stopped();
+                    Box::pin(async move { drop(stopped.await) })
+                });
+                ready!(waiting.as_mut().poll(cx));
+                *stopped = None;
+                Poll::Ready(io::Error::new(io::ErrorKind::ConnectionReset, "the stream between the gateways was reset"))
+            }
+            TransportStream::Tcp(io) => io.poll_broken(cx),
+        }
+    }
+}
+
 impl TunnelIo {
     fn record_written(&mut self, bytes: usize) {
         self.record_bytes(bytes);
@@ -208,7 +231,7 @@ impl Drop for TunnelIo {
     fn drop(&mut self) {
         let slow = self.meter.state.reset.is_cancelled();
         match &mut self.wire {
-            TransportStream::Quic { send, recv, finished } => {
+            TransportStream::Quic { send, recv, finished, .. } => {
                 let code = if slow { SLOW_READER } else { RESET };
                 if !*finished || slow {
                     // quinn would send FIN, which would make a reset flow look complete.

@@ -6,6 +6,7 @@ mod floods;
 mod flows;
 mod health;
 mod holes;
+mod lanes;
 mod metrics;
 mod readers;
 mod refusals;

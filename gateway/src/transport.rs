@@ -7,6 +7,7 @@ mod overtaking;
 mod socket;
 mod windows;
 
+use std::collections::BTreeSet;
 use std::io;
 use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::path::{Path, PathBuf};
@@ -17,7 +18,7 @@ use aws_lc_rs::hmac;
 use identity::{Credentials, PeerPolicy, TlsConfigError};
 use joined_sends::JoiningRuntime;
 use loss_probing::LossProbing;
-use mesh::model::TrustDomain;
+use mesh::model::{ClusterName, TrustDomain};
 use mesh::transport::STREAMS_PER_CONNECTION;
 pub(crate) use min_rtt::SharedMinRtt;
 use overtaking::Filtering;
@@ -139,6 +140,21 @@ impl Default for TunnelSettings {
             max_packet_bytes: PACKET_BYTES_MAX,
             stream_window: mesh::transport::quic_stream_window(0),
         }
+    }
+}
+
+/// On which hops busy flows may move to lanes; see docs/concepts/lanes.md.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct LaneSettings {
+    /// Between the proxies of this cluster and the gateway.
+    pub sidecars: bool,
+    /// Between the gateway and those of these clusters, if they allow it too.
+    pub splice_with: BTreeSet<ClusterName>,
+}
+
+impl Default for LaneSettings {
+    fn default() -> Self {
+        Self { sidecars: true, splice_with: BTreeSet::new() }
     }
 }
 

@@ -66,6 +66,10 @@ pub struct ConnectionRow {
     pub usable: bool,
     /// Whether it is short and loses few packets, so that sidecars share inner connections on it.
     pub near: bool,
+    /// Whether both gateways allow lanes between them. Busy flows move to lanes only while the connection is near.
+    pub splicing: bool,
+    /// The number of open flows that have moved to lanes.
+    pub lanes: usize,
     /// The round-trip time, while it is connected.
     pub rtt_ms: Option<f64>,
     /// The number of open flows.
@@ -95,9 +99,9 @@ pub struct ConnectionRow {
 pub struct Carried {
     /// Packets sent.
     pub sent_packets: u64,
-    /// Bytes of UDP payload sent.
+    /// Bytes of UDP payload sent, and bytes sent on the lanes of its flows.
     pub sent_bytes: u64,
-    /// Bytes of UDP payload received.
+    /// Bytes of UDP payload received, and bytes received on the lanes of its flows.
     pub received_bytes: u64,
 }
 

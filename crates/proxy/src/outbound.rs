@@ -221,7 +221,10 @@ impl Outbound {
         let remotes = RemoteDialer {
             credentials: config.credentials.clone(),
             directory: config.directory.clone(),
-            gateways: Arc::new(Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)),
+            gateways: Arc::new(
+                Gateways::new(config.credentials.clone(), config.dialer, view, on_path_event)
+                    .with_shares(config.life.shares.clone()),
+            ),
             paths,
         };
         let engine = Arc::new(Engine {

@@ -3,6 +3,7 @@
 pub(crate) mod balance;
 pub mod hbone;
 pub mod http2;
+pub mod lane;
 pub mod peers;
 pub mod pool;
 pub mod renewal;

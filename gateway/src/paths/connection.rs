@@ -1,7 +1,7 @@
 //! One live connection to a gateway of another cluster.
 
 use std::net::SocketAddr;
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use tokio::time::timeout;
 
 use super::tcp::TcpTunnel;
 use super::wire::{WireMeter, WireTotals};
+use crate::lane_meter::ConnectionLanes;
 use crate::metrics::{PathCounters, PathLabels};
 use crate::renewal::QuicRenewals;
 use crate::stream::{ConnectionFlows, TunnelIo};
@@ -61,6 +62,9 @@ pub(crate) struct Connection {
     state: watch::Sender<ConnectionState>,
     streams: AtomicUsize,
     flows: ConnectionFlows,
+    lanes: Arc<ConnectionLanes>,
+    /// Both gateways allow lanes between them, as of the last probe.
+    is_splicing: AtomicBool,
     /// Smoothed RTT of probes in microseconds; for transports that do not measure it.
     probe_rtt: AtomicU64,
     /// When a new connection should replace it, before a certificate expires.
@@ -90,6 +94,8 @@ impl Connection {
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
             flows,
+            lanes: Arc::default(),
+            is_splicing: AtomicBool::new(false),
             probe_rtt: AtomicU64::new(0),
             renew_at: Mutex::new(renew_at),
         }
@@ -113,6 +119,27 @@ impl Connection {
 
     pub(crate) fn flows(&self) -> &ConnectionFlows {
         &self.flows
+    }
+
+    pub(crate) fn lanes(&self) -> &Arc<ConnectionLanes> {
+        &self.lanes
+    }
+
+    pub(super) fn is_splicing(&self) -> bool {
+        self.is_splicing.load(Ordering::Relaxed)
+    }
+
+    pub(super) fn set_splicing(&self, is_splicing: bool) {
+        self.is_splicing.store(is_splicing, Ordering::Relaxed);
+    }
+
+    /// Adds what the lanes of its flows have carried.
+    pub(super) fn with_lanes(&self, totals: WireTotals) -> WireTotals {
+        WireTotals {
+            sent_bytes: totals.sent_bytes + self.lanes.sent_bytes.load(Ordering::Relaxed),
+            received_bytes: totals.received_bytes + self.lanes.received_bytes.load(Ordering::Relaxed),
+            ..totals
+        }
     }
 
     pub(crate) fn remote_address(&self) -> SocketAddr {
@@ -209,8 +236,8 @@ impl Connection {
         self.probe_rtt.store(smoothed, Ordering::Relaxed);
     }
 
-    /// Whether sidecars may share inner connections on it.
-    pub(super) fn is_near(&self, now: Instant) -> bool {
+    /// Whether sidecars may share inner connections on it, and its flows may move to lanes.
+    pub(crate) fn is_near(&self, now: Instant) -> bool {
         self.nearness().is_near(now)
     }
 
@@ -284,8 +311,8 @@ impl Connection {
     /// Updates the health from the transport's counters; ejects and returns the connection. Returns the actions.
     pub(crate) fn observe(&self, now: Instant) -> Vec<PathAction> {
         let totals = self.totals();
-        self.meter.update(totals);
-        // Only its growth matters, so bytes serve as well as packets.
+        self.meter.update(self.with_lanes(totals));
+        // Only its growth matters, so bytes serve as well as packets. Lanes say nothing about this connection.
         let observation = Observation { received: totals.received_bytes, rtt: self.rtt(), streams: self.streams() };
         let actions = self.health().observe(now, observation);
         for action in &actions {
@@ -337,7 +364,7 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        self.meter.update(self.totals());
+        self.meter.update(self.with_lanes(self.totals()));
     }
 }
 

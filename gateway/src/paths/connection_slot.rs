@@ -1,5 +1,6 @@
 //! One connection of a path, kept up: connect, monitor, reconnect, until it is stopped.
 
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -89,16 +90,18 @@ impl ConnectionSlot {
             transport: self.transport.into(),
             usable: current.is_some_and(|it| it.is_usable()),
             near: current.is_some_and(|it| it.is_near(now)),
+            splicing: current.is_some_and(|it| it.is_splicing()),
+            lanes: current.map_or(0, |it| it.lanes().open.load(Ordering::Relaxed)),
             rtt_ms: current.map(|it| it.rtt().as_secs_f64() * 1000.0),
             streams: current.map_or(0, |it| it.streams()),
             bulk: current.map_or(0, |it| it.flows().bulk()),
             silent_ms: current.map_or(0, |it| u64::try_from(it.silence(now).as_millis()).unwrap_or(u64::MAX)),
             congestion_window: stats.map(|stats| stats.path.cwnd),
             lost_packets: stats.map(|stats| stats.path.lost_packets),
-            carried: stats.map(|stats| Carried {
-                sent_packets: stats.path.sent_packets,
-                sent_bytes: stats.udp_tx.bytes,
-                received_bytes: stats.udp_rx.bytes,
+            carried: current.zip(stats).map(|(it, stats)| it.with_lanes((&stats).into())).map(|totals| Carried {
+                sent_packets: totals.sent_packets,
+                sent_bytes: totals.sent_bytes,
+                received_bytes: totals.received_bytes,
             }),
             blocked: stats.map(|stats| stats.frame_tx.data_blocked),
             mtu: stats.map(|stats| stats.path.current_mtu),

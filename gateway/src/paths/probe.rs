@@ -28,6 +28,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     match reply.reply {
         Some(reply::Reply::Accepted(accepted)) => {
             connection.record_peer_packets(PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets });
+            connection.set_splicing(accepted.splices && context.lanes.splice_with.contains(&target.cluster));
             Ok(())
         }
         Some(reply::Reply::Denied(denied)) => Err(denied.reason),

@@ -15,8 +15,8 @@ use super::relay::Relay;
 use super::transports::{assert_echoes, flow};
 use super::world::*;
 
-const EAST_GATEWAY: &str = "spiffe://east.demo/ns/isthmus-system/sa/gateway";
-const WEST_GATEWAY: &str = "spiffe://west.demo/ns/isthmus-system/sa/gateway";
+pub(super) const EAST_GATEWAY: &str = "spiffe://east.demo/ns/isthmus-system/sa/gateway";
+pub(super) const WEST_GATEWAY: &str = "spiffe://west.demo/ns/isthmus-system/sa/gateway";
 pub(crate) const WEB: &str = "spiffe://east.demo/ns/default/sa/web";
 
 /// Credentials that a test renews.
@@ -24,7 +24,7 @@ pub(crate) struct Renewable<'a> {
     ca: &'a ClusterCa,
     id: SpiffeId,
     svid: watch::Sender<Option<Arc<Svid>>>,
-    credentials: Credentials,
+    pub(super) credentials: Credentials,
 }
 
 impl<'a> Renewable<'a> {

@@ -275,6 +275,7 @@ pub(crate) async fn try_gateway_with(
         quic: tcp.local_addr().unwrap(),
         tcp: Some(tcp),
         tunnel: TunnelSettings::default(),
+        lanes: Default::default(),
         state_dir: None,
         registry: registry.clone(),
         access: AccessLog::disabled(),

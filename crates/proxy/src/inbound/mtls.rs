@@ -73,7 +73,7 @@ impl Engine {
             Ok(pending) => pending,
             Err(reason) => return telemetry::record_shed_connection(limits.listener, reason),
         };
-        let Some(Some((stream, peer, datagrams))) = pending.run(handshake).await else { return };
+        let Some(Some((mut stream, peer, datagrams))) = pending.run(handshake).await else { return };
         // From here on the connection counts for the client, and not for the gateway that brought it.
         let client = Source::ProxyOf(peer.id.clone());
         if share.is_some_and(|share| !limits.admit(&self.config.life.shares, &share, client, Cost::PEER_CONNECTION)) {
@@ -92,6 +92,14 @@ impl Engine {
         let own = self.config.credentials.svid();
         let is_local_cluster = own.is_none_or(|own| own.id().trust_domain() == peer.id.trust_domain());
         let settings = if is_local_cluster { settings } else { settings.across_clusters() };
+        if !is_local_cluster {
+            // Room for a whole frame with its TLS records, so that it takes one write.
+            stream
+                .tls_mut()
+                .get_mut()
+                .1
+                .set_buffer_limit(Some((settings.download_frame() as usize).next_power_of_two()));
+        }
         let drain = self.config.life.draining.child_token();
         let caller = Caller::new(CallerIdentity::Mutual(peer.clone()), source, destination_ip);
         let engine = self.clone();

@@ -5,6 +5,7 @@
 //! into a clean end. Dropping an [`crate::transport::hbone::H2Io`] resets it; for TCP there is [`abort_tcp`].
 
 mod chunks;
+mod pipe;
 
 use std::future::poll_fn;
 use std::io;
@@ -17,14 +18,18 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, Sleep, sleep, sleep_until, timeout_at};
 
 use crate::io::when_woken::when_woken;
+use crate::overload::pressure::poll_may_read;
 use crate::overload::{self, SHED, Share};
 
 pub use chunks::{ChunkBuffer, ChunkStream};
+pub use pipe::Pipe;
 
 /// How often a copy reports its progress; Istio's interval for TCP metrics is 5 to 15 s.
 const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 /// How long the last bytes of a side that has failed may wait for the other side to take them.
 const LAST_BYTES_TIMEOUT: Duration = Duration::from_secs(1);
+/// After a read of so many bytes the next one is spliced. Smaller messages are cheaper to copy.
+const SPLICE_MIN: usize = 15 << 10;
 
 /// Who ended a copy.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -87,9 +92,11 @@ pub async fn copy_bidirectional(
     }
 }
 
-/// Copies between a client and a server until both directions ended, one failed, or the flow is shed.
+/// Copies between a client and a server until both directions ended, one failed, or the flow is shed. Bulk between two
+/// sockets is spliced.
 pub async fn copy_flow(client: &mut dyn ChunkStream, server: &mut dyn ChunkStream, share: &Share) -> CopyOutcome {
     let mut copy = BidirectionalCopy { share: Some(share), ..BidirectionalCopy::default() };
+    (copy.forward.may_splice, copy.backward.may_splice) = (true, true);
     let error = copy.run(client, server).await;
     copy.outcome(error)
 }
@@ -229,6 +236,11 @@ impl BidirectionalCopy<'_> {
         a: &mut dyn ChunkStream,
         b: &mut dyn ChunkStream,
     ) -> Poll<Option<(Side, CopyError)>> {
+        for (side, kept_up) in [(Side::A, a.keep_up(cx)), (Side::B, b.keep_up(cx))] {
+            if let Err(error) = kept_up {
+                return Poll::Ready(Some((side, CopyError::Read(error))));
+            }
+        }
         let forward = self.forward.poll(cx, a, b);
         if self.forward.ended {
             self.closed_by.get_or_insert(Side::A);
@@ -265,6 +277,11 @@ struct Direction {
     buffer: ChunkBuffer,
     /// Read, and not written yet.
     chunk: Bytes,
+    /// Like `chunk`, but in the kernel.
+    piped: Option<Pipe>,
+    may_splice: bool,
+    /// The last read was large.
+    is_bulk: bool,
     /// Bytes passed to the writer.
     written: u64,
     /// The reader ended.
@@ -282,7 +299,7 @@ struct Direction {
 impl Direction {
     /// Tells the share whether bytes wait for the writer. Their time begins again if the writer has taken any.
     fn report(&mut self, share: &Share, direction: overload::Direction, written_before: u64) {
-        let is_blocked = !self.shut && (self.unflushed || !self.chunk.is_empty());
+        let is_blocked = !self.shut && (self.unflushed || !self.chunk.is_empty() || self.piped.is_some());
         if std::mem::replace(&mut self.is_reported_free, !is_blocked) && !is_blocked {
             return;
         }
@@ -329,6 +346,12 @@ impl Direction {
                 }
                 self.written += (before - self.chunk.len()) as u64;
                 self.unflushed = true;
+            } else if let Some(pipe) = &mut self.piped {
+                match ready!(writer.poll_drain_pipe(cx, pipe)).map_err(CopyError::Write)? {
+                    0 => return Poll::Ready(Err(CopyError::Write(io::ErrorKind::WriteZero.into()))),
+                    count => self.written += count as u64,
+                }
+                self.piped.take_if(|pipe| pipe.len() == 0).into_iter().for_each(Pipe::give_back);
             } else if self.ended {
                 let writer = Pin::new(&mut *writer);
                 ready!(if self.is_broken { writer.poll_flush(cx) } else { writer.poll_shutdown(cx) })
@@ -337,11 +360,8 @@ impl Direction {
             } else {
                 // An empty chunk may still hold the buffer.
                 self.chunk = Bytes::new();
-                match reader.poll_read_chunk(cx, &mut self.buffer) {
-                    Poll::Ready(chunk) => {
-                        self.chunk = chunk.map_err(CopyError::Read)?;
-                        self.ended = self.chunk.is_empty();
-                    }
+                match self.poll_read(cx, reader, writer) {
+                    Poll::Ready(read) => read.map_err(CopyError::Read)?,
                     Poll::Pending => {
                         if self.unflushed {
                             ready!(Pin::new(&mut *writer).poll_flush(cx)).map_err(CopyError::Write)?;
@@ -353,6 +373,28 @@ impl Direction {
             }
         }
         Poll::Ready(Ok(()))
+    }
+
+    /// Takes the next bytes into the chunk or a pipe.
+    fn poll_read(
+        &mut self,
+        cx: &mut Context<'_>,
+        reader: &mut dyn ChunkStream,
+        writer: &dyn ChunkStream,
+    ) -> Poll<io::Result<()>> {
+        let splices = self.may_splice && self.is_bulk && reader.can_fill_pipe() && writer.can_drain_pipe();
+        let Some(mut pipe) = splices.then(Pipe::take).flatten() else {
+            self.chunk = ready!(reader.poll_read_chunk(cx, &mut self.buffer))?;
+            (self.ended, self.is_bulk) = (self.chunk.is_empty(), self.chunk.len() >= SPLICE_MIN);
+            return Poll::Ready(Ok(()));
+        };
+        self.buffer.release();
+        let filled = if poll_may_read(cx).is_ready() { reader.poll_fill_pipe(cx, &mut pipe) } else { Poll::Pending };
+        match filled {
+            Poll::Ready(Ok(1..)) => self.piped = Some(pipe),
+            _ => pipe.give_back(),
+        }
+        filled.map_ok(|count| self.is_bulk = count >= SPLICE_MIN)
     }
 }
 

@@ -42,6 +42,8 @@ impl Cost {
     pub const DEDICATED_FLOW: Self = Self { bytes: Self::PEER_CONNECTION.bytes + Self::FLOW.bytes, handles: 0 };
     /// A stream between two gateways.
     pub const TUNNEL: Self = Self { bytes: 24 << 10, handles: 1 };
+    /// The TCP connection of a busy flow, with the bytes that the kernel has not sent yet.
+    pub const LANE: Self = Self { bytes: 256 << 10, handles: 1 };
 }
 
 /// The way that bytes take through a flow.

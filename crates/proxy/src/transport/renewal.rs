@@ -101,6 +101,16 @@ impl<T> Renewing<T> {
     pub fn tls(&self) -> &T {
         &self.tls
     }
+
+    /// The stream below, to configure it. Nothing may be read or written on it.
+    pub(crate) fn tls_mut(&mut self) -> &mut T {
+        &mut self.tls
+    }
+
+    /// The stream below, of a connection that has turned out not to be HTTP/2.
+    pub fn into_tls(self) -> T {
+        self.tls
+    }
 }
 
 impl<T: AsyncWrite + Unpin> Renewing<T> {

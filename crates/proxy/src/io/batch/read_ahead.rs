@@ -28,6 +28,16 @@ impl<T> ReadAhead<T> {
     pub fn get_ref(&self) -> &T {
         &self.inner
     }
+
+    /// The underlying stream. It may be read only while [`ReadAhead::is_empty`].
+    pub(crate) fn get_mut(&mut self) -> &mut T {
+        &mut self.inner
+    }
+
+    /// Whether all that was read ahead has been passed on.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.buffer.is_empty()
+    }
 }
 
 impl<T: AsyncRead + Unpin> AsyncRead for ReadAhead<T> {

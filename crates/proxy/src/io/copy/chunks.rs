@@ -8,6 +8,7 @@ use std::task::{Context, Poll, ready};
 use bytes::{Buf, Bytes, BytesMut};
 use tokio::io::{AsyncRead, AsyncWrite};
 
+use super::pipe::Pipe;
 use crate::overload::pressure::poll_may_read;
 use crate::transport::http2::LOCAL_FRAME;
 
@@ -34,9 +35,50 @@ pub trait ChunkStream: AsyncRead + AsyncWrite + Unpin + Send {
     fn poll_write_chunk(&mut self, cx: &mut Context<'_>, chunk: &mut Bytes) -> Poll<io::Result<()>> {
         Pin::new(self).poll_write(cx, chunk).map_ok(|count| chunk.advance(count))
     }
+
+    /// Does what must not wait while the relay is blocked on the other stream. An error counts as that of a read.
+    fn keep_up(&mut self, _: &mut Context<'_>) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// Whether the next bytes are in a socket, as they are to be passed on.
+    fn can_fill_pipe(&self) -> bool {
+        false
+    }
+
+    /// Whether bytes go to a socket unchanged, from now on.
+    fn can_drain_pipe(&self) -> bool {
+        false
+    }
+
+    /// Moves the next bytes into an empty pipe. After zero bytes, only a read tells whether the stream has ended.
+    fn poll_fill_pipe(&mut self, _: &mut Context<'_>, _: &mut Pipe) -> Poll<io::Result<usize>> {
+        Poll::Ready(Ok(0))
+    }
+
+    /// Writes some of the bytes in a pipe.
+    fn poll_drain_pipe(&mut self, _: &mut Context<'_>, _: &mut Pipe) -> Poll<io::Result<usize>> {
+        Poll::Ready(Err(io::ErrorKind::Unsupported.into()))
+    }
 }
 
-impl ChunkStream for tokio::net::TcpStream {}
+impl ChunkStream for tokio::net::TcpStream {
+    fn can_fill_pipe(&self) -> bool {
+        true
+    }
+
+    fn can_drain_pipe(&self) -> bool {
+        true
+    }
+
+    fn poll_fill_pipe(&mut self, cx: &mut Context<'_>, pipe: &mut Pipe) -> Poll<io::Result<usize>> {
+        pipe.poll_fill(cx, self)
+    }
+
+    fn poll_drain_pipe(&mut self, cx: &mut Context<'_>, pipe: &mut Pipe) -> Poll<io::Result<usize>> {
+        pipe.poll_drain(cx, self)
+    }
+}
 
 impl ChunkStream for tokio::io::DuplexStream {}
 
@@ -80,6 +122,15 @@ impl ChunkBuffer {
             self.size = (size * 2).min(BUFFER_MAX);
         }
         Poll::Ready(Ok(room.split().freeze()))
+    }
+
+    /// Gives up its memory, while the flow does not need it.
+    pub(super) fn release(&mut self) {
+        if let Some(mut room) = self.room.take()
+            && room.try_reclaim(self.size)
+        {
+            keep_spare(room, self.size);
+        }
     }
 }
 

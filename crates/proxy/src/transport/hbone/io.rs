@@ -53,6 +53,11 @@ impl H2Io {
         std::future::poll_fn(|cx| self.writer.poll_failure(cx)).await;
     }
 
+    /// Why the stream no longer takes bytes; pending while it does.
+    pub(crate) fn poll_write_failure(&mut self, cx: &mut Context<'_>) -> Poll<io::Error> {
+        self.writer.poll_failure(cx)
+    }
+
     /// Splits the two directions.
     pub fn split(self) -> (H2Reader, H2Writer) {
         (self.reader, self.writer)

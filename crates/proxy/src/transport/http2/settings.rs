@@ -100,6 +100,18 @@ impl Settings {
             ..self
         }
     }
+
+    /// Like [`Settings::across_clusters`], for the client. Only it may allow larger frames: h2 would then accept fewer frames
+    /// of one head, and a client sends its first head before it knows the server's frame size.
+    #[must_use]
+    pub(crate) fn for_client_across_clusters(self) -> Self {
+        Self { max_frame: self.download_frame(), ..self.across_clusters() }
+    }
+
+    /// Bytes of the largest frame from a server in another cluster.
+    pub(crate) fn download_frame(&self) -> u32 {
+        if self.round_trip < NEAR_PATH { NEAR_FRAME } else { LOCAL_FRAME }
+    }
 }
 
 /// Bytes of the largest frame between proxies. With its TLS records it fits into one buffer of the kernel (GSO), which
@@ -108,6 +120,11 @@ pub const LOCAL_FRAME: u32 = 62 * 1024;
 /// Like `LOCAL_FRAME`, but on TCP connections that may be slow, the least that HTTP/2 allows: other streams wait behind a frame, 7 ms at 20
 /// Mbit/s.
 pub const WAN_FRAME: u32 = 16 * 1024;
+/// Like `LOCAL_FRAME`, but from a server in a near cluster. Each write wakes three more proxies, so it pays to write more at
+/// once. On a slow link the window keeps frames smaller.
+const NEAR_FRAME: u32 = 4 * LOCAL_FRAME;
+/// A handshake through two gateways takes less than this on a near path.
+const NEAR_PATH: Duration = Duration::from_millis(20);
 /// The largest window with which a stream between clusters begins, and what the memory guard expects a stalled one to hold.
 pub const WAN_STREAM_WINDOW: u32 = 4 << 20;
 /// Beyond this round trip, streams rarely share a connection, and a small window would hold back QUIC's slow start.

@@ -13,6 +13,7 @@ use http::{HeaderMap, HeaderName};
 use identity::{Credentials, PeerIdentity, PeerPolicy};
 use mesh::model::{ClusterName, Denial, GroupKey, LocalGateway, MTLS_PORT, ServiceName, SpiffeId, TcpKeepAlive, View};
 use mesh::request::Failure;
+use mesh::transport::Handover;
 use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 use tokio_util::sync::CancellationToken;
@@ -24,6 +25,7 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::records::access::GatewayPath;
 use crate::transport::hbone::{H2Io, ResponseError};
+use crate::transport::lane::{LaneToken, Laned};
 use crate::transport::renewal::{self, Renewing};
 use crate::transport::tunnel::{reply_of, to_header_value};
 use crate::udp::datagram_protection::TlsRole;
@@ -106,7 +108,7 @@ pub async fn local(
 const IDENTITY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The stream to a sidecar in another cluster: inner mTLS on a tunnelled flow.
-pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<H2Io>>>;
+pub type RemoteIo = Renewing<TlsStream<MaybeSideChannel<Box<Laned<H2Io>>>>>;
 
 /// An open stream to a sidecar in another cluster.
 pub struct Remote {
@@ -253,7 +255,7 @@ async fn open_through(
             let (io, raw) = side_channel::split_side_channel(tunnel.connecting.io);
             (MaybeSideChannel::WithDatagrams(io), Some(raw))
         }
-        false => (MaybeSideChannel::TlsOnly(tunnel.connecting.io), None),
+        false => (MaybeSideChannel::TlsOnly(Box::new(Laned::new(tunnel.connecting.io, Handover::after(0, 0)))), None),
     };
     // The ClientHello is sent at once; the gateway's response and the ServerHello race.
     let handshake = renewal::connect_tls(credentials, config, io, timeout);
@@ -280,11 +282,16 @@ async fn open_through(
             },
         },
     };
-    let (io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
+    let (mut io, peer) = tls.map_err(|error| UpstreamError::connect(format!("{upstream}: {}", chain(&error))))?;
     let export = |output, label: &[u8]| io.tls().get_ref().1.export_keying_material(output, label, None);
     let datagrams = raw.map(|raw| raw.protect(TlsRole::Client, export)).transpose();
     let datagrams = datagrams.map_err(|error| UpstreamError::connect(format!("{upstream}: {error}")))?;
     let accepted = accepted(&parts.headers);
+    if let (MaybeSideChannel::TlsOnly(laned), Ok(token)) =
+        (io.tls_mut().get_mut().0, LaneToken::try_from(&accepted.lane[..]))
+    {
+        laned.dial_when_busy(gateways.dial_lane(gateway, token));
+    }
     let lost = lost.unwrap_or_else(|| (request.path_down_token)(&gateway.name, &accepted.path));
     let mut hold = tunnel.hold;
     hold.set_accepted(&accepted);

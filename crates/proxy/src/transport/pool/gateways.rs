@@ -20,9 +20,11 @@ use super::{Lease, Policy, Pool, Pooled};
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
+use crate::overload::{Cost, Shares, Source};
 use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, STREAM_WINDOW};
+use crate::transport::lane::{self, DialLane, LaneToken};
 use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
 
@@ -72,6 +74,8 @@ pub struct Gateways {
     view: CurrentView,
     on_path_event: OnPathEvent,
     near: NearClusters,
+    /// Where lanes are charged.
+    shares: Shares,
 }
 
 /// A flow through one of the local gateways; it counts against the gateway until it is dropped.
@@ -123,7 +127,26 @@ impl Gateways {
             view,
             on_path_event,
             near: NearClusters::default(),
+            shares: Shares::default(),
         }
+    }
+
+    /// Charges lanes to this capacity.
+    #[must_use]
+    pub(crate) fn with_shares(self, shares: Shares) -> Self {
+        Self { shares, ..self }
+    }
+
+    /// Connects the lane that a gateway has offered to an inner connection.
+    pub(super) fn dial_lane(&self, gateway: &Arc<LocalGateway>, token: LaneToken) -> DialLane {
+        let (gateway, credentials, shares) = (Arc::clone(gateway), self.credentials.clone(), self.shares.clone());
+        let dialer = self.dialer.chosen_by(Chooser::Proxy);
+        Box::new(move || {
+            // An inner connection can carry the flows of many clients.
+            let share = shares.open(Source::ProxyOf(credentials.svid()?.id().clone()), Cost::LANE).ok()?;
+            let peers = PeerPolicy::only(gateway.identity.clone());
+            Some(Box::pin(lane::connect(dialer, gateway.hbone_address, credentials.clone(), peers, token, share)))
+        })
     }
 
     /// Whether the paths to a cluster are short and lose few packets. None is before a gateway has reported on them.

@@ -114,7 +114,7 @@ impl HttpConnection {
         let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, round_trip } = parts;
         let local = Settings { stream_window: STREAM_WINDOW, round_trip, ..Settings::default() };
         let of_peer = match (&via, &peer) {
-            (Some(_), _) => local.across_clusters(),
+            (Some(_), _) => local.for_client_across_clusters(),
             (None, Some(_)) => local,
             (None, None) => Settings { linger: Duration::ZERO, ..local },
         };
