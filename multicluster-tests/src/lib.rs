@@ -34,6 +34,7 @@ pub mod every_ground;
 mod explain_check;
 mod flows;
 mod kind;
+pub mod lanes;
 mod long_flow;
 mod memory;
 mod mixed;

@@ -16,7 +16,7 @@ pub use edge::{
 };
 pub use outcomes::{OUTCOMES_MAX, Outcome, Outcomes};
 pub use summary::{
-    Edge, History, Link, LinkService, LinkState, LinkTransport, Links, Path, Point, Problem, Rates, Traffic,
+    Edge, History, Link, LinkService, LinkState, LinkTransport, Links, Path, Point, Problem, Rates, Splicing, Traffic,
     WorkloadTraffic,
 };
 pub use tap::{

@@ -82,7 +82,7 @@ pub fn write_proxies(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Res
         let directory = layout.component(name, &gateway.name);
         let credential =
             register_proxy(layout, cluster, ProxyRegistration::system(&gateway.name, "gateway"), &directory)?;
-        let config = json!({
+        let mut config = json!({
             "name": gateway.name,
             "credential": credential,
             "cache_dir": directory.join("cache"),
@@ -93,6 +93,13 @@ pub fn write_proxies(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Res
             },
             "drain_seconds": DRAIN_SECONDS,
         });
+        // Only keys that are set, so that a fleet can run the gateways of an earlier version.
+        if !cluster.splice_with.is_empty() {
+            config["tunnel"]["splice_with"] = json!(cluster.splice_with);
+        }
+        if let Some(sidecar_lanes) = cluster.sidecar_lanes {
+            config["tunnel"]["sidecar_lanes"] = json!(sidecar_lanes);
+        }
         write_yaml(&directory.join("gateway.yaml"), &config)?;
     }
     cluster.edges.iter().try_for_each(|edge| write_edge(layout, cluster, edge))?;

@@ -88,6 +88,12 @@ pub struct ClusterPlan {
     pub agent: Ipv4Addr,
     /// The cluster's east-west gateways.
     pub gateways: Vec<GatewayPlan>,
+    /// The gateways' `tunnel.splice_with`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub splice_with: Vec<ClusterName>,
+    /// The gateways' `tunnel.sidecar_lanes`, if it is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sidecar_lanes: Option<bool>,
     /// The ingress and egress gateways.
     #[serde(default)]
     pub edges: Vec<EdgePlan>,
@@ -334,6 +340,8 @@ fn cluster(file: &FleetFile, block: u8, k: u64, spec: &ClusterSpec) -> ClusterPl
         trust_domain: TrustDomain::of_cluster(&spec.name, &file.mesh),
         agent: ip(1),
         gateways: (1..=spec.gateways).map(gateway).collect(),
+        splice_with: spec.splice_with.clone(),
+        sidecar_lanes: spec.sidecar_lanes,
         edges: (10..).zip(&spec.edges).map(|(last, spec)| edge(spec, ip(last))).collect(),
         dns: ip(9),
         dns_port: match file.ground {

@@ -153,12 +153,16 @@ export interface History {
   problems: Problem[];
 }
 
+/** Whether busy flows move to lanes. */
+export type Splicing = "off" | "suggested" | "paused" | "on";
+
 /** The connections between two gateways. */
 export interface Path {
   gateway: string;
   remoteGateway: string;
   state: string;
   transport: "quic" | "tcp" | null;
+  splicing: Splicing;
   rttMs: number | null;
   lossShare: number | null;
   mtu: number | null;
@@ -171,6 +175,7 @@ export interface Link {
   to: string;
   state: "up" | "degraded" | "down";
   transport: "quic" | "tcp" | "mixed" | null;
+  splicing: Splicing;
   rttMs: number | null;
   lossShare: number | null;
   sentBytesPerSecond: number;

@@ -135,6 +135,13 @@ pub(crate) struct GatewayOptions {
     #[arg(long = "gateway-idle-timeout-seconds", value_name = "SECONDS")]
     #[arg(value_parser = clap::value_parser!(u8).range(5..=120))]
     pub(crate) idle_timeout_seconds: Option<u8>,
+    /// Let busy flows to and from this cluster move to lanes between the gateways; that cluster must allow it too
+    #[arg(long = "gateway-splice-with", value_name = "CLUSTER", value_delimiter = ',')]
+    #[arg(value_parser = |name: &str| mesh::model::ClusterName::new(name).map(|name| name.to_string()))]
+    pub(crate) splice_with: Vec<String>,
+    /// Whether busy flows may move to lanes between sidecars and the gateways [default: true]
+    #[arg(long = "gateway-sidecar-lanes", value_name = "BOOL")]
+    pub(crate) sidecar_lanes: Option<bool>,
 }
 
 impl Default for GatewayOptions {
@@ -145,6 +152,8 @@ impl Default for GatewayOptions {
             addresses: Vec::new(),
             annotations: Vec::new(),
             idle_timeout_seconds: None,
+            splice_with: Vec::new(),
+            sidecar_lanes: None,
         }
     }
 }

@@ -201,7 +201,15 @@ pub(super) async fn recorded_member(client: &Client) -> Result<Option<Member>> {
 
 /// The kind of Service is chosen as for the hub.
 pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateways> {
-    let GatewayOptions { replicas, service_type, addresses, annotations, idle_timeout_seconds } = options;
+    let GatewayOptions {
+        replicas,
+        service_type,
+        addresses,
+        annotations,
+        idle_timeout_seconds,
+        splice_with,
+        sidecar_lanes,
+    } = options;
     let service_type = match service_type {
         Some(wanted) => wanted,
         None if !addresses.is_empty() => ServiceType::NodePort,
@@ -214,6 +222,8 @@ pub(super) fn gateways(facts: &Facts, options: GatewayOptions) -> Result<Gateway
         addresses,
         annotations: annotations.into_iter().collect(),
         idle_timeout_seconds,
+        splice_with,
+        sidecar_lanes,
     })
 }
 

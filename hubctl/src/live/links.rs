@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use admin_api::gateway::PathRow;
-use admin_api::live::{Link, LinkService, LinkState, LinkTransport, Path};
+use admin_api::live::{Link, LinkService, LinkState, LinkTransport, Path, Splicing};
 use mesh::transport::Transport;
 
 use super::edges::{Figures, Flow, edges};
 use super::reports::Measured;
 use super::totals::{Totals, share};
+
+/// From this many bytes per second, QUIC takes enough CPU for splicing to be worth considering.
+const BUSY_BYTES_PER_SECOND: f64 = 50e6;
 
 /// `paths` has each path with the cluster and the name of its gateway.
 pub(super) fn of(paths: Vec<(&str, &str, PathRow)>, measured: &Measured) -> Vec<Link> {
@@ -32,6 +35,7 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
         gateway: gateway.to_owned(),
         state: if row.usable { LinkState::Up } else { LinkState::Down },
         transport: row.usable.then_some(transport),
+        splicing: splicing(&row, wire),
         rtt_ms: row.rtt_ms.filter(|_| row.usable),
         loss_share: loss(wire),
         mtu: usable().filter_map(|connection| connection.mtu).min(),
@@ -69,6 +73,7 @@ fn link(from: String, to: String, paths: Vec<Path>, measured: &Measured, edges: 
             _ => LinkState::Up,
         },
         transport,
+        splicing: paths.iter().map(|path| path.splicing).max().unwrap_or_default(),
         rtt_ms: (!rtts.is_empty()).then(|| rtts.iter().sum::<f64>() / rtts.len() as f64),
         loss_share: loss(&wire),
         sent_bytes_per_second: carried.request_bytes_per_second.max(payload.request_bytes_per_second),
@@ -77,6 +82,18 @@ fn link(from: String, to: String, paths: Vec<Path>, measured: &Measured, edges: 
         to,
         paths,
         services,
+    }
+}
+
+fn splicing(row: &PathRow, wire: &Totals) -> Splicing {
+    let usable = || row.connections.iter().filter(|connection| connection.usable);
+    let rates = wire.rates();
+    let is_busy = rates.request_bytes_per_second + rates.response_bytes_per_second >= BUSY_BYTES_PER_SECOND;
+    match (usable().any(|connection| connection.splicing), usable().any(|connection| connection.near)) {
+        (true, true) => Splicing::On,
+        (true, false) => Splicing::Paused,
+        (false, true) if is_busy => Splicing::Suggested,
+        (false, _) => Splicing::Off,
     }
 }
 
@@ -92,9 +109,26 @@ fn sum<'a>(all: impl Iterator<Item = &'a Totals>) -> Totals {
 
 #[cfg(test)]
 mod tests {
+    use admin_api::gateway::ConnectionRow;
     use admin_api::live::{Counts, Peer};
 
     use super::*;
+
+    #[test]
+    fn splicing_is_suggested_only_where_a_path_is_near_and_busy() {
+        for (is_allowed, near, megabytes_per_second, expected) in [
+            (false, true, 60, Splicing::Suggested),
+            (false, true, 1, Splicing::Off),
+            (false, false, 60, Splicing::Off),
+            (true, true, 0, Splicing::On),
+            (true, false, 60, Splicing::Paused),
+        ] {
+            let connection = ConnectionRow { usable: true, near, splicing: is_allowed, ..ConnectionRow::default() };
+            let row = PathRow { connections: vec![connection], ..PathRow::default() };
+            let wire = Counts { response_bytes: megabytes_per_second * 10_000_000, ..Counts::default() };
+            assert_eq!(splicing(&row, &Totals::of(&wire, 10)), expected);
+        }
+    }
 
     #[test]
     fn a_link_sums_its_paths_and_is_degraded_while_one_is_down() {

@@ -2,4 +2,5 @@
 
 mod balancing;
 mod byte_streams;
+mod lanes;
 mod silence;

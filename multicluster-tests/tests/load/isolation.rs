@@ -9,6 +9,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use h2::client::SendRequest;
 use http::{Request, Response};
+use multicluster_tests::lanes::lane_bytes;
 use multicluster_tests::{Scenario, eventually, step};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
@@ -42,12 +43,14 @@ hub: {nodes: 1}
 clusters:
   - name: east
     gateways: 1
+    spliceWith: SPLICE_WITH
     ingress: [{}]
     workloads:
       - {name: web}
       - {name: near, ports: PORTS}
   - name: west
     gateways: 1
+    spliceWith: SPLICE_WITH
     workloads:
       - {name: far, export: true, ports: PORTS}
 ";
@@ -265,9 +268,11 @@ async fn behave(target: &Target, rounds: &AtomicUsize, stop: &CancellationToken)
     }
 }
 
-async fn check(pod: &str, client: &str, target: impl FnOnce(&Scenario) -> Target) {
-    step(&format!("{client} to {pod}"));
-    let scenario = Scenario::up(&FLEET.replace("PORTS", PORTS)).await;
+/// `lanes` are the hops on which busy flows are to use lanes.
+async fn check(pod: &str, client: &str, lanes: &[&str], target: impl FnOnce(&Scenario) -> Target) {
+    step(&format!("{client} to {pod}, with lanes to {lanes:?}"));
+    let splice_with = if lanes.contains(&"gateway") { "[east, west]" } else { "[]" };
+    let scenario = Scenario::up(&FLEET.replace("PORTS", PORTS).replace("SPLICE_WITH", splice_with)).await;
     scenario.apply("east", INGRESS).await;
     let [http, grpc, tcp] = replace_application(&scenario, pod).await;
     let _applications = [
@@ -292,6 +297,9 @@ async fn check(pod: &str, client: &str, target: impl FnOnce(&Scenario) -> Target
         stop.cancel();
     };
     tokio::join!(behave(&target, &rounds, &stop), misbehaving);
+    for hop in lanes {
+        assert_ne!(lane_bytes(&scenario, hop).await, 0, "no lane on the hop to a {hop}");
+    }
     for (process, before) in before {
         let growth = scenario.memory(process).peak - before;
         println!("{process} grew by {} MiB", growth >> 20);
@@ -310,9 +318,12 @@ async fn misbehaving_clients_disturb_no_other_client() {
     let _alone = crate::MACHINE.lock().await;
     telemetry::raise_descriptor_limit();
     let web = "east/web-1/sidecar";
-    Box::pin(check("east/near-1", web, |scenario| service(scenario, "near.default.svc.cluster.local"))).await;
-    Box::pin(check("west/far-1", web, |scenario| service(scenario, "far.default.svc.clusterset.local"))).await;
-    Box::pin(check("east/near-1", "east/istio-ingressgateway", |scenario| {
+    Box::pin(check("east/near-1", web, &[], |scenario| service(scenario, "near.default.svc.cluster.local"))).await;
+    for lanes in [&["sidecar"][..], &["sidecar", "gateway"]] {
+        Box::pin(check("west/far-1", web, lanes, |scenario| service(scenario, "far.default.svc.clusterset.local")))
+            .await;
+    }
+    Box::pin(check("east/near-1", "east/istio-ingressgateway", &[], |scenario| {
         let dial = Dial::Address((scenario.fleet.cluster("east").unwrap().edges[0].ip, 8080).into());
         Target { http: dial.clone(), grpc: dial, tcp: None }
     }))

@@ -164,6 +164,21 @@ pub enum LinkTransport {
     Mixed,
 }
 
+/// Whether busy flows between two clusters move to lanes.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Splicing {
+    /// At least one of the clusters does not allow it.
+    #[default]
+    Off,
+    /// It is off, but the link is short, clean and busy.
+    Suggested,
+    /// Both clusters allow it, but the link is too long or loses packets.
+    Paused,
+    /// Busy flows move to lanes.
+    On,
+}
+
 /// The connections from one east-west gateway to one in another cluster.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -176,6 +191,9 @@ pub struct Path {
     pub state: LinkState,
     /// `None` while the path is down.
     pub transport: Option<LinkTransport>,
+    /// Whether busy flows move to lanes.
+    #[serde(default)]
+    pub splicing: Splicing,
     /// The round-trip time.
     pub rtt_ms: Option<f64>,
     /// The share of QUIC packets sent during the window that were lost.
@@ -198,6 +216,9 @@ pub struct Link {
     pub state: LinkState,
     /// `None` while the link is down.
     pub transport: Option<LinkTransport>,
+    /// Whether busy flows move to lanes.
+    #[serde(default)]
+    pub splicing: Splicing,
     /// The mean round-trip time of the usable paths.
     pub rtt_ms: Option<f64>,
     /// The share of QUIC packets sent during the window that were lost.

@@ -39,6 +39,12 @@ pub struct ClusterSpec {
     pub name: ClusterName,
     /// East-west gateways, at least one.
     pub gateways: u64,
+    /// Clusters with which busy flows may move to lanes between the gateways, if they list this one too.
+    #[serde(default)]
+    pub splice_with: Vec<ClusterName>,
+    /// Whether busy flows may move to lanes between sidecars and the gateways; `None`: the gateways' default.
+    #[serde(default)]
+    pub sidecar_lanes: Option<bool>,
     /// Ingress and egress gateways.
     pub edges: Vec<EdgeSpec>,
     /// The workloads that run in the cluster.

@@ -64,7 +64,8 @@ fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
 }
 
 fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<ClusterSpec> {
-    let reader = Reader::open(path, value, &["name", "gateways", "ingress", "egress", "workloads"], problems)?;
+    let fields = ["name", "gateways", "spliceWith", "sidecarLanes", "ingress", "egress", "workloads"];
+    let reader = Reader::open(path, value, &fields, problems)?;
     if reader.get("name").is_none() {
         reader.missing("name", "for example `name: east`", problems);
     }
@@ -79,7 +80,12 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
     let workloads: Vec<_> = listed.iter().filter_map(|(path, value)| workload(path, value, problems)).collect();
     in_cluster(&reader, &workloads, problems);
     let edges = edges(&reader, problems);
-    Some(ClusterSpec { name: named?, gateways, edges, workloads })
+    let listed = reader.list("spliceWith", problems);
+    let cluster_name =
+        |(path, value): &(String, &Value)| name(path, ClusterName::new(text(path, value, problems)?), problems);
+    let splice_with = listed.iter().filter_map(cluster_name).collect();
+    let sidecar_lanes = reader.flag("sidecarLanes", problems);
+    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, edges, workloads })
 }
 
 const WORKLOAD_FIELDS: [&str; 12] = [

@@ -118,8 +118,10 @@ async fn install_hub(fleet: &Fleet, cluster: &KindCluster) -> Result<()> {
 /// Makes a cluster a member, with the line that `hubctl token create` prints.
 pub async fn join(fleet: &Fleet, plan: &ClusterPlan) -> Result<()> {
     let line = run(hubctl(fleet)?.args(["token", "create", "--cluster", plan.name.as_str()]), "").await?;
-    let gateways = plan.gateways.len().to_string();
-    run(hubctl(fleet)?.args(line.split_whitespace().skip(1)).args(["--gateways", &gateways]), "").await.map(drop)
+    let mut gateways = vec![format!("--gateways={}", plan.gateways.len())];
+    gateways.extend(plan.splice_with.iter().map(|cluster| format!("--gateway-splice-with={cluster}")));
+    gateways.extend(plan.sidecar_lanes.map(|is_on| format!("--gateway-sidecar-lanes={is_on}")));
+    run(hubctl(fleet)?.args(line.split_whitespace().skip(1)).args(gateways), "").await.map(drop)
 }
 
 /// Applies the workloads of a member, and waits until they are ready.

@@ -25,9 +25,13 @@
 {{- if .Values.gatewayPods.replicas }}{{ fail "gatewayPods.replicas: it cannot be set here\nhint: set gateways.replicas" }}{{ end }}
 {{- with .Values.dnsPods.replicas }}{{ $_ := set (get $objects "Deployment dns").spec "replicas" . }}{{ end }}
 {{- $_ := set (get $objects "StatefulSet gateway").spec "replicas" $count }}
-{{- with $gateways.idleTimeoutSeconds }}
+{{- $tunnel := list }}
+{{- with $gateways.idleTimeoutSeconds }}{{ $tunnel = append $tunnel (printf "idle_timeout_seconds: %d" (int .)) }}{{ end }}
+{{- if eq (toString $gateways.sidecarLanes) "false" }}{{ $tunnel = append $tunnel "sidecar_lanes: false" }}{{ end }}
+{{- with $gateways.spliceWith }}{{ $tunnel = append $tunnel (print "splice_with: " (toJson .)) }}{{ end }}
+{{- with $tunnel }}
   {{- $data := (get $objects "ConfigMap gateway").data }}
-  {{- $_ := set $data "gateway.yaml" (printf "%stunnel: {idle_timeout_seconds: %d}\n" (get $data "gateway.yaml") (int .)) }}
+  {{- $_ := set $data "gateway.yaml" (printf "%stunnel: {%s}\n" (get $data "gateway.yaml") (join ", " .)) }}
 {{- end }}
 {{- range $name, $kind := dict "gateway" "StatefulSet" "dns" "Deployment" }}
   {{- $config := get (get $objects (print "ConfigMap " $name)).data (print $name ".yaml") }}

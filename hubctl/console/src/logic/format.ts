@@ -62,8 +62,9 @@ export function ellipsis(name: string, length: number): string {
 
 export const protocol = (name: string) => (name === "grpc" ? "gRPC" : name.toUpperCase());
 
-export function transport(name: string | null): string {
-  return name === "mixed" ? "QUIC + TCP" : (name?.toUpperCase() ?? NONE);
+export function transport({ transport: name, splicing }: { transport: string | null; splicing: string }): string {
+  if (name === null) return NONE;
+  return (name === "mixed" ? "QUIC + TCP" : name.toUpperCase()) + (splicing === "on" ? " + lanes" : "");
 }
 
 const REASONS = new Map([

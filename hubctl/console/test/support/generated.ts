@@ -81,7 +81,17 @@ export function traffic(edges: Edge[]): Traffic {
 
 export function link(from: string, to: string, overrides: Partial<Link> = {}): Link {
   const measured = { rttMs: 20, lossShare: 0, sentBytesPerSecond: 0, receivedBytesPerSecond: 0 };
-  return { from, to, state: "up", transport: "quic", ...measured, paths: [], services: [], ...overrides };
+  return {
+    from,
+    to,
+    state: "up",
+    transport: "quic",
+    splicing: "off",
+    ...measured,
+    paths: [],
+    services: [],
+    ...overrides,
+  };
 }
 
 export function tapEvent(overrides: Partial<TapEvent> = {}): TapEvent {

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { distinct, matches, sortBy } from "../../src/logic/collections";
 import { parseEvents } from "../../src/logic/events";
-import { bytes, count, ellipsis, millis, NONE, percent, reason, relativeTime } from "../../src/logic/format";
+import { bytes, count, ellipsis, millis, NONE, percent, reason, relativeTime, transport } from "../../src/logic/format";
 import { formatLocation, parseLocation, windowSeconds } from "../../src/logic/location";
 import { original, visible } from "../../src/logic/visible";
 
@@ -86,4 +86,10 @@ test("events are the same wherever the stream is cut", () => {
     assert.deepEqual([...first.data, ...second.data], ["one", "two\nlines"], `cut at ${cut}`);
     assert.equal(second.rest, "data: unfinished");
   }
+});
+
+test("a transport shows lanes only while busy flows use them", () => {
+  const shown = ["on", "paused", "suggested"].map((splicing) => transport({ transport: "quic", splicing }));
+  assert.deepEqual(shown, ["QUIC + lanes", "QUIC", "QUIC"]);
+  assert.equal(transport({ transport: null, splicing: "on" }), NONE);
 });

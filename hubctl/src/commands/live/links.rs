@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use admin_api::live::{Link, LinkState, LinkTransport};
+use admin_api::live::{Link, LinkState, LinkTransport, Splicing};
 use anyhow::Result;
 
 use super::text::{self, bytes, bytes_per_second, escaped, milliseconds, percent};
@@ -29,6 +29,14 @@ pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
     if found.links.is_empty() && found.problems.is_empty() {
         note("no links\nhint: gateways connect to the clusters that they import services from; see `hubctl services`");
     }
+    for link in found.links.iter().filter(|link| link.splicing == Splicing::Suggested) {
+        note(&format!(
+            "the link from {} to {} is short, clean and busy, so splicing would make it faster and save CPU\n\
+             hint: set tunnel.splice_with on the gateways of both clusters, if an observer of the link may tell busy flows apart",
+            escaped(&link.from),
+            escaped(&link.to)
+        ));
+    }
     Ok(text::report(&found.problems))
 }
 
@@ -46,7 +54,7 @@ fn links(links: &[Link]) -> Table {
             escaped(&link.to),
             state(link.state),
             format!("{up}/{}", link.paths.len()),
-            transport(link.transport),
+            transport(link.transport, link.splicing),
             milliseconds(link.rtt_ms),
             percent(link.loss_share),
             bytes_per_second(link.sent_bytes_per_second),
@@ -64,7 +72,7 @@ fn paths(links: &[Link]) -> Table {
             escaped(&format!("{}/{}", link.from, path.gateway)),
             escaped(&format!("{}/{}", link.to, path.remote_gateway)),
             state(path.state),
-            transport(path.transport),
+            transport(path.transport, path.splicing),
             milliseconds(path.rtt_ms),
             percent(path.loss_share),
             path.mtu.map(|mtu| mtu.to_string()).unwrap_or_default(),
@@ -78,6 +86,7 @@ fn state(state: LinkState) -> String {
     format!("{state:?}").to_lowercase()
 }
 
-fn transport(transport: Option<LinkTransport>) -> String {
-    transport.map(|transport| format!("{transport:?}").to_lowercase()).unwrap_or_default()
+fn transport(transport: Option<LinkTransport>, splicing: Splicing) -> String {
+    let lanes = if splicing == Splicing::On { "+lanes" } else { "" };
+    transport.map(|transport| format!("{transport:?}{lanes}").to_lowercase()).unwrap_or_default()
 }

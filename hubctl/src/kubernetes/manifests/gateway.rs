@@ -44,6 +44,12 @@ pub(crate) struct Gateways {
     #[schemars(range(min = 5, max = 120))]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) idle_timeout_seconds: Option<u8>,
+    /// Clusters with which busy flows may move to lanes between the gateways. Each of them must list this cluster too.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) splice_with: Vec<String>,
+    /// Whether busy flows may move to lanes between sidecars and the gateways of this cluster. The default is `true`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) sidecar_lanes: Option<bool>,
 }
 
 impl Default for Gateways {
@@ -54,6 +60,8 @@ impl Default for Gateways {
             addresses: Vec::new(),
             annotations: BTreeMap::new(),
             idle_timeout_seconds: None,
+            splice_with: Vec::new(),
+            sidecar_lanes: None,
         }
     }
 }
@@ -84,7 +92,7 @@ impl Gateways {
     }
 
     pub(super) fn objects(&self, image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
-        let config = config(self.idle_timeout_seconds);
+        let config = config(self);
         let others = vec![
             Object::new(&config_map(NAME, "gateway.yaml", &config))?,
             Object::new(&disruption_budget(NAME))?,
@@ -118,10 +126,15 @@ impl Gateways {
 }
 
 /// The name is overridden by that of the pod.
-fn config(idle_timeout_seconds: Option<u8>) -> String {
-    // Without the key, an image of 0.1.0 can read the file.
-    let tunnel = idle_timeout_seconds.map(|seconds| format!("tunnel: {{idle_timeout_seconds: {seconds}}}\n"));
-    let tunnel = tunnel.unwrap_or_default();
+fn config(gateways: &Gateways) -> String {
+    // Without a key, an image that does not know it can read the file.
+    let keys = [
+        gateways.idle_timeout_seconds.map(|seconds| format!("idle_timeout_seconds: {seconds}")),
+        (gateways.sidecar_lanes == Some(false)).then(|| "sidecar_lanes: false".to_owned()),
+        (!gateways.splice_with.is_empty()).then(|| format!("splice_with: {}", serde_json::json!(gateways.splice_with))),
+    ];
+    let keys: Vec<String> = keys.into_iter().flatten().collect();
+    let tunnel = if keys.is_empty() { String::new() } else { format!("tunnel: {{{}}}\n", keys.join(", ")) };
     format!(
         "name: gateway
 credential: {CONFIG_DIR}/credential.json

@@ -78,7 +78,7 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
         service_type: ServiceType::LoadBalancer,
         addresses: vec!["a.example:15443".to_owned(), "b.example:15443".to_owned()],
         annotations: [("cloud.example/scheme".to_owned(), "internal".to_owned())].into(),
-        idle_timeout_seconds: None,
+        ..Gateways::default()
     };
     let objects = gateways.objects("isthmus:1", &Default::default()).unwrap();
     let service = &objects.iter().find(|object| object.title() == "Service gateway-1").unwrap().content;
@@ -90,14 +90,22 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
 }
 
 #[test]
-fn the_idle_timeout_reaches_the_configuration_of_the_gateways() {
-    let objects = Gateways { idle_timeout_seconds: Some(20), ..Gateways::default() }
-        .objects("isthmus:1", &Default::default())
-        .unwrap();
+fn the_tunnel_settings_reach_the_configuration_of_the_gateways() {
+    let objects = Gateways {
+        idle_timeout_seconds: Some(20),
+        splice_with: vec!["west".to_owned()],
+        sidecar_lanes: Some(false),
+        ..Gateways::default()
+    }
+    .objects("isthmus:1", &Default::default())
+    .unwrap();
     let config_map = &objects.iter().find(|object| object.title() == "ConfigMap gateway").unwrap().content;
     let config: serde_json::Value =
         serde_saphyr::from_str(config_map["data"]["gateway.yaml"].as_str().unwrap()).unwrap();
-    assert_eq!(config["tunnel"], serde_json::json!({"idle_timeout_seconds": 20}));
+    assert_eq!(
+        config["tunnel"],
+        serde_json::json!({"idle_timeout_seconds": 20, "sidecar_lanes": false, "splice_with": ["west"]})
+    );
 }
 
 #[test]

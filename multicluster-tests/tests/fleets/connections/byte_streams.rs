@@ -13,6 +13,7 @@ use tokio::sync::Barrier;
 use tokio::time::{sleep, timeout};
 
 use multicluster_tests::application::{Dial, PATIENCE, listen, read_head, replace_application};
+use multicluster_tests::lanes::exchange_until_on_lanes;
 
 const CONVERSATIONS: u64 = 30;
 
@@ -242,6 +243,8 @@ struct Path<'a> {
     dial: Dial,
     server: &'a TcpListener,
     is_websocket: bool,
+    /// If set, each conversation begins when its flow is on lanes on these hops.
+    lanes: Option<(&'a Scenario, &'static [&'static str])>,
 }
 
 impl Path<'_> {
@@ -265,7 +268,11 @@ impl Path<'_> {
             }
             server
         };
-        tokio::join!(client, server).into()
+        let mut ends = tokio::join!(client, server).into();
+        if let Some((scenario, hops)) = self.lanes {
+            exchange_until_on_lanes(scenario, &mut ends, hops).await;
+        }
+        ends
     }
 
     /// `None` if the conversation is stuck.
@@ -326,8 +333,8 @@ async fn conversations_end_on_every_path_as_on_a_direct_connection() {
     let outside = listen(outside_address);
     let ingress = |port| Dial::Address((scenario.fleet.cluster("east").unwrap().edges[0].ip, port).into());
     let remote = |name, port| Dial::service(&scenario, &format!("{name}.default.svc.clusterset.local"), port);
-    let tcp = |name, dial, server| Path { name, dial, server, is_websocket: false };
-    let websocket = |name, dial, server| Path { name, dial, server, is_websocket: true };
+    let tcp = |name, dial, server| Path { name, dial, server, is_websocket: false, lanes: None };
+    let websocket = |name, dial, server| Path { name, dial, server, is_websocket: true, lanes: None };
 
     let direct = tcp("direct", Dial::Address(outside_address), &outside);
     let mut expected = Vec::new();
@@ -360,6 +367,13 @@ async fn conversations_end_on_every_path_as_on_a_direct_connection() {
     ] {
         compare(path).await;
     }
+    let on_lanes = |name, hops| Path { lanes: Some((&scenario, hops)), ..tcp(name, remote("far", 9000), &far) };
+    compare(on_lanes("a lane to the gateway", &["sidecar"])).await;
+    // Each flow then has an inner connection, and so lanes, that end with it.
+    scenario.set_tunnels("{splice_with: [east, west], sharing: false}").await;
+    compare(tcp("handovers during conversations", remote("far", 9000), &far)).await;
+    compare(on_lanes("lanes on both hops", &["sidecar", "gateway"])).await;
+    scenario.set_tunnels("{}").await;
     block_udp(&scenario).await;
     compare(tcp("TCP between gateways", remote("far", 9000), &far)).await;
     assert!(wrong.is_empty(), "ISTHMUS_SEED={seed}\n{}", wrong.join("\n"));

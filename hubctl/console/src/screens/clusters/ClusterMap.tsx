@@ -84,7 +84,7 @@ function Line({ pair, from, to, cards, emphasis, weight }: LineProps) {
   // Two diagonals cross in the center, so their labels move toward the upper end.
   const diagonal = from.x === -to.x && from.y === -to.y && from.y !== 0;
   const along = diagonal ? (from.y < 0 ? 0.33 : 0.67) : 0.5;
-  const summary = worst.state === "down" ? "down" : `${transport(worst.transport)} · ${millis(worst.rttMs)}`;
+  const summary = worst.state === "down" ? "down" : `${transport(worst)} · ${millis(worst.rttMs)}`;
   const label = `Link between ${pair.ends.join(" and ")}, ${mark?.text ?? worst.state}`;
   return (
     // With many links, the keyboard reaches them through the table instead.

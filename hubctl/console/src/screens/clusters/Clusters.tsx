@@ -29,7 +29,7 @@ const COLUMNS: Column<Link>[] = [
     ),
   },
   { title: "State", sort: linkSeverity, cell: ({ state }) => <Status tone={LINK_TONES[state]}>{state}</Status> },
-  textColumn("Transport", (link) => transport(link.transport)),
+  textColumn("Transport", (link) => transport(link) + (link.splicing === "suggested" ? " (splicing suggested)" : "")),
   numberColumn("RTT", (link) => link.rttMs, millis),
   {
     ...numberColumn("Loss", (link) => link.lossShare),

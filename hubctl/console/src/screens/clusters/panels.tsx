@@ -70,6 +70,13 @@ function Direction({ link }: { link: Link }) {
       <h3>
         {link.from} → {link.to} <Status tone={LINK_TONES[link.state]}>{link.state}</Status>
       </h3>
+      {link.splicing === "suggested" && (
+        <p class="muted">
+          This link is short, clean and busy, so splicing would make it faster and save CPU. Set{" "}
+          <code>tunnel.splice_with</code> on the gateways of both clusters, if an observer of the link may tell busy
+          flows apart.
+        </p>
+      )}
       <ul class="rows">
         {link.paths.map((path) => (
           <li key={`${path.gateway} ${path.remoteGateway}`}>
@@ -78,7 +85,7 @@ function Direction({ link }: { link: Link }) {
             </span>
             <span>{path.state}</span>
             <small>
-              {transport(path.transport)} · RTT {millis(path.rttMs)}
+              {transport(path)} · RTT {millis(path.rttMs)}
               {path.lossShare !== null && ` · loss ${percent(path.lossShare)}`}
               {path.mtu !== null && ` · MTU ${path.mtu}`}
               {path.congestionWindowBytes !== null && ` · window ${bytes(path.congestionWindowBytes)}`}
