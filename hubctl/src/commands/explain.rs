@@ -69,9 +69,6 @@ pub(super) async fn explain(installation: &Installation, options: Explain) -> Re
     };
     let from = installation.proxy(&caller)?;
     let destination = RequestDestination::parse(installation, from.edge, &to)?;
-    if from.edge && destination.udp {
-        return Err(Hint::error("ingress and egress gateways do not forward UDP", "pass a workload to --from"));
-    }
     let options = Explain { path: options.path.clone().or_else(|| destination.path.clone()), ..options };
     let query = request(&destination, &options);
     let answer = from.admin.get_raw(&proxy::Explain(query.clone()), ADMIN_TIMEOUT).await;

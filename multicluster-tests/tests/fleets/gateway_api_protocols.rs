@@ -104,6 +104,8 @@ async fn tcp_and_udp_on_one_port_reach_an_import_until_a_policy_denies_them() {
     }
     let routes = scenario.ok(&["routes", "east/istio-ingressgateway"]).await;
     assert!(routes.contains("UDPRoute default/db spec.rules[0]"), "{routes}");
+    let explained = scenario.ok(&["explain", "--from", "east/istio-ingressgateway", "--to", "udp://any:5300"]).await;
+    assert!(explained.contains("UDPRoute default/db"), "{explained}");
 
     step("a policy ends an open flow, and rejects the next");
     scenario.apply("east", DENY_ALL).await;
@@ -213,6 +215,9 @@ async fn gateways_verify_clients_and_backends() {
     assert!(curl("ended.shop.test", outer, "/", &ours, &[]).await.expect("a response").contains("DNS=outer.test"));
     assert!(!as_user(&ours, "passed.shop.test", outer).await.expect("a response").contains("outer.test"));
     assert!(as_user(&foreign, "passed.shop.test", outer).await.is_err());
+
+    let explained = scenario.ok(&["explain", "--from", "east/outer", "--to", "http://a.shop.test"]).await;
+    assert!(explained.contains("with TLS to the application"), "{explained}");
 
     step("a backend with another name, and an invalid policy");
     for (wrong, right, status) in [("other.test", "inner.shop.test", 503), ("name: gone", "name: roots", 500)] {

@@ -54,6 +54,9 @@ impl<'a, 'g> Parents<'a, 'g> {
                 places.retain(|(listener, _)| !attached.contains(&(place, *listener)));
                 findings.extend(attachment.shadowing(&gateway.groups[place.1], &places));
                 attachment.make((gateway, place.1), &places, self.policies)?;
+                if places.iter().any(|(index, _)| gateway.groups[place.1].listeners[*index].may_originate_tls()) {
+                    findings.extend(self.policies.closed_import(&compiled.rules).map(|it| it.finding(manifest)));
+                }
                 attached.extend(places.iter().map(|(listener, _)| (place, *listener)));
                 Ok(())
             });
@@ -131,6 +134,7 @@ impl<'a> Attachment<'a, '_> {
 
     /// Of several routes for the same connections, all are accepted but only the oldest gets traffic.
     fn shadowing(&self, group: &ListenerGroup<'_>, places: &Places) -> Option<Finding> {
+        self.compiled.rules.connections.as_ref()?;
         let mut hosts =
             places.iter().flat_map(|(index, hosts)| hosts.iter().map(|host| (&group.listeners[*index], host)));
         hosts.find_map(|(listener, host)| {

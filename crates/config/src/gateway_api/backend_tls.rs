@@ -184,9 +184,22 @@ impl<'a> BackendPolicies<'a> {
         if concerning.is_empty() { rules.clone() } else { rules.with_destinations(|it| self.secure(it, gateway)) }
     }
 
-    fn secure(&self, destination: &mut Destination, gateway: &BackendTls) {
+    /// Why a valid policy closes a backend of these rules, if it does.
+    pub(super) fn closed_import(&self, rules: &Rules) -> Option<Problem> {
+        let mut imports =
+            rules.destinations().filter(|it| !self.targets.is_empty() && matches!(it.host, Host::Clusterset(_)));
+        let policy = self.all[imports.find_map(|it| self.target_of(it))?.policy].manifest.key();
+        let message = format!("a backend gets no traffic, because {policy} cannot be applied to a ServiceImport");
+        Some(Problem::unsupported("spec.rules", message, "use the Service as the backend"))
+    }
+
+    fn target_of(&self, destination: &Destination) -> Option<&Target> {
         let covers = |it: &&Target| !matches!(it.ports, Ports::One(port) if Some(port) != destination.port);
-        let Some(target) = self.targets_of(destination).iter().filter(covers).min_by_key(|it| it.ports) else { return };
+        self.targets_of(destination).iter().filter(covers).min_by_key(|it| it.ports)
+    }
+
+    fn secure(&self, destination: &mut Destination, gateway: &BackendTls) {
+        let Some(target) = self.target_of(destination) else { return };
         let why = match gateway.used.get(&target.policy).and_then(Option::as_ref) {
             _ if matches!(destination.host, Host::Clusterset(_)) => "cannot be applied to a ServiceImport",
             Some((tls, _)) if target.ports != Ports::Unknown => return destination.tls = Some(Arc::clone(tls)),
@@ -226,7 +239,10 @@ fn origination(validation: Option<&BackendValidation>, roots: &Roots) -> Result<
         |field: &str, message, hint| Problem::new("Invalid", format!("spec.validation{field}"), message, hint);
     let validation = validation
         .ok_or_else(|| invalid("", "the field is missing or unreadable", "set hostname and caCertificateRefs"))?;
-    match (validation.well_known_ca_certificates.as_deref(), validation.ca_certificate_refs.is_empty()) {
+    match (
+        validation.well_known_ca_certificates.as_deref().filter(|it| !it.is_empty()),
+        validation.ca_certificate_refs.is_empty(),
+    ) {
         (None, false) => roots.rejection("spec.validation.caCertificateRefs").map_or(Ok(()), Err)?,
         (Some("System"), true) => {}
         _ => {

@@ -113,6 +113,7 @@ impl<'a> Gateway<'a> {
         let unresolved = self.backend_tls.identity.as_ref().err();
         findings.extend(self.rejection.iter().chain(unresolved).chain(of_clients).map(|it| it.finding(manifest)));
         findings.extend(self.finding_without_pods());
+        findings.extend(self.unused_port_settings());
         findings.extend(self.groups.iter().flat_map(|group| &group.listeners).flat_map(Listener::findings));
 
         let mut attached_listener_sets = 0;
@@ -134,6 +135,23 @@ impl<'a> Gateway<'a> {
         let reported =
             GatewayStatus { generation, accepted, conditions, proxies, listeners, attached_listener_sets, ports };
         status.gateways.insert(manifest.key(), reported);
+    }
+
+    /// A wrong number in `perPort` leaves the port that was meant without its validation.
+    fn unused_port_settings(&self) -> impl Iterator<Item = Finding> {
+        let frontend = self.served.gateway.spec.tls.iter().flat_map(|tls| &tls.frontend);
+        let specs = || self.groups.iter().flat_map(|group| &group.listeners).map(|listener| listener.spec);
+        let entries = frontend.flat_map(|it| it.per_port.iter().enumerate());
+        let unused =
+            entries.filter(move |(_, entry)| !specs().any(|it| it.port == entry.port && it.protocol == "HTTPS"));
+        unused.map(|(index, entry)| {
+            let (path, message) = (
+                format!("spec.tls.frontend.perPort[{index}].port"),
+                format!("no HTTPS listener has port {}", entry.port),
+            );
+            without_effect(self.served.manifest, path, &message)
+                .hint("use the listener's port, not the target port of its Service")
+        })
     }
 
     fn insecure_mode(&self) -> Option<Condition> {

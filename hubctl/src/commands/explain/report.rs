@@ -31,9 +31,11 @@ pub(super) fn render(
     }
     line("view", &view(decision.revision, *age_ms));
     line("decision", &describe_outcome(&decision.outcome));
+    let originates_tls =
+        decision.policy.as_ref().is_some_and(|it| matches!(it.tls, mesh::model::ClientTls::Originate(_)));
     for (number, tier) in decision.tiers().iter().enumerate() {
         text.push_str(&format!("  tier {}\n", number + 1));
-        text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target))));
+        text.extend(tier.targets.iter().map(|target| format!("    {}\n", describe_target(target, originates_tls))));
     }
     text.push_str("because\n");
     let sentences = if because.is_empty() { decision.reasons.iter().map(sentence).collect() } else { because.clone() };
@@ -85,13 +87,14 @@ fn remote_clusters(decision: &Decision) -> Vec<&str> {
     clusters
 }
 
-fn describe_target(target: &Target) -> String {
+fn describe_target(target: &Target, originates_tls: bool) -> String {
     match target {
         Target::Local(LocalTarget { endpoint, address, expected: Some(identity), .. }) => {
             format!("{endpoint} at {address} in this cluster, expecting {identity}")
         }
         Target::Local(LocalTarget { endpoint, address, expected: None, .. }) => {
-            format!("{endpoint} at {address} in this cluster, in plain text: it has no sidecar")
+            let how = if originates_tls { "with TLS to the application" } else { "in plain text: it has no sidecar" };
+            format!("{endpoint} at {address} in this cluster, {how}")
         }
         Target::Named(NamedTarget { host, port, .. }) => format!("{host}:{port}, outside the mesh"),
         Target::Remote(RemoteTarget { cluster, group, expected, weight, unmeshed }) => {

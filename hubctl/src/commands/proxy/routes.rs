@@ -84,7 +84,9 @@ fn object_rows(host: &str, routes: &HostRoutes) -> Vec<RouteRow> {
         row(rule.origin.to_string(), rule.matches.iter().map(tls_match).collect(), destinations(&rule.destinations))
     });
     let tcp = routes.tcp.iter().map(|rule| {
-        row(rule.origin.to_string(), rule.matches.iter().map(tcp_match).collect(), destinations(&rule.destinations))
+        // An invalid backend has no status to answer a connection with.
+        let action = destinations(&rule.destinations).replace("500 (", "reject (");
+        row(rule.origin.to_string(), rule.matches.iter().map(tcp_match).collect(), action)
     });
     http.chain(tls).chain(tcp).collect()
 }

@@ -3,6 +3,7 @@ use mesh::model::{ClientTls, ServerTlsMode, TlsMaterial};
 use serde_json::json;
 
 use super::*;
+use crate::analyze::codes;
 use crate::resolve::secrets::wanted;
 
 const ROOTS: &str = r#"{ca.crt: "-----BEGIN CERTIFICATE-----\nMIIB\n-----END CERTIFICATE-----\n"}"#;
@@ -81,6 +82,7 @@ fn an_invalid_policy_never_means_plain_text() {
     let cluster =
         Cluster::with(&[PLAIN, of_import, &format!("HTTPRoute shop/r {{rules: [{{backendRefs: [{backend}]}}]}}")]);
     assert_eq!(cluster.answer("http://x/"), "500");
+    assert!(cluster.with_finding(codes::NOT_ACCEPTED).contains(&"r"));
 }
 
 #[test]
@@ -138,4 +140,7 @@ fn each_https_port_validates_clients_as_configured_or_stays_closed() {
     let no_roots = "Accepted=NoValidCACertificate ResolvedRefs=InvalidCACertificateRef Programmed=Invalid";
     assert_eq!(cluster.listeners(), ["", "", "", no_roots, "Accepted=UnsupportedValue Programmed=Invalid"]);
     assert!(Cluster::problems(&cluster.gateway().conditions).contains("InsecureFrontendValidationMode"));
+    assert_eq!(cluster.with_finding(codes::WITHOUT_EFFECT), [""; 0]);
+    let misplaced = Cluster::with(&[&gateway.replace("{port: 2,", "{port: 8443,")]);
+    assert_eq!(misplaced.with_finding(codes::WITHOUT_EFFECT), ["edge"]);
 }

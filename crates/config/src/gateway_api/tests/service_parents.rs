@@ -106,6 +106,14 @@ fn a_parent_that_cannot_have_the_route_is_a_condition() {
 }
 
 #[test]
+fn a_rule_without_backends_is_reported() {
+    let cluster =
+        Cluster::with(&[WEB, "HTTPRoute shop/r {parentRefs: [{group: '', kind: Service, name: web}], rules: [{}]}"]);
+    assert_eq!(call(&cluster, "shop", "web:80/", None), "500");
+    assert_eq!(cluster.with_finding(codes::NOT_ACCEPTED), ["r"]);
+}
+
+#[test]
 fn consumers_cannot_take_the_room_of_the_producer() {
     let value = "x".repeat(4000);
     let matches = vec![format!("{{headers: [{{name: a, value: {value}}}]}}"); 60].join(", ");
