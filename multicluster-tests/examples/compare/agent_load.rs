@@ -11,7 +11,7 @@ use fleet::plan::port;
 use multicluster_tests::{ExternalServer, Scenario, binaries, eventually, step};
 use serde_json::{Value, json};
 
-use super::api_server::{ApiServer, Request};
+use super::api_server::{ApiServer, create};
 use super::arguments::Arguments;
 use super::report::{Report, Table, repository};
 use super::setup::{KilledOnDrop, example};
@@ -123,19 +123,19 @@ fn delays(arrivals: &str, sent: &BTreeMap<String, f64>) -> Vec<f64> {
     all
 }
 
-fn create(path: &str, object: &Value) -> Request {
-    ("POST", path.to_owned(), "application/json", object.to_string())
-}
-
-fn populate(server: &ApiServer<'_>) {
+/// Creates what the agent needs: its CRDs and its namespace.
+pub(crate) fn prepare(server: &ApiServer<'_>) {
     let definitions = std::fs::read_dir(repository().join("federation-crds/crds")).expect("the CRDs").flatten();
     server.send(definitions.map(|file| {
         let object = serde_saphyr::from_str(&std::fs::read_to_string(file.path()).expect("a CRD")).expect("YAML");
         create("/apis/apiextensions.k8s.io/v1/customresourcedefinitions", &object)
     }));
-    server.send(
-        ["isthmus-system", "load"].map(|name| create("/api/v1/namespaces", &json!({"metadata": {"name": name}}))),
-    );
+    server.send([create("/api/v1/namespaces", &json!({"metadata": {"name": "isthmus-system"}}))]);
+}
+
+fn populate(server: &ApiServer<'_>) {
+    prepare(server);
+    server.send([create("/api/v1/namespaces", &json!({"metadata": {"name": "load"}}))]);
     let objects = |number: usize| {
         let name = format!("s{number}");
         let pods = (0..REPLICAS).map(|replica| {
@@ -161,7 +161,7 @@ fn populate(server: &ApiServer<'_>) {
 }
 
 /// The fleet's agent, with the API server as its source.
-async fn restart_agent(scenario: &Scenario, server: &ApiServer<'_>) -> ExternalServer {
+pub(crate) async fn restart_agent(scenario: &Scenario, server: &ApiServer<'_>) -> ExternalServer {
     scenario.ok(&["fleet", "kill", "east/agent"]).await;
     let text =
         std::fs::read_to_string(scenario.fleet.layout.agent("east").join("agent.yaml")).expect("its configuration");

@@ -19,6 +19,23 @@ pub(crate) fn install() -> PathBuf {
 /// A request: method, path, content type and body.
 pub(crate) type Request = (&'static str, String, &'static str, String);
 
+/// The request that creates an object.
+pub(crate) fn create(path: &str, object: &Value) -> Request {
+    ("POST", path.to_owned(), "application/json", object.to_string())
+}
+
+/// An open connection, for requests that are timed: starting curl and its handshake would take as long as a write.
+pub(crate) struct Connection(kube::Client);
+
+impl Connection {
+    /// Sends a request, which must succeed.
+    pub(crate) async fn send(&self, (method, path, content_type, body): Request) {
+        let request = http::Request::builder().method(method).uri(path).header("content-type", content_type);
+        let response = self.0.request_text(request.body(body.into_bytes()).expect("a request")).await;
+        response.unwrap_or_else(|error| panic!("the API server: {error}"));
+    }
+}
+
 /// It ends with this value.
 pub(crate) struct ApiServer<'a> {
     scenario: &'a Scenario,
@@ -71,6 +88,16 @@ impl<'a> ApiServer<'a> {
         self.scenario.write_test_file("kubeconfig", &config.to_string())
     }
 
+    pub(crate) async fn connect(&self) -> Connection {
+        identity::install_crypto();
+        let file = kube::config::Kubeconfig::read_from(self.kubeconfig()).expect("a kubeconfig");
+        let mut config = kube::Config::from_custom_kubeconfig(file, &Default::default()).await.expect("a context");
+        config.proxy_url = None;
+        let connection = Connection(config.try_into().expect("a client"));
+        connection.send(("GET", "/readyz".to_owned(), "text/plain", String::new())).await;
+        connection
+    }
+
     /// Sends requests, some at a time; all must succeed.
     pub(crate) fn send(&self, requests: impl IntoIterator<Item = Request>) {
         self.try_send(requests).unwrap_or_else(|error| panic!("the API server: {error}"));
@@ -83,16 +110,20 @@ impl<'a> ApiServer<'a> {
     }
 
     fn try_send(&self, requests: impl IntoIterator<Item = Request>) -> Result<(), String> {
-        let section = |(method, path, content_type, body): Request| {
+        let section = |(number, (method, path, content_type, body)): (usize, Request)| {
+            // curl limits the length of a line to 100 KiB, and some CRDs are larger.
+            let data = match body.len() < 50_000 {
+                true => format!("data-raw = {}", json!(body)),
+                false => format!("data-binary = @{}", self.scenario.write_test_file(&format!("body-{number}"), &body)),
+            };
             format!(
                 "url = https://{}{path}\nrequest = {method}\ninsecure\nnoproxy = *\noauth2-bearer = {TOKEN}\n\
-                 header = \"content-type: {content_type}\"\ndata-raw = {}\noutput = {}\nwrite-out = \"%{{http_code}} %{{url}}\\n\"\n",
+                 header = \"content-type: {content_type}\"\n{data}\noutput = {}\nwrite-out = \"%{{http_code}} %{{url}}\\n\"\n",
                 self.address,
-                json!(body),
                 self.scenario.test_file("response").display()
             )
         };
-        let sections: Vec<_> = requests.into_iter().map(section).collect();
+        let sections: Vec<_> = requests.into_iter().enumerate().map(section).collect();
         let file = self.scenario.write_test_file("requests", &sections.join("next\n"));
         let output = Command::new("curl")
             .args(["--no-progress-meter", "--parallel", "--parallel-max", "8", "--config", &file])

@@ -45,7 +45,7 @@ pub(crate) struct Arguments {
     #[arg(long)]
     pub(crate) profile: bool,
     /// Build only the sidecar and the gateway, optimised and incrementally, and take the other programs from the dev
-    /// build. For `pair`, `wan`, `zones`, `long` and `instructions`; the figures are not for publication.
+    /// build. For `pair`, `wan`, `zones`, `long`, `ingress` and `instructions`; the figures are not for publication.
     #[arg(long, conflicts_with = "write_docs")]
     pub(crate) quick: bool,
     /// Where results and profiles go [default: target/compare].
@@ -73,6 +73,10 @@ pub(crate) enum Part {
     Dns,
     /// The agent on an API server with 1,000 Services, and 1,000 clients.
     Agent,
+    /// An ingress gateway that terminates TLS.
+    Ingress,
+    /// A gateway with thousands of routes, and its agent on an API server.
+    Routes,
     /// Instructions and allocations of a sidecar for one request, by callgrind; little depends on the machine's load.
     Instructions,
 }
@@ -87,13 +91,15 @@ impl Part {
             Self::Long => "long",
             Self::Dns => "dns",
             Self::Agent => "agent",
+            Self::Ingress => "ingress",
+            Self::Routes => "routes",
             Self::Instructions => "instructions",
         }
     }
 
     /// Whether the sidecar and the gateway are the only programs of this workspace whose speed the part reports.
     pub(crate) fn measures_only_proxies(self) -> bool {
-        matches!(self, Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Instructions)
+        matches!(self, Self::Pair | Self::Wan | Self::Zones | Self::Long | Self::Ingress | Self::Instructions)
     }
 
     /// The page that shows the part's tables, relative to the repository.

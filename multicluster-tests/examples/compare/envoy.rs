@@ -204,6 +204,18 @@ pub(crate) fn server(certificates: &Certificates, collector: SocketAddr) -> Valu
     json!({"listeners": listeners, "clusters": clusters})
 }
 
+/// An ingress gateway's: it terminates TLS at the first address, and sends HTTP/1.1 to the second.
+pub(crate) fn ingress(certificates: &Certificates, [own, backend]: [SocketAddr; 2], has_access_log: bool) -> Value {
+    let mut context = tls(certificates);
+    context["alpn_protocols"] = json!(["h2", "http/1.1"]);
+    context.as_object_mut().expect("a map").remove("validation_context");
+    let downstream = typed("transport_sockets.tls.v3.DownstreamTlsContext", json!({"common_tls_context": context}));
+    let mut manager = filter(&Hop { is_guarded: has_access_log, ..HTTP1 }, "backend", false);
+    // It then sets x-forwarded-for, as our gateway does.
+    manager["typed_config"]["use_remote_address"] = true.into();
+    json!({"listeners": [listener("ingress", own, manager, Some(downstream))], "clusters": [cluster("backend", backend, None)]})
+}
+
 /// The gateway's: it reads only the SNI.
 pub(crate) fn gateway(far: Ipv4Addr) -> Value {
     let inspector = typed("filters.listener.tls_inspector.v3.TlsInspector", json!({}));

@@ -33,18 +33,32 @@ pub(crate) async fn saturate(
     client: Client,
     seconds: u64,
 ) -> Saturation {
-    let seconds = seconds.to_string();
     let message = scenario.write_test_file("message", "\0\0\0\0\x02\x08\x01");
-    let h2load = ["h2load", "-t1", "-c4", "-m16", "-D", &seconds, url];
     let grpc = ["-d", &message, "-H", "content-type: application/grpc", "-H", "te: trailers"];
-    let command = match client {
-        Client::Http1 => vec!["wrk", "-t1", "-c64", "-d", &seconds, url],
-        Client::Http2 => h2load.to_vec(),
-        Client::Grpc => [&h2load[..], &grpc].concat(),
-    };
-    let output = exec(scenario, from, &command).await;
-    let run = if client == Client::Http1 { of_wrk(&output) } else { of_h2load(&output) };
-    run.filter(|run| run.requests > 0.0).unwrap_or_else(|| panic!("{command:?}: {output}"))
+    let seconds = seconds.to_string();
+    let command = client.command(url, if client == Client::Grpc { &grpc } else { &[] }, &seconds);
+    client.read(&command, &exec(scenario, from, &command).await)
+}
+
+/// The same from the network of this process, with more options for the client.
+pub(crate) async fn saturate_from_here(url: &str, client: Client, options: &[&str], seconds: u64) -> Saturation {
+    let seconds = seconds.to_string();
+    let command = client.command(url, options, &seconds);
+    let output = tokio::process::Command::new(command[0]).args(&command[1..]).output().await.expect("the client runs");
+    client.read(&command, &String::from_utf8_lossy(&[output.stdout, output.stderr].concat()))
+}
+
+impl Client {
+    fn command<'a>(self, url: &'a str, options: &[&'a str], seconds: &'a str) -> Vec<&'a str> {
+        let tool: &[&str] =
+            if self == Self::Http1 { &["wrk", "-t1", "-c64", "-d"] } else { &["h2load", "-t1", "-c4", "-m16", "-D"] };
+        [tool, &[seconds], options, &[url]].concat()
+    }
+
+    fn read(self, command: &[&str], output: &str) -> Saturation {
+        let run = if self == Self::Http1 { of_wrk(output) } else { of_h2load(output) };
+        run.filter(|run| run.requests > 0.0).unwrap_or_else(|| panic!("{command:?}: {output}"))
+    }
 }
 
 /// The numbers in the first line that has a text.

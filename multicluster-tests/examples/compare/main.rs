@@ -9,6 +9,7 @@ mod delayed_links;
 mod dns_shim;
 mod envoy;
 mod fast_link;
+mod ingress;
 mod instructions;
 mod load;
 mod open_loop;
@@ -19,6 +20,8 @@ mod programs;
 mod ratios;
 mod report;
 mod requests;
+mod route_objects;
+mod routes;
 mod setup;
 mod tracing;
 mod usage;
@@ -55,8 +58,11 @@ fn main() -> ExitCode {
     let programs = std::env::var_os(PROGRAMS_VARIABLE).map_or_else(build, PathBuf::from);
     for part in &arguments.parts {
         let wrapped = (*part == Part::Instructions).then(|| instructions::under_callgrind(&programs));
-        // A process of its own, whose environment the fleet inherits.
-        let status = Command::new(std::env::current_exe().expect("the path of this"))
+        // A process of its own, whose environment the fleet inherits. Fleets on loopback get a network without the machine's
+        // firewall rules.
+        let status = Command::new("unshare")
+            .args(matches!(part, Part::Ingress | Part::Routes).then_some("--net"))
+            .arg(std::env::current_exe().expect("the path of this"))
             .args(std::env::args_os().skip(1))
             .env(PART_VARIABLE, part.name())
             .env(PROGRAMS_VARIABLE, wrapped.as_ref().map_or(programs.as_path(), |wrapped| wrapped.path()))
@@ -71,6 +77,15 @@ fn main() -> ExitCode {
 
 fn measure(part: Part, arguments: &Arguments) {
     std::fs::create_dir_all(arguments.output()).expect("the directory for the results");
+    let runtime = || tokio::runtime::Runtime::new().expect("a runtime");
+    match part {
+        Part::Ingress => runtime().block_on(ingress::measure(arguments)).publish(part, arguments),
+        Part::Routes => runtime().block_on(routes::measure(arguments)).publish(part, arguments),
+        _ => measure_on_common_fleet(part, arguments),
+    }
+}
+
+fn measure_on_common_fleet(part: Part, arguments: &Arguments) {
     let files = setup::files();
     let fleet = if part == Part::Agent { agent_load::FLEET.to_owned() } else { setup::fleet(files.path(), part) };
     let measure = async |scenario: &Scenario| {
@@ -87,6 +102,7 @@ fn measure(part: Part, arguments: &Arguments) {
             Part::Dns => dns_shim::measure(scenario, arguments).await,
             Part::Agent => agent_load::measure(scenario, arguments).await,
             Part::Instructions => instructions::measure(scenario, arguments).await,
+            Part::Ingress | Part::Routes => unreachable!("they start their own fleets"),
         };
         report.publish(part, arguments);
     };

@@ -1,6 +1,6 @@
 //! The fleet: the same servers behind our sidecars and behind Envoys, in one cluster and in two.
 
-use std::net::Ipv4Addr;
+use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
@@ -8,7 +8,7 @@ use std::time::Duration;
 use fleet::http::get_json;
 use fleet::plan::port;
 use multicluster_tests::{
-    Certificates, Scenario, eventually, network_file, python, python_package_binary, require_tool,
+    Certificates, ExternalServer, Scenario, eventually, network_file, python, python_package_binary, require_tool,
 };
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -74,8 +74,11 @@ pub(crate) fn install(arguments: &Arguments) {
     if arguments.parts.contains(&Part::Wan) {
         require_tool("iperf3", "iperf3");
     }
-    if arguments.parts.contains(&Part::Agent) {
+    if arguments.parts.contains(&Part::Agent) || arguments.parts.contains(&Part::Routes) {
         super::api_server::install();
+    }
+    if arguments.parts.contains(&Part::Routes) {
+        super::route_objects::install();
     }
     if arguments.parts.contains(&Part::Instructions) {
         require_tool("valgrind", "valgrind");
@@ -144,6 +147,32 @@ clusters:
     }
 }
 
+/// Configures the new network namespace of a part: starts its loopback interface, and gives it more addresses.
+pub(crate) fn start_loopback(addresses: &[Ipv4Addr]) {
+    let additions = addresses.iter().map(|address| format!("address add {address}/32 dev lo"));
+    for command in additions.chain(["link set lo up".to_owned()]) {
+        assert!(Command::new("ip").args(command.split(' ')).status().expect("ip runs").success());
+    }
+}
+
+/// The path of Envoy.
+pub(crate) fn envoy_program() -> String {
+    python_package_binary(&python(&PACKAGES), "envoy")
+}
+
+/// Starts a server outside the fleet that answers every request with [`SMALL`] bytes.
+pub(crate) async fn start_nginx(scenario: &Scenario, at: SocketAddr) -> ExternalServer {
+    let config = format!(
+        "daemon off; master_process off; error_log stderr crit; pid {}; events {{ worker_connections 16384; }}\n\
+         http {{ access_log off; keepalive_requests 1000000000; keepalive_timeout 300s; default_type text/plain;\n\
+         server {{ listen {at}; return 200 {}; }} }}\n",
+        scenario.test_file("nginx.pid").display(),
+        "x".repeat(SMALL)
+    );
+    ExternalServer::start(scenario, "nginx", &["nginx", "-c", &scenario.write_test_file("nginx.conf", &config)], at)
+        .await
+}
+
 /// One of the [`EXAMPLES`].
 pub(crate) fn example(name: &str) -> PathBuf {
     multicluster_tests::binaries().join("examples").join(name)
@@ -206,7 +235,7 @@ impl<'a> EnvoySetup<'a> {
     }
 
     fn start(&self, pod: &str, resources: &Value, workers: u8) -> Child {
-        let envoy = python_package_binary(&python(&PACKAGES), "envoy");
+        let envoy = envoy_program();
         // Batches of about the size of ours. By default Envoy exports every five spans.
         let batches = json!({"name": "batches", "static_layer": {"tracing.opentelemetry.min_flush_spans": 128}});
         let config = json!({"static_resources": resources, "layered_runtime": {"layers": [batches]}}).to_string();

@@ -51,6 +51,17 @@ pub(crate) fn cpu_seconds_of_all_threads((name, pid): &Proxy) -> f64 {
     after_name.skip(11).take(2).filter_map(|ticks| ticks.parse::<f64>().ok()).sum::<f64>() / 100.0
 }
 
+/// Lets all threads of a process run only on the first CPU.
+pub(crate) fn pin_to_first_cpu((name, pid): &Proxy) {
+    let output = Command::new("taskset").args(["--all-tasks", "--pid", "1", &pid.to_string()]).output();
+    assert!(output.expect("taskset runs").status.success(), "cannot pin {name}");
+}
+
+/// The most resident memory that a process has had.
+pub(crate) fn peak_resident_mib((_, pid): &Proxy) -> f64 {
+    number(Path::new(&format!("/proc/{pid}/status")), "VmHWM:").unwrap_or_default() / 1024.0
+}
+
 /// The first number of the first line that begins with `key`.
 fn number(file: &Path, key: &str) -> Option<f64> {
     let text = std::fs::read_to_string(file).ok()?;
