@@ -22,7 +22,12 @@ type Traffic = (&'static str, Client, u16, &'static [Hop]);
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
 const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP]);
 const TRAFFIC: [Traffic; 3] = [HTTP1, ("gRPC", Client::Grpc, 9082, &[envoy::GRPC]), TCP];
-const BULK: &str = "bulk";
+/// The downloads, with the tunnel settings of each. The default comes last, and stays for the requests.
+const BULK: [(&str, &str); 3] = [
+    ("bulk without lanes", "{sidecar_lanes: false}"),
+    ("bulk with splicing", "{splice_with: [east, west]}"),
+    ("bulk", "{}"),
+];
 
 /// For each kind ours, then Envoy's.
 fn cases(setup: &EnvoySetup<'_>, traffic: &[Traffic]) -> Vec<Case> {
@@ -46,18 +51,21 @@ pub(crate) fn downloads(setup: &EnvoySetup<'_>, name: &'static str) -> Vec<Case>
 }
 
 pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
-    setup.set_tunnels("{}").await;
     let (mut requests, mut bulk) = (Requests::new(), Table::new("one download"));
     for round in 1..=arguments.rounds {
         step(&format!("fast, round {round} of {}", arguments.rounds));
         let profile = arguments.profile && round == 1;
-        for Case { name, from, authority, proxies, .. } in
-            downloads(setup, BULK).iter().filter(|case| arguments.wants(&case.name))
-        {
-            let _profile = profile.then(|| Profile::start(proxies, &arguments.output(), name));
-            let url = format!("http://{authority}/big");
-            let (run, used) = usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
-            add_download(&mut bulk, name, &run, proxies, &used);
+        for (traffic, tunnel) in BULK {
+            setup.set_tunnels(tunnel).await;
+            for Case { name, from, authority, proxies, .. } in
+                downloads(setup, traffic).iter().filter(|case| arguments.wants(&case.name))
+            {
+                let _profile = profile.then(|| Profile::start(proxies, &arguments.output(), name));
+                let url = format!("http://{authority}/big");
+                let (run, used) =
+                    usage::during(proxies, load::bulk(setup.scenario, from, &url, arguments.seconds)).await;
+                add_download(&mut bulk, name, &run, proxies, &used);
+            }
         }
         if arguments.wants("bulk: raw quinn") {
             raw_quinn(setup, arguments.seconds, &mut bulk).await;
@@ -67,8 +75,10 @@ pub(crate) async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Re
     }
     let names = TRAFFIC.map(|(name, ..)| name);
     let (mut ratios, svg) = (requests.ratios(&names), requests.svg(&names, "all proxies"));
-    add_ratio(&mut ratios, &bulk, BULK, (GBIT, "throughput"));
-    add_ratio(&mut ratios, &bulk, BULK, (CPU_OF_BULK, "CPU"));
+    for (traffic, _) in BULK.into_iter().rev() {
+        add_ratio(&mut ratios, &bulk, traffic, (GBIT, "throughput"));
+        add_ratio(&mut ratios, &bulk, traffic, (CPU_OF_BULK, "CPU"));
+    }
     Report { tables: [ratios, bulk].into_iter().chain(requests.tables()).collect(), svg: Some(svg) }
 }
 
