@@ -72,6 +72,8 @@ async fn the_examples_of_the_documentation_do_what_their_pages_say() {
         "cluster-traffic-policy 1",
         "destination-rule 3",
         "gateway 2",
+        "gateway-api-certificates 1",
+        "gateway-api-certificates 2",
         "service 1",
         "service 2",
         "service-entry 1",

@@ -71,7 +71,9 @@ pub(super) fn explain(error: &io::Error) -> String {
         CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
             "set tls.sni or tls.subjectAltNames of the DestinationRule to a name in the certificate"
         }
-        CertificateError::UnknownIssuer => "add the server's CA to tls.caCertificates or tls.credentialName",
+        CertificateError::UnknownIssuer => {
+            "add the server's CA to tls.caCertificates or tls.credentialName, or to a BackendTLSPolicy's caCertificateRefs"
+        }
         _ => "inspect the server's certificates with `openssl s_client -showcerts`",
     };
     format!("{error}; hint: {hint}")
