@@ -768,7 +768,7 @@ Deployment agent:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.3.0
+          image: isthmus:0.4.0
           lifecycle:
             preStop:
               exec:
@@ -1001,7 +1001,7 @@ StatefulSet gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.3.0
+          image: isthmus:0.4.0
           lifecycle:
             preStop:
               exec:
@@ -1187,7 +1187,7 @@ Deployment dns:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.3.0
+          image: isthmus:0.4.0
           lifecycle:
             preStop:
               exec:
@@ -1412,7 +1412,7 @@ DaemonSet cni:
             valueFrom:
               fieldRef:
                 fieldPath: spec.nodeName
-          image: isthmus:0.3.0
+          image: isthmus:0.4.0
           livenessProbe:
             failureThreshold: 6
             httpGet:
@@ -1653,7 +1653,7 @@ Deployment the-gateway:
             valueFrom:
               fieldRef:
                 fieldPath: status.podIP
-          image: isthmus:0.3.0
+          image: isthmus:0.4.0
           lifecycle:
             preStop:
               exec:
