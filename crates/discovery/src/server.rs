@@ -12,6 +12,7 @@ mod subscription;
 
 pub use changes::Changes;
 pub use encoded::EncodedResource;
+pub(crate) use encoded::RESOURCE_BYTES_MAX;
 pub use incoming::{accept_anonymous, accept_mtls};
 pub use service::{ClientState, ConnectedClients, Server};
 pub use session::{MAX_NAMES, Session, SyncProgress, Violation};

@@ -11,6 +11,9 @@ use crate::resource::NotUnderstood;
 use crate::routes::SplitWorkload;
 use crate::types::version_of;
 
+/// The most bytes of one resource. Proxies of all versions end the stream at a message of 16 MiB, which also has the name.
+pub(crate) const RESOURCE_BYTES_MAX: usize = (16 << 20) - 4096;
+
 /// One resource, encoded once for all clients.
 #[derive(Debug)]
 pub struct EncodedResource {

@@ -41,7 +41,7 @@ pub struct SyncProgress {
     pub acked_revision: u64,
     /// Resources that the client has.
     pub resources: usize,
-    /// The last rejection's text.
+    /// The last rejection's text, or why a resource cannot be sent.
     pub refused: Option<String>,
     /// What the client has and does not wholly understand, because it is older than the agent.
     pub not_understood: Option<String>,
@@ -130,7 +130,7 @@ impl Session {
                 subscription.handle_refusal();
             }
             subscription.is_incomplete = request.error_detail.is_some();
-            progress.refused = refused;
+            progress.refused = refused.or_else(|| subscription.too_large.clone());
             if self.level > 1 {
                 progress.not_understood = remarks;
             }
@@ -189,7 +189,14 @@ impl Session {
                 progress.acked_revision = snapshot.revision;
                 continue;
             }
+            let was_too_large = subscription.too_large.take();
             let response = subscription.next(kind, &snapshot, &self.peer, self.level);
+            if subscription.too_large != was_too_large {
+                if let Some(error) = &subscription.too_large {
+                    tracing::error!(node = %self.peer.node, error, "a resource is too large");
+                }
+                progress.refused.clone_from(&subscription.too_large);
+            }
             progress.resources = subscription.sent_versions.len();
             if self.level <= 1 {
                 // It cannot say so itself.

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use api::xds::{Any, DeltaDiscoveryResponse, Resource};
 
 use super::changes::Changes;
-use super::encoded::EncodedResource;
+use super::encoded::{EncodedResource, RESOURCE_BYTES_MAX};
 use super::snapshot::{Peer, Snapshot};
 use crate::endpoints::{self, same_configuration};
 use crate::kind::Kind;
@@ -48,6 +48,8 @@ pub(super) struct Subscription {
     last_sent: Vec<String>,
     /// What was left out of the resources because the client would reject it.
     pub(super) left_out: Vec<String>,
+    /// Describes a resource that is withheld because of its size. Sending it would stop all other updates too.
+    pub(super) too_large: Option<String>,
 }
 
 impl Subscription {
@@ -119,6 +121,7 @@ impl Subscription {
             self.names.iter().filter_map(|name| Some((name, snapshot.get(kind, name)?))).collect()
         };
         self.left_out.clear();
+        self.too_large = None;
         for (name, entry) in candidates.into_iter().filter(|(name, _)| allowed(name)) {
             let (entry, left_out) = entry.for_level(kind, level);
             if !left_out.is_empty() && self.left_out.len() < NAMED_MAX {
@@ -127,8 +130,16 @@ impl Subscription {
             if self.sent_versions.get(name).is_some_and(|sent| *sent == entry.version || snapshot.is_held(kind, name)) {
                 continue;
             }
-            let (type_url, bytes) =
-                self.smallest_form(name, entry, level).unwrap_or_else(|| (kind.type_url(), entry.whole().into()));
+            let part = self.smallest_form(name, entry, level).filter(|(_, bytes)| bytes.len() <= RESOURCE_BYTES_MAX);
+            let (type_url, bytes) = part.unwrap_or_else(|| (kind.type_url(), entry.whole().into()));
+            if bytes.len() > RESOURCE_BYTES_MAX {
+                self.too_large = Some(format!(
+                    "{kind} {name:?} is not sent: it has {} bytes, and the limit is 16 MiB; hint: remove some of the \
+                     rules or endpoints that apply to it",
+                    bytes.len()
+                ));
+                continue;
+            }
             if !resources.is_empty() && (resources.len() >= MAX_RESOURCES || size + bytes.len() > MAX_BYTES) {
                 self.truncated = true;
                 break;

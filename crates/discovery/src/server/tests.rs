@@ -121,6 +121,28 @@ fn a_gateway_gets_every_shared_service_and_then_only_differences() {
 }
 
 #[test]
+fn a_resource_that_is_too_large_is_reported_and_holds_up_no_other() {
+    let mut server = Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL);
+    let mut client = gateway();
+    let first = services(&[("a", 1), ("b", 1)]);
+    server.handle_snapshot(snapshot(1, &first));
+    let requests = client.handle_connected(LEVEL);
+    settle(&mut server, &mut client, requests);
+
+    let mut second = Snapshot::clone(&snapshot(2, &services(&[("a", 2), ("b", 2)])));
+    let config = [b"{}".as_slice(), &vec![b' '; 16 << 20]].concat();
+    second.insert(Kind::Service, "default/a".into(), &api::discovery::Service { config, ..service("a", 2) });
+    server.handle_snapshot(second.into());
+    settle(&mut server, &mut client, Vec::new());
+    assert_eq!(serials(&client.state().view), services(&[("a", 1), ("b", 2)]));
+    assert!(server.progress()[&Kind::Service].refused.as_ref().is_some_and(|it| it.contains("default/a")));
+
+    server.handle_snapshot(snapshot(3, &first));
+    settle(&mut server, &mut client, Vec::new());
+    assert_eq!(server.progress()[&Kind::Service].refused, None);
+}
+
+#[test]
 fn changes_while_a_response_is_unacknowledged_are_coalesced() {
     let mut server = Session::new(peer("gateway~isthmus-system/gw-1"), LEVEL);
     let mut client = gateway();

@@ -9,7 +9,7 @@ use mesh::model::changed_shared_keys;
 
 use super::{ByName, NO_VERSION, SHARDS, compress, shard_of};
 use crate::kind::Kind;
-use crate::server::{EncodedResource, Snapshot};
+use crate::server::{EncodedResource, RESOURCE_BYTES_MAX, Snapshot};
 use crate::types::fnv1a;
 
 /// An update takes no more layers once it has this many bytes. Each stream keeps a buffer as large as its largest
@@ -51,7 +51,9 @@ impl Generation {
         let mut changed: BTreeMap<usize, Changed<'_>> = BTreeMap::new();
         for kind in [Kind::Service, Kind::Address] {
             let [before, after] = [&self.snapshot, &snapshot].map(|of| of.resources.get(&kind).unwrap_or(&none));
-            for name in changed_shared_keys(before, after) {
+            // Like the stream, the copy keeps the last version that a proxy could receive.
+            let fits = |name: &&String| after.get(*name).is_none_or(|it| it.bytes.len() <= RESOURCE_BYTES_MAX);
+            for name in changed_shared_keys(before, after).into_iter().filter(fits) {
                 changed.entry(shard_of(name)).or_default().push((name, after.get(name)));
             }
         }
