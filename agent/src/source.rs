@@ -5,7 +5,7 @@
 
 mod files;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use config::resolve::lost::Losses;
 use config::{LocalCluster, SharedInventory};
-use federation_crds::FILE_MAX;
+use federation_crds::{FILE_MAX, TlsTarget};
 use mesh::model::{ServiceName, TrustDomain};
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
@@ -35,6 +35,8 @@ pub struct Content {
     pub local: Arc<LocalCluster>,
     /// The files that contain them, each with the hash of its text.
     pub digests: BTreeMap<String, String>,
+    /// The backends that get no traffic, because only a rejected file demands TLS for them.
+    pub unprotected_backends: BTreeSet<TlsTarget>,
     /// The east-west gateways.
     pub gateways: Vec<GatewayConfig>,
     /// Clusterset addresses that the cluster allocated itself. Other services have those of the hub.
@@ -62,15 +64,27 @@ impl Content {
     /// Reads the files.
     pub fn of(files: &Files, trust_domain: &TrustDomain) -> Self {
         let inventory = Arc::new(files.inventory().into());
-        Self { digests: files.digests(), ..Self::new(inventory, trust_domain) }
+        let unprotected_backends = files.unprotected_backends();
+        Self { digests: files.digests(), unprotected_backends, ..Self::new(inventory, trust_domain) }
     }
 
     /// Reads the files again; `None` if what is in effect there is what this was read from.
     pub(crate) fn updated(&self, files: &Files, trust_domain: &TrustDomain) -> Option<Self> {
-        let digests =
-            Some(files.digests()).filter(|digests| *digests != self.digests || files.lost() != self.inventory.lost)?;
+        let digests = files.digests();
+        let unprotected_backends = files.unprotected_backends();
+        if digests == self.digests
+            && unprotected_backends == self.unprotected_backends
+            && files.lost() == self.inventory.lost
+        {
+            return None;
+        }
         let inventory = Arc::new(self.inventory.followed_by(files.inventory()));
-        Some(Self { digests, gateways: self.gateways.clone(), ..self.followed_by(inventory, trust_domain) })
+        Some(Self {
+            digests,
+            unprotected_backends,
+            gateways: self.gateways.clone(),
+            ..self.followed_by(inventory, trust_domain)
+        })
     }
 }
 

@@ -42,7 +42,7 @@ pub use mcs::{
     export_to, unmeshed,
 };
 pub use parse::{
-    FILE_MAX, Purpose, Reading, admit_served, decode, is_of_other_kind, parse_manifests, parse_served,
+    FILE_MAX, Purpose, Reading, TlsTarget, admit_served, decode, is_of_other_kind, parse_manifests, parse_served,
     parse_served_or_closed, parse_untyped, read_manifests, split_json, too_large, yaml_options,
 };
 pub use patterns::{CostlyPattern, costly_pattern};

@@ -4,6 +4,7 @@ mod documents;
 mod other_kinds;
 mod served;
 mod text;
+mod tls_targets;
 mod values;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ pub use documents::split_json;
 pub use other_kinds::is_of_other_kind;
 pub use served::{admit_served, parse_served, parse_served_or_closed};
 pub use text::{FILE_MAX, decode, too_large};
+pub use tls_targets::TlsTarget;
 pub use values::yaml_options;
 
 /// What manifests are read for.

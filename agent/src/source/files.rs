@@ -1,10 +1,10 @@
 //! The files of a directory, and which content of each is in effect.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use admin_api::agent::FileStatus;
 use config::{Inventory, LostObject};
-use federation_crds::{Manifest, ManifestError, Purpose, decode, read_manifests, too_large};
+use federation_crds::{Manifest, ManifestError, Purpose, TlsTarget, decode, read_manifests, too_large};
 use mesh::model::ObjectRef;
 
 /// Stands for the content of a file that is too large to be read.
@@ -112,7 +112,22 @@ impl Files {
 
     /// The objects that the compiler reads.
     pub(super) fn inventory(&self) -> Inventory {
-        Inventory { lost: self.lost(), ..Inventory::from_manifests(self.manifests()) }
+        let mut manifests = self.manifests();
+        let unprotected = self.unprotected_backends();
+        manifests.extend(unprotected.iter().enumerate().filter_map(|(number, it)| it.closing_policy(number)));
+        Inventory { lost: self.lost(), ..Inventory::from_manifests(manifests) }
+    }
+
+    /// The backends for which only a rejected file demands TLS. They get no traffic, instead of plain text.
+    pub(super) fn unprotected_backends(&self) -> BTreeSet<TlsTarget> {
+        let rejected = self.files.values().filter(|file| file.error.is_some()).flat_map(|file| &file.last_read);
+        let texts = rejected.map(|bytes| decode(bytes, "").unwrap_or_else(|_| String::from_utf8_lossy(bytes).into()));
+        let mut targets: BTreeSet<_> = texts.flat_map(|text| TlsTarget::all_in(&text)).collect();
+        if !targets.is_empty() {
+            let protected: BTreeSet<_> = self.manifests().iter().flat_map(TlsTarget::of_manifest).collect();
+            targets.retain(|target| !protected.contains(target) && !protected.contains(&target.whole()));
+        }
+        targets
     }
 
     /// What was in effect, or may have been, and cannot be read.
@@ -129,7 +144,7 @@ impl Files {
 
     /// All manifests in effect. If two files contain the same object, the first file by name takes precedence.
     pub fn manifests(&self) -> Vec<Manifest> {
-        let mut seen = std::collections::BTreeSet::new();
+        let mut seen = BTreeSet::new();
         let all = self.files.values().filter_map(|file| file.last_good.as_ref()).flat_map(|good| &good.manifests);
         all.filter(|manifest| seen.insert(manifest.key())).cloned().collect()
     }

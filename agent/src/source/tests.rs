@@ -23,6 +23,44 @@ fn a_bad_file_keeps_its_previous_content_and_names_the_field() {
     assert_eq!(files.manifests().len(), 1, "a removed file takes its objects away");
 }
 
+const TLS_POLICY: &str = "apiVersion: gateway.networking.k8s.io/v1\nkind: BackendTLSPolicy\n\
+                          metadata: {name: tls, namespace: shop}\nspec:\n  \
+                          targetRefs: [{group: '', kind: Service, name: web}]\n  \
+                          validation: {hostname: a.test, wellKnownCACertificates: System}\n";
+
+/// Whether an invalid BackendTLSPolicy keeps traffic away from `shop/web`.
+fn is_closed(content: &Content) -> bool {
+    content.inventory.manifests.iter().filter(|it| it.namespace() == "shop").any(|manifest| {
+        let federation_crds::Manifest::BackendTlsPolicy(policy) = manifest else { return false };
+        policy.spec.validation.is_none() && policy.spec.target_refs.iter().any(|it| it.name == "web")
+    })
+}
+
+#[test]
+fn a_new_backend_tls_policy_in_a_bad_file_closes_its_backend() {
+    let mistakes = [
+        ("hostname", "hostnam"),
+        ("targetRefs", "targetRef"),
+        ("TLSPolicy", "TlsPolicy"),
+        ("/v1", "/v9"),
+        ("web}]", "web]"),
+        ("\n  validation", "\n\tvalidation"),
+        ("System}\n", "System}\n---\nkind: Nonsense\n"),
+    ];
+    let domain = "east.demo".parse().expect("valid");
+    for (right, wrong) in mistakes {
+        let bad = TLS_POLICY.replace(right, wrong);
+        let mut files = Files::default();
+        let mut content = Content::of(&files, &domain);
+        // The second time, the file's previous policy stays in effect.
+        for (text, expected) in [(bad.as_str(), true), (TLS_POLICY, false), (bad.as_str(), false)] {
+            files.handle_scan(scan_of(&[("a.yaml", text)]));
+            content = content.updated(&files, &domain).unwrap_or(content);
+            assert_eq!(is_closed(&content), expected, "{text}");
+        }
+    }
+}
+
 #[test]
 fn an_unreadable_directory_takes_nothing_away() {
     let mut files = Files::default();
