@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use config::LocalCluster;
-use config::incremental::affects_configuration;
+use config::incremental::{affects_configuration, changes_owners_of_backends};
 use mesh::model::{Endpoint, ServiceName, changed_keys, changed_shared_keys};
 
 use super::sources::Sources;
@@ -42,6 +42,9 @@ impl Changes {
 
     fn add_local(&mut self, before: &Sources, after: &Sources) -> Option<()> {
         let (old, new) = (&before.content.local, &after.content.local);
+        if changes_owners_of_backends(&after.content.inventory, old, new) {
+            return None;
+        }
         for name in changed_shared_keys(&old.services, &new.services) {
             let (old, new) = (&old.services.get(name)?.endpoints, &new.services.get(name)?.endpoints);
             if affects_configuration(&after.content.inventory.manifests, name, old, new) {

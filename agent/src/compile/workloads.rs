@@ -25,6 +25,7 @@ pub(super) fn all(sources: &Sources) -> BTreeSet<String> {
 pub(super) fn select(local: &mut LocalCluster, sources: &Sources, keys: &BTreeSet<String>) {
     let all = &sources.content.local;
     local.pods = all.pods.clone();
+    local.pod_addresses = all.pod_addresses.clone();
     local.workloads = only(&all.workloads, keys.iter());
     add_registered(&mut local.workloads, keys.iter().filter_map(|key| sources.registrations.get_key_value(key)));
     // Gateways serve them as their sidecars would, so they are configured like all others. A registered pod is meshed.

@@ -1,10 +1,11 @@
 //! The single entry point: compiles all manifests of a cluster into the configuration of its proxies.
 
 use crate::compiled::Compiled;
+use crate::gateways::{Bindings, Party};
 use crate::input::Input;
 use crate::memo::Memo;
 use crate::resolve::Resolved;
-use crate::{gateway_api, gateways, responses, security, telemetry, traffic};
+use crate::{gateway_api, gateways, pod_listeners, responses, security, telemetry, traffic};
 
 /// The compiled routes of one compilation. They are valid for the next if it has the same other objects and services.
 #[derive(Debug, Default)]
@@ -26,8 +27,7 @@ pub(crate) fn compile_remembering(resolved: &Resolved<'_>, memo: &mut RouteMemo)
     let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
     let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
     traffic::compile_policies(resolved, &mut compiled);
-    gateways::compile(resolved, &routes, &mut compiled);
-    gateway_api::compile(resolved, &mut memo.gateway_api, &mut compiled);
+    add_listeners(resolved, &routes, memo, &mut compiled);
     add_workloads(resolved, compiled)
 }
 
@@ -35,8 +35,7 @@ pub(crate) fn compile_remembering(resolved: &Resolved<'_>, memo: &mut RouteMemo)
 pub(crate) fn compile_routes(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> Compiled {
     let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
     let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
-    gateways::compile(resolved, &routes, &mut compiled);
-    gateway_api::compile(resolved, &mut memo.gateway_api, &mut compiled);
+    add_listeners(resolved, &routes, memo, &mut compiled);
     compiled.findings.sort();
     compiled
 }
@@ -45,11 +44,27 @@ pub(crate) fn compile_routes(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> C
 pub(crate) fn compile_sidecars(resolved: &Resolved<'_>) -> Compiled {
     let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
     traffic::compile_for_sidecars(resolved, &mut compiled);
-    gateways::compile(resolved, &[], &mut compiled);
     add_workloads(resolved, compiled)
 }
 
+/// Earlier servers win a conflict, so that no other namespace can displace those of a pod's owners.
+fn add_listeners(
+    resolved: &Resolved<'_>,
+    routes: &[traffic::BoundRoutes],
+    memo: &mut RouteMemo,
+    compiled: &mut Compiled,
+) {
+    let bindings = Bindings::new(routes);
+    gateways::compile(resolved, &bindings, Party::Owners, compiled);
+    let placeholders = gateway_api::compile(resolved, &mut memo.gateway_api, compiled);
+    gateways::compile(resolved, &bindings, Party::Guests, compiled);
+    for config in compiled.workloads.values_mut().flat_map(|it| &mut it.gateway) {
+        pod_listeners::finish(config, &placeholders);
+    }
+}
+
 fn add_workloads(resolved: &Resolved<'_>, mut compiled: Compiled) -> Compiled {
+    gateways::set_trusted_hops(resolved, &mut compiled);
     security::compile(resolved, &mut compiled);
     responses::compile(resolved, &mut compiled);
     telemetry::compile(resolved, &mut compiled);

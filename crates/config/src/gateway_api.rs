@@ -5,6 +5,7 @@
 //! Invariants:
 //! * A mistake becomes a condition and a finding. It never hides the valid parts of other objects.
 //! * A rule that cannot be applied as written answers 500. It is never applied in part, and no other rule takes its requests.
+//! * A listener that cannot serve keeps its host, so that no less specific listener gets the traffic.
 //! * A backend with an invalid BackendTLSPolicy gets no traffic.
 
 mod attach;
@@ -14,9 +15,12 @@ mod client_validation;
 mod conflicts;
 mod filters;
 mod gateway;
+mod hidden;
+mod hostnames;
 mod listener;
 mod matches;
 mod material;
+mod mixed_kinds;
 mod problem;
 mod room;
 mod route;
@@ -24,6 +28,7 @@ mod rule;
 mod rules;
 mod servers;
 mod service_parents;
+mod tls_targets;
 
 use std::sync::Arc;
 
@@ -33,6 +38,7 @@ use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::memo::Memo;
 use crate::object::{self, reference_of};
+use crate::pod_listeners::Placeholders;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::{api_age, parent_key};
 use backend_tls::BackendPolicies;
@@ -46,21 +52,22 @@ pub use crate::gateway_status::{
 };
 pub use crate::resolve::gateway_api::{CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER};
 pub use crate::resolve::gateways::MANAGED_LABEL;
-pub use listener::RESERVED_PORTS;
 pub(crate) use route::Remembered;
 
-/// Compiles them into `compiled`, which has the listeners of Istio's Gateways and the routes of VirtualServices already.
-pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, compiled: &mut Compiled) {
+/// Compiles them into `compiled`, which has the servers of the pods' owners and the routes of VirtualServices already.
+pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, compiled: &mut Compiled) -> Placeholders {
     let api = &resolved.gateway_api;
+    // Routes read the entries while the rest is written.
+    let entries = std::mem::take(&mut compiled.entries);
     let mut status = Status { serves_istio_class: resolved.mesh_config.serves_istio_class, ..Status::default() };
     let mut gateways: Vec<Gateway<'_>> = api.gateways.iter().map(|it| Gateway::new(resolved, it, compiled)).collect();
     for set in &api.listener_sets {
         gateways[set.gateway].add_listener_set(resolved, set);
     }
-    conflicts::find(&mut gateways, compiled);
+    conflicts::find(resolved, &mut gateways, compiled);
 
     let mut routes: Vec<Route<'_>> =
-        resolved.manifests.iter().filter_map(|it| Route::new(resolved, it, memo)).collect();
+        resolved.manifests.iter().filter_map(|it| Route::new(resolved, &entries, it, memo)).collect();
     routes.sort_by_cached_key(|route| api_age(route.manifest));
     let policies = BackendPolicies::new(resolved, &mut compiled.findings);
     let mut parents = attach::Parents::new(resolved, &policies, &mut gateways);
@@ -70,14 +77,17 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     memo.finish();
     status.routes.extend(policies.statuses(gateways.iter().map(|it| (it.served, &it.backend_tls))));
 
+    let placeholders = servers::add(resolved, &gateways, compiled);
     for gateway in &gateways {
-        servers::add(resolved, gateway, compiled);
         gateway.report(&mut status, &mut compiled.findings);
     }
     for manifest in resolved.manifests.iter().copied() {
         add_class(resolved, manifest, &mut status, compiled);
     }
     compiled.gateway_api = Arc::new(status);
+    drop(gateways);
+    compiled.entries = entries;
+    placeholders
 }
 
 /// Adds the status of one of our classes, or the finding of a Gateway or ListenerSet that is probably meant for us.

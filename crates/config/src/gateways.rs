@@ -2,40 +2,56 @@
 
 mod bind;
 mod context;
+mod guests;
 mod listeners;
 mod proxy_protocol;
 mod secrets;
 mod servers;
 mod tls;
 
-use mesh::model::GatewayConfig;
-
 use crate::compiled::Compiled;
 use crate::resolve::Resolved;
-use crate::traffic::BoundRoutes;
 use context::{Context, SelectedGateway};
 
+pub(crate) use bind::Bindings;
 pub(crate) use proxy_protocol::expects_proxy_protocol;
 pub use secrets::read_secret;
 pub(crate) use secrets::{CredentialKind, check_secret, gateway_node_id, material, share_material, share_secret};
 
-/// Compiles them into `compiled`. `bound` are the VirtualServices, in order of precedence.
-pub(crate) fn compile(resolved: &Resolved<'_>, bound: &[BoundRoutes], compiled: &mut Compiled) {
-    let (trusted_hops, bindings) = (resolved.mesh_config.trusted_hops, bind::Bindings::new(bound));
+/// Whose Gateways are added to a pod.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Party {
+    /// The pod's namespace and the root namespace.
+    Owners,
+    /// All other namespaces.
+    Guests,
+}
+
+/// Adds the servers of one party to the listeners that the pods have already.
+pub(crate) fn compile(resolved: &Resolved<'_>, bindings: &Bindings<'_>, party: Party, compiled: &mut Compiled) {
+    let claims = guests::OwnerClaims::new(resolved);
     for (key, workload) in &resolved.local.workloads {
-        if trusted_hops > 0 && resolved.gateways.is_gateway(key) {
-            compiled.workloads.entry(key.clone()).or_default().inbound.trusted_hops = trusted_hops;
+        let mut gateways: Vec<_> = resolved.gateways.run_by(key).map(|it| SelectedGateway::new(it.gateway)).collect();
+        gateways.retain(|it| resolved.owns_pod(&it.origin.namespace, key) == (party == Party::Owners));
+        if gateways.is_empty() {
+            continue;
         }
-        let mine: Vec<_> = resolved.gateways.run_by(key).map(|it| SelectedGateway::new(it.gateway)).collect();
-        if !mine.is_empty() {
-            let context = Context { resolved, key, workload, bindings: &bindings };
-            let listeners = listeners::build(&context, &mine, compiled);
-            let proxy_protocol = mine.iter().fold(false, |expects, gateway| {
-                expects | expects_proxy_protocol(resolved, key, (&gateway.origin, "spec.selector"), compiled)
-            });
-            compiled.workloads.entry(key.clone()).or_default().gateway =
-                Some(GatewayConfig { listeners, proxy_protocol, ..GatewayConfig::default() });
+        let mut config = compiled.workloads.get_mut(key).and_then(|it| it.gateway.take()).unwrap_or_default();
+        let context = Context { resolved, key, workload, bindings, claims: &claims };
+        listeners::add(&context, &gateways, &mut config.listeners, compiled);
+        for gateway in &gateways {
+            config.proxy_protocol |=
+                expects_proxy_protocol(resolved, key, (&gateway.origin, "spec.selector"), compiled);
         }
+        compiled.workloads.entry(key.clone()).or_default().gateway = Some(config);
+    }
+}
+
+/// Tells gateways how many proxies are in front of them.
+pub(crate) fn set_trusted_hops(resolved: &Resolved<'_>, compiled: &mut Compiled) {
+    let trusted_hops = resolved.mesh_config.trusted_hops;
+    for key in resolved.local.workloads.keys().filter(|key| trusted_hops > 0 && resolved.gateways.is_gateway(key)) {
+        compiled.workloads.entry(key.clone()).or_default().inbound.trusted_hops = trusted_hops;
     }
 }
 

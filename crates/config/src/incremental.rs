@@ -6,13 +6,17 @@
 mod routes;
 
 use federation_crds::{Kind, Manifest};
-use mesh::model::{Endpoint, ServiceName, Workload};
+use mesh::model::{Endpoint, ServiceName, Workload, changed_shared_keys};
 
 use crate::compile::compile_sidecars;
 use crate::compiled::Compiled;
 use crate::input::Input;
+use crate::inventory::SharedInventory;
+use crate::inventory::slices::{Mention, as_slice, service_of};
+use crate::local::LocalCluster;
 use crate::object::{self, has_labels};
 use crate::resolve::Resolved;
+use crate::resolve::owners::Owners;
 
 pub use routes::{RouteCompiler, RouteUpdate};
 
@@ -55,6 +59,27 @@ pub fn affects_configuration(
             let mut endpoints = before.iter().chain(after);
             endpoints.any(|endpoint| labels.iter().all(|(key, value)| endpoint.labels.get(key) == Some(value)))
         })
+}
+
+/// Whether a change of pods and endpoints may have changed which ReferenceGrants the backends of Gateways need.
+pub fn changes_owners_of_backends(inventory: &SharedInventory, before: &LocalCluster, after: &LocalCluster) -> bool {
+    if !inventory.manifests.has_api_gateways() {
+        return false;
+    }
+    let addresses = after.pod_addresses.changed_since(&before.pod_addresses);
+    if addresses.iter().any(|address| inventory.manifests.has_entry_at(*address)) {
+        return true;
+    }
+    let slices = inventory.slices.mentioning(addresses.into_iter().map(Mention::Address));
+    let listing = slices.into_iter().filter_map(as_slice).map(service_of);
+    let listing = listing.filter_map(|(namespace, name)| format!("{namespace}/{name}").parse::<ServiceName>().ok());
+    let versions = [before, after].map(|local| (local, Owners::new(local)));
+    changed_shared_keys(&before.services, &after.services).into_iter().cloned().chain(listing).any(|name| {
+        let [old, new] = versions.each_ref().map(|(local, owners)| {
+            local.services.get(&name).map(|service| owners.of_endpoints(name.namespace(), &service.endpoints))
+        });
+        old != new
+    })
 }
 
 /// Compiles `workloads` and `plain_ports` for an input that has all services but only some workloads. If the findings are

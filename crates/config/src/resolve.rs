@@ -6,6 +6,7 @@
 //! | reference | module | may cross namespaces |
 //! |---|---|---|
 //! | Gateway to pods | [`gateways`] | to pods that are not sidecars; it adds listeners and nothing else |
+//! | Gateway's port to pod's port | [`gateway_ports`] | never |
 //! | the Gateway API | [`gateway_api`] | never to pods; otherwise as `allowedRoutes` and ReferenceGrants say |
 //! | policy to pods | [`policies`] | only from the root namespace |
 //! | route to parent | [`routes`] | where the Gateway's hosts allow it |
@@ -15,14 +16,17 @@
 //! | namespace to object | [`scoping`] | as `exportTo`, its defaults and `discoverySelectors` say |
 //! | lost object to what it configured | [`lost`] | on Kubernetes only from the root namespace |
 //! | address to pod | [`addresses`] | the endpoint gets the pod's identity, and the pod gets nothing |
+//! | backend's endpoint to namespace | [`owners`] | at a Gateway of the Gateway API, only with a ReferenceGrant |
 
 pub mod addresses;
 pub(crate) mod calls;
 pub(crate) mod gateway_api;
 pub(crate) mod gateway_names;
+pub(crate) mod gateway_ports;
 pub(crate) mod gateways;
 pub(crate) mod hosts;
 pub mod lost;
+pub(crate) mod owners;
 pub(crate) mod policies;
 pub(crate) mod routes;
 pub(crate) mod scoping;
@@ -41,8 +45,10 @@ use crate::mesh_config::MeshConfig;
 use crate::object::{self, has_labels, namespace_of_key};
 use calls::Calls;
 use gateway_api::GatewayApi;
+use gateway_ports::GatewayPorts;
 use gateways::{Gateways, Proxy};
 use hosts::Hosts;
+use owners::Owners;
 use policies::Policies;
 use scoping::Scoping;
 use secrets::Secrets;
@@ -62,6 +68,8 @@ pub(crate) struct Resolved<'a> {
     pub(crate) hosts: Hosts<'a>,
     pub(crate) gateways: Gateways<'a>,
     pub(crate) gateway_api: GatewayApi<'a>,
+    pub(crate) gateway_ports: GatewayPorts<'a>,
+    pub(crate) owners: Owners<'a>,
     pub(crate) policies: Policies<'a>,
     pub(crate) secrets: Secrets<'a>,
     /// What is wrong with MeshConfig and with the targets of policies, and which objects are ignored.
@@ -87,6 +95,8 @@ impl<'a> Resolved<'a> {
         calls::resolve_collectors(&mut mesh_config, Calls { hosts: &hosts, local, root }, &mut findings);
         let secrets = Secrets::resolve(&manifests, &gateways, root);
         Self {
+            gateway_ports: GatewayPorts::new(&manifests, local),
+            owners: Owners::new(local),
             manifests,
             local,
             mesh,
@@ -105,6 +115,11 @@ impl<'a> Resolved<'a> {
     /// Resolves the hosts that proxies call for themselves.
     pub(crate) fn calls(&self) -> Calls<'_> {
         Calls { hosts: &self.hosts, local: self.local, root: &self.mesh_config.root_namespace }
+    }
+
+    /// Whether a namespace has the last word about a pod (`<namespace>/<name>`).
+    pub(crate) fn owns_pod(&self, namespace: &str, pod: &str) -> bool {
+        [namespace_of_key(pod), &self.mesh_config.root_namespace].contains(&namespace)
     }
 
     /// Whether clients of a service prefer the nearest locality. A local Service decides that for its cluster.

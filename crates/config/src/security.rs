@@ -3,6 +3,7 @@
 mod authorization;
 mod conditions;
 mod inline_keys;
+mod listener_ports;
 mod peer_authentication;
 mod rate_limits;
 mod scope;
@@ -33,7 +34,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             compiled.plain_ports.insert(key.clone(), plain_ports);
         }
         let for_caller = |policy| authorization::for_caller(resolved, policy, &workload.namespace);
-        let inbound = InboundPolicy {
+        let mut inbound = InboundPolicy {
             mtls,
             port_mtls,
             tokens: selected(&tokens, key, workload),
@@ -43,6 +44,11 @@ pub(crate) fn compile(resolved: &Resolved<'_>, compiled: &mut Compiled) {
             body_limits: selected(&limits.bodies, key, workload),
             ..InboundPolicy::default()
         };
+        if let Some(gateway) = compiled.workloads.get(key).and_then(|it| it.gateway.as_ref())
+            && resolved.gateways.is_gateway(key)
+        {
+            listener_ports::translate(&mut inbound, gateway, workload);
+        }
         if inbound != InboundPolicy::default() {
             let own = &mut compiled.workloads.entry(key.clone()).or_default().inbound;
             // Other kinds, which may have been compiled before, set the other fields.

@@ -3,6 +3,7 @@
 //! Values are valid by construction: `api::wire` converts wire messages to these types, or rejects them. Nothing here
 //! depends on how decisions are made.
 
+mod backend_scope;
 mod call;
 mod cluster;
 mod clusterset_address;
@@ -24,6 +25,7 @@ mod unmeshed_workload;
 mod view;
 mod virtual_port;
 
+pub use backend_scope::{BackendScope, is_node_local};
 pub use call::{CallTarget, ProviderAddress, UrlServer, has_top_level_domain, may_mean_service};
 pub use cluster::{ClusterState, cluster_state, drain_share};
 pub use clusterset_address::WithdrawnAddresses;

@@ -5,6 +5,7 @@
 
 mod address_family;
 mod authorize;
+mod backend_address;
 mod balance;
 mod blame;
 mod check_format;
@@ -41,6 +42,7 @@ pub use authorize::{
     AccessDecision, AccessRequest, InboundDecision, InboundPeer, PortScope, authorize, authorize_inbound,
     authorize_inbound_udp, authorize_locally, policy_for_peer, reauthorize_inbound, select_authorizers,
 };
+pub use backend_address::is_in_backend_scope;
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
 pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};

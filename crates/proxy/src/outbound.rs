@@ -16,6 +16,7 @@ mod edits;
 mod exchange;
 mod export;
 mod forward;
+mod hostnames;
 mod http;
 mod inspect;
 mod mirror;

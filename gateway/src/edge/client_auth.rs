@@ -25,7 +25,7 @@ pub(super) fn is_client_authenticated(connection: &ConnectionInfo, server: &Serv
         ServerTlsMode::IstioMutual => connection.peer.as_ref().is_some_and(|peer| allows_peer(tls, peer)),
         ServerTlsMode::Mutual => {
             let handshake = connection.server.as_ref().map(|server| &server.tls);
-            handshake.is_some_and(|handshake| has_same_client_auth(handshake, tls))
+            handshake.is_some_and(|handshake| handshake.has_same_client_auth(tls))
         }
         _ => true,
     }
@@ -34,13 +34,4 @@ pub(super) fn is_client_authenticated(connection: &ConnectionInfo, server: &Serv
 /// Whether a server accepts a mesh peer.
 pub(super) fn allows_peer(tls: &ServerTls, peer: &PeerIdentity) -> bool {
     tls.subject_alt_names.is_empty() || tls.subject_alt_names.contains(&peer.id.to_string())
-}
-
-fn has_same_client_auth(one: &ServerTls, other: &ServerTls) -> bool {
-    let roots = one.client_ca == other.client_ca && (one.client_ca.is_some() || one.certificates == other.certificates);
-    one.mode == other.mode
-        && roots
-        && one.subject_alt_names == other.subject_alt_names
-        && one.certificate_hashes == other.certificate_hashes
-        && one.spki_hashes == other.spki_hashes
 }

@@ -1,5 +1,6 @@
 //! Views from the agent, with services on demand.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use discovery::{Client, ResourcePresence};
@@ -25,11 +26,14 @@ impl Directory for DiscoveryDirectory {
     }
 
     fn demand<'a>(&'a self, service: &'a ServiceName) -> BoxFuture<'a, Lookup> {
-        Box::pin(async move {
-            match self.0.service(service, self.0.lookup_timeout()).await {
-                ResourcePresence::Present | ResourcePresence::Absent => Lookup::Answered,
-                ResourcePresence::Unknown => Lookup::Unanswered,
-            }
-        })
+        Box::pin(async move { lookup(self.0.service(service, self.0.lookup_timeout()).await) })
     }
+
+    fn demand_address(&self, address: IpAddr) -> BoxFuture<'_, Lookup> {
+        Box::pin(async move { lookup(self.0.address(address, self.0.lookup_timeout()).await) })
+    }
+}
+
+fn lookup(presence: ResourcePresence) -> Lookup {
+    if presence == ResourcePresence::Unknown { Lookup::Unanswered } else { Lookup::Answered }
 }

@@ -14,6 +14,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use super::Edge;
+use super::servers::listener;
 
 /// How long to wait before a port that could not be bound is tried again.
 const RETRY: Duration = Duration::from_secs(1);
@@ -44,8 +45,8 @@ pub(super) enum State {
     Failed {
         /// Why the port could not be bound.
         error: String,
-        /// Blocks readiness until it is bound.
-        _unready: ReadyBlock,
+        /// Blocks readiness until it is bound, if the gateway is of no use without it.
+        _unready: Option<ReadyBlock>,
     },
 }
 
@@ -84,7 +85,7 @@ impl Edge {
         for key in missing {
             let opened = if key.udp { self.open_udp(key) } else { self.open_tcp(key).await };
             failed |= opened.is_err();
-            let state = opened.unwrap_or_else(|error| self.fail(key, &error));
+            let state = opened.unwrap_or_else(|error| self.fail(view, key, &error));
             self.listeners.lock().unwrap_or_else(PoisonError::into_inner).insert(key, state);
         }
         failed
@@ -127,9 +128,11 @@ impl Edge {
         Ok(State::Open { address, life })
     }
 
-    fn fail(&self, Key { address, port, udp }: Key, error: &io::Error) -> State {
+    fn fail(&self, view: &View, Key { address, port, udp }: Key, error: &io::Error) -> State {
         tracing::warn!(%address, port, udp, %error, "cannot bind a Gateway port");
-        let unready = self.readiness.block("cannot bind a Gateway port");
+        let of_tcp = listener(view, port).zip(view.workload.as_deref());
+        let is_essential = udp || of_tcp.is_none_or(|(listener, workload)| listener.is_essential_to(workload));
+        let unready = is_essential.then(|| self.readiness.block("cannot bind a Gateway port"));
         State::Failed { error: error.to_string(), _unready: unready }
     }
 

@@ -326,6 +326,12 @@ async fn a_port_that_is_taken_is_reported_and_tried_again() {
     let at = taken.local_addr().unwrap();
     let mut own = listener(80, &[server(&["*"], Value::Null, "at last")]);
     (own["bind"], own["target_port"]) = (json!(at.ip()), json!(at.port()));
+    let of_a_team = World::new(&ca, view(std::slice::from_ref(&own), &[]));
+    until(|| of_a_team.edge.rows().into_iter().find(|row| row.state == "failed")).await;
+    assert!(of_a_team.readiness.is_ready(), "another namespace took the gateway out of service");
+    of_a_team.edge.life.draining.cancel();
+
+    own["servers"][0]["origin"]["object"]["namespace"] = json!("istio-system");
     let world = World::new(&ca, view(&[own], &[]));
     until(|| (!world.readiness.is_ready()).then_some(())).await;
     assert!(serde_json::to_string(&world.edge.rows()).unwrap().contains("\"state\":\"failed\""));

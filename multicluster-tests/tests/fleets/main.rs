@@ -31,6 +31,7 @@ mod released_surface;
 mod response_policy;
 mod route_changes;
 mod security;
+mod shared_gateway;
 mod tasks;
 mod traffic;
 mod udp;

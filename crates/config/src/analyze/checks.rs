@@ -2,7 +2,10 @@
 
 use super::excerpt::Gaps;
 use super::findings::Findings;
-use super::{aliases, calls, captures, entries, gateways, hosts, mtls, objects, references, rules, selectors};
+use super::{
+    aliases, calls, captures, entries, gateways, hidden_hosts, hosts, http_only_rules, mtls, objects, references,
+    rules, selectors,
+};
 use crate::compile::compile_resolved;
 use crate::finding::Finding;
 use crate::input::Input;
@@ -24,6 +27,8 @@ pub(super) fn run(input: &Input<'_>, gaps: &Gaps) -> Vec<Finding> {
     captures::check(resolved, &routes, &mut found);
     entries::check(resolved, &mut found);
     gateways::check(resolved, gaps, &compiled, &mut found);
+    hidden_hosts::check(&compiled, &mut found);
+    http_only_rules::check(resolved, &compiled, &mut found);
     mtls::check(resolved, &compiled, &mut found);
     found.0.extend(compiled.findings);
     gaps.excuse(input.manifests, &mut found.0);

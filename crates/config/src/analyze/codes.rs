@@ -139,8 +139,11 @@ codes! {
         "A value in an object of the Gateway API is invalid or not implemented. The Gateway, listener or route is not \
          accepted, or the rule answers 500.";
     ROUTE_OVERRIDDEN = "ISM0019", "RouteOverridden", Warning:
-        "A route gets no traffic on some ports, because another one takes precedence: a route of the Gateway API over a \
-         VirtualService, or an older TLSRoute, TCPRoute or UDPRoute over a newer one.";
+        "A route or one of its matches gets no traffic for a host or port, because another route or a more specific \
+         listener takes precedence.";
+    TOO_LARGE = "ISM0020", "ConfigurationTooLarge", Error:
+        "An object is left out of the configuration of a gateway pod or a service, which would otherwise be too large to \
+         send. It is the largest object of the namespace that uses the most.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -9,12 +9,13 @@ use mesh::model::HostPattern;
 use super::backend_tls::BackendPolicies;
 use super::backends::Caller;
 use super::gateway::{Gateway, ListenerGroup};
-use super::listener::{HostRules, Listener};
+use super::listener::Listener;
 use super::problem::{Problem, overridden};
 use super::route::{CompiledRoute, Route};
 use crate::finding::Finding;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::parent_key;
+use crate::resolve::hosts::intersection;
 
 pub(super) const PARENT_HINT: &str = "check the name, and set namespace if the parent is in another one";
 
@@ -113,8 +114,9 @@ impl<'a> Attachment<'a, '_> {
     ) -> Result<(), Problem> {
         let (listeners, plain) = (&mut gateway.groups[group].listeners, &self.compiled.rules);
         let originates = places.iter().any(|(index, _)| listeners[*index].may_originate_tls());
-        let of_tls = if originates { policies.added_bytes(plain, &gateway.backend_tls) } else { 0 };
-        let bytes = of_tls + self.compiled.bytes * places.iter().map(|(_, hosts)| hosts.len()).sum::<usize>();
+        let copies: usize = places.iter().map(|(_, hosts)| hosts.len()).sum();
+        let of_tls = if originates { policies.added_bytes(plain, copies, &gateway.backend_tls) } else { 0 };
+        let bytes = of_tls + self.compiled.bytes * copies;
         if !gateway.room.take(self.manifest.namespace(), bytes) {
             let hint = "attach to fewer listeners with sectionName, use fewer host names, or use another Gateway";
             return Err(self.problem("TooManyRules", "the Gateway has no room for more rules of this namespace", hint));
@@ -125,8 +127,7 @@ impl<'a> Attachment<'a, '_> {
             let rules = secured.as_ref().filter(|_| listener.may_originate_tls()).unwrap_or(plain);
             listener.attached_routes += 1;
             for host in hosts {
-                let new = HostRules { kind: self.manifest.kind(), routes: Vec::new() };
-                listener.hosts.entry(host.clone()).or_insert(new).routes.push(rules.clone());
+                listener.hosts.entry(host.clone()).or_default().push(rules.clone());
             }
         }
         Ok(())
@@ -138,7 +139,7 @@ impl<'a> Attachment<'a, '_> {
         let mut hosts =
             places.iter().flat_map(|(index, hosts)| hosts.iter().map(|host| (&group.listeners[*index], host)));
         hosts.find_map(|(listener, host)| {
-            let older = &listener.hosts.get(host)?.routes.first()?.connections.as_ref()?.origin.object;
+            let older = &listener.hosts.get(host)?.first()?.connections.as_ref()?.origin.object;
             let message = format!("the older {older} gets the traffic of listener {} for {host}", listener.spec.name);
             Some(overridden(self.manifest, self.path(), &message, "remove one of the routes"))
         })
@@ -176,8 +177,9 @@ impl<'a> Attachment<'a, '_> {
                 "check the listener's protocol and allowedRoutes",
             ));
         }
-        let hosts_at =
-            |of_listener| self.compiled.hosts.iter().filter_map(|host| intersection(host, of_listener)).collect();
+        let hosts_at = |of_listener| {
+            self.compiled.hosts.iter().filter_map(|host| intersection(host, of_listener).cloned()).collect()
+        };
         let mut places: Places = listeners.iter().map(|(index, it)| (*index, hosts_at(&it.host))).collect();
         places.retain(|(_, hosts)| !hosts.is_empty());
         if places.is_empty() {
@@ -188,19 +190,7 @@ impl<'a> Attachment<'a, '_> {
                 "compare hostnames with the listeners' hostname",
             ));
         }
-        let is_free =
-            |index: usize, host| group.listeners[index].hosts.get(host).is_none_or(|rules| rules.kind == kind);
-        let free: Places =
-            places.iter().filter(|(index, hosts)| hosts.iter().all(|host| is_free(*index, host))).cloned().collect();
-        if free.is_empty() {
-            let message = "an older route of another kind has the same host name";
-            return Err(self.problem(
-                "HostnameConflict",
-                message,
-                "give HTTPRoutes and GRPCRoutes different host names",
-            ));
-        }
-        Ok(free)
+        Ok(places)
     }
 
     fn problem(&self, reason: &'static str, message: &str, hint: &str) -> Problem {
@@ -210,10 +200,4 @@ impl<'a> Attachment<'a, '_> {
     fn path(&self) -> String {
         format!("spec.parentRefs[{}]", self.index)
     }
-}
-
-/// The more specific of two patterns, if the other one covers it.
-fn intersection(one: &HostPattern, other: &HostPattern) -> Option<HostPattern> {
-    let covers = |wide: &HostPattern, narrow: &HostPattern| crate::resolve::hosts::covers(wide, narrow.as_str());
-    if covers(one, other) { Some(other.clone()) } else { covers(other, one).then(|| one.clone()) }
 }

@@ -4,18 +4,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use federation_crds::gateway_api::{BackendTarget, BackendValidation, GROUP, ParentReference, SubjectAltName};
-use federation_crds::{Kind, Manifest, ManifestKey};
-use mesh::model::{Destination, Host, OriginateTls, Secret, ServiceName, TlsMaterial};
+use federation_crds::{Manifest, ManifestKey};
+use mesh::model::{Destination, Host, Namespace, OriginateTls, Secret, ServiceName, TlsMaterial};
 
 use super::backends::invalid;
 use super::matches::hostname;
 use super::material::{Roots, key_pair};
 use super::problem::{Problem, without_effect};
 use super::rules::Rules;
+use super::tls_targets::{self, Ports, Targeted};
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
 use crate::gateways::material;
-use crate::object::service_name;
+use crate::json_size::json_size;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::ServedGateway;
 
@@ -34,6 +35,8 @@ struct Policy<'a> {
     manifest: &'a Manifest,
     /// Without the material, which depends on the Gateway.
     tls: Result<OriginateTls, Problem>,
+    /// What it adds to a destination, besides the name of the Gateway.
+    bytes: usize,
     roots: Roots,
     /// What is wrong with its targets.
     misdirected: Vec<Problem>,
@@ -42,15 +45,6 @@ struct Policy<'a> {
 struct Target {
     policy: usize,
     ports: Ports,
-}
-
-/// The ports of a target, in the order of precedence.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Ports {
-    One(u16),
-    All,
-    /// It is unknown which ports are meant, so none may be used in plain text.
-    Unknown,
 }
 
 /// A policy as one Gateway applies it, and the material that it names.
@@ -113,7 +107,8 @@ impl<'a> BackendPolicies<'a> {
             if !policy.spec.options.is_empty() {
                 findings.push(without_effect(manifest, "spec.options", "Isthmus has no TLS options"));
             }
-            policies.all.push(Policy { manifest, tls, roots, misdirected });
+            let bytes = tls.as_ref().map_or(0, json_size) + manifest.key().to_string().len();
+            policies.all.push(Policy { manifest, tls, bytes, roots, misdirected });
         }
         policies
     }
@@ -127,37 +122,23 @@ impl<'a> BackendPolicies<'a> {
         index: usize,
     ) -> Result<(), Problem> {
         let path = format!("spec.targetRefs[{index}]");
-        let not_found = |message: String, hint| Problem::new("TargetNotFound", &path, message, hint);
-        let name = service_name(&manifest.metadata().namespace, &Some(to.name.clone()));
-        let service = name.as_ref().and_then(|name| resolved.local.services.get(name));
-        let ports = match (Kind::find(&to.group, &to.kind), service, &to.section_name) {
-            (Some(Kind::Service), None, _) => {
-                Err(not_found(format!("Service {} not found", to.name), "check the name"))
-            }
-            (Some(Kind::Service), Some(_), None) => Ok(Ports::All),
-            (Some(Kind::Service), Some(service), Some(section)) => {
-                let port = service.ports.iter().find(|port| port.name == *section).map(|port| Ports::One(port.number));
-                port.ok_or_else(|| {
-                    not_found(format!("Service {} has no port {section:?}", to.name), "use the name of a port")
-                })
-            }
-            _ => {
-                Err(Problem::new("Invalid", &path, "the target must be a Service", "set group: \"\" and kind: Service"))
-            }
-        };
-        let Some(name) = name else { return ports.map(drop) };
-        let (policy, targets) = (self.all.len(), self.targets.entry(name).or_default());
-        let older = targets.iter().find(|it| Ok(it.ports) == ports).and_then(|it| self.all.get(it.policy));
+        let Ok(namespace) = Namespace::new(manifest.namespace()) else { return Ok(()) };
+        let Targeted { backends, ports } = tls_targets::resolve(resolved, &namespace, to, &path);
+        let mut rivals = backends.iter().filter_map(|name| self.targets.get(name)).flatten();
+        let older = rivals.find(|it| Ok(it.ports) == ports).and_then(|it| self.all.get(it.policy));
         let conflict = older.map(|older| {
             let message = format!("the older {} has the same target", older.manifest.key());
             Problem::new("Conflicted", &path, message, "remove one of them, or set sectionName")
         });
-        targets.push(Target { policy, ports: ports.clone().unwrap_or(Ports::Unknown) });
+        for name in backends {
+            let target = Target { policy: self.all.len(), ports: ports.clone().unwrap_or(Ports::Unknown) };
+            self.targets.entry(name).or_default().push(target);
+        }
         ports.and(conflict.map_or(Ok(()), Err))
     }
 
     fn targets_of(&self, destination: &Destination) -> &[Target] {
-        destination.host.service().and_then(|name| self.targets.get(name)).map(Vec::as_slice).unwrap_or_default()
+        destination.service_or_entry().and_then(|name| self.targets.get(name)).map(Vec::as_slice).unwrap_or_default()
     }
 
     fn concerning(&self, rules: &Rules) -> BTreeSet<usize> {
@@ -165,12 +146,15 @@ impl<'a> BackendPolicies<'a> {
         destinations.flat_map(|it| self.targets_of(it)).map(|target| target.policy).collect()
     }
 
-    /// The bytes of material that a Gateway needs for some rules, besides what it has.
-    pub(super) fn added_bytes(&self, rules: &Rules, gateway: &BackendTls) -> usize {
+    /// The bytes that TLS adds to some copies of the rules: the settings in each destination, and the material that the
+    /// Gateway does not have yet.
+    pub(super) fn added_bytes(&self, rules: &Rules, copies: usize, gateway: &BackendTls) -> usize {
         let own =
             gateway.identity.iter().flatten().map(|it| it.certificate.len() + it.private_key.len()).sum::<usize>();
         let new = self.concerning(rules).into_iter().filter(|index| !gateway.used.contains_key(index));
-        new.map(|index| own + self.all[index].roots.pem.len()).sum()
+        let material: usize = new.map(|index| own + self.all[index].roots.pem.len()).sum();
+        let targets = rules.destinations().filter_map(|it| self.target_of(it));
+        material + copies * targets.map(|it| self.all[it.policy].bytes + gateway.gateway.len()).sum::<usize>()
     }
 
     /// The rules as a Gateway runs them.
@@ -219,7 +203,9 @@ impl<'a> BackendPolicies<'a> {
             let ManifestKey { namespace, name, .. } = served.manifest.key();
             let (group, kind, namespace) = (Some(GROUP.to_owned()), Some("Gateway".to_owned()), Some(namespace));
             let parent = ParentReference { group, kind, namespace, name, section_name: None, port: None };
-            for Policy { manifest, tls, roots, misdirected } in backend_tls.used.keys().map(|index| &self.all[*index]) {
+            for Policy { manifest, tls, roots, misdirected, .. } in
+                backend_tls.used.keys().map(|index| &self.all[*index])
+            {
                 let conditions = vec![
                     Condition::unless("Accepted", tls.as_ref().err().into_iter().chain(misdirected)),
                     Condition::unless("ResolvedRefs", &roots.unresolved),

@@ -1,23 +1,17 @@
 //! Finds the listeners that cannot share their port with others.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use mesh::model::{HostPattern, Server, Workload};
+use mesh::model::{HostPattern, Server};
 
 use super::gateway::Gateway;
 use super::listener::{Listener, Protocol};
 use super::problem::Problem;
 use crate::compiled::Compiled;
 use crate::gateway_status::Port;
+use crate::pod_listeners::Sharing;
+use crate::resolve::Resolved;
 use crate::resolve::gateway_api::api_age;
-
-/// How the listeners of a port are told apart.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Sharing {
-    ByHostHeader,
-    BySni,
-    Never,
-}
 
 /// What has been taken of a port.
 struct Claims {
@@ -35,9 +29,9 @@ enum Place<'a> {
     Gateway(&'a str, Port),
 }
 
-/// Listeners of one object that conflict all lose, as the API demands. Otherwise Istio's Gateways win, then the older
-/// Gateway, and then the older ListenerSet, so that a new object takes no traffic away.
-pub(super) fn find(gateways: &mut [Gateway<'_>], compiled: &Compiled) {
+/// Listeners of one object that conflict all lose, as the API demands. Otherwise the Istio Gateways of the pod's owners
+/// win, then the older Gateway, and then the older ListenerSet, so that a new object takes no traffic away.
+pub(super) fn find(resolved: &Resolved<'_>, gateways: &mut [Gateway<'_>], compiled: &Compiled) {
     let mut taken: BTreeMap<Place<'_>, Claims> = BTreeMap::new();
     for (pod, _) in gateways.iter().flat_map(|gateway| &gateway.pods) {
         let config = compiled.workloads.get(*pod).and_then(|config| config.gateway.as_ref());
@@ -48,28 +42,35 @@ pub(super) fn find(gateways: &mut [Gateway<'_>], compiled: &Compiled) {
     }
     let mut groups = Vec::new();
     for Gateway { served, groups: own, pods, .. } in gateways.iter_mut().filter(|gateway| gateway.rejection.is_none()) {
-        let (name, pods) = (served.name.as_str(), &*pods);
-        groups.extend(own.iter_mut().enumerate().map(|(index, group)| (index > 0, name, pods, group)));
+        let served = *served;
+        let pods = &*pods;
+        groups.extend(own.iter_mut().enumerate().map(|(index, group)| (index > 0, served, pods, group)));
     }
     groups.sort_by_key(|(is_set, .., group)| (*is_set, api_age(group.owner)));
     for (_, gateway, pods, group) in groups {
         let places = |port| {
-            let of_pods = pods.iter().map(move |(pod, workload)| Place::Pod(pod, target_port(workload, port)));
-            of_pods.chain([Place::Gateway(gateway, port)])
+            let of_pods = pods.iter().flat_map(move |(pod, workload)| {
+                let targets = resolved.gateway_ports.of_listener(&gateway.proxies, workload, port);
+                targets.into_iter().map(move |target| Place::Pod(pod, target))
+            });
+            of_pods.chain([Place::Gateway(&gateway.name, port)])
         };
-        for listener in group.listeners.iter_mut().filter(|listener| listener.is_open()) {
+        for listener in group.listeners.iter_mut().filter(|listener| listener.holds_its_place()) {
             listener.conflict = places(listener.port).find_map(|place| taken.get(&place)?.conflict_with(listener));
         }
+        let own_places: Vec<BTreeSet<Place<'_>>> = group.listeners.iter().map(|it| places(it.port).collect()).collect();
         // A listener that has lost to another object does not take its siblings with it.
-        let open = || group.listeners.iter().enumerate().filter(|(_, listener)| listener.is_open());
+        let open = || group.listeners.iter().enumerate().filter(|(_, listener)| listener.holds_its_place());
         let conflict = |(index, listener): (usize, &Listener<'_>)| {
-            let mut siblings = open().filter(|(other, it)| *other != index && it.port == listener.port);
-            Some((index, siblings.find_map(|(_, it)| Claims::of_listener(it).conflict_with(listener))?))
+            // Two ports of a Service can lead to one port of a pod.
+            let shares_a_place = |other: usize| other != index && !own_places[other].is_disjoint(&own_places[index]);
+            let mut siblings = open().filter(|(other, _)| shares_a_place(*other));
+            Some((index, siblings.find_map(|(_, it)| conflict_of_siblings(it, listener))?))
         };
         for (index, problem) in Vec::from_iter(open().filter_map(conflict)) {
             group.listeners[index].conflict = Some(problem);
         }
-        for listener in group.listeners.iter().filter(|listener| listener.is_open()) {
+        for listener in group.listeners.iter().filter(|listener| listener.holds_its_place()) {
             for place in places(listener.port) {
                 let mut claims = Claims::of_listener(listener);
                 let hosts = std::mem::take(&mut claims.hosts);
@@ -79,10 +80,10 @@ pub(super) fn find(gateways: &mut [Gateway<'_>], compiled: &Compiled) {
     }
 }
 
-/// The port that the process binds: the target of its Service's port, or the port itself.
-pub(super) fn target_port(workload: &Workload, port: Port) -> Port {
-    let mut ports = workload.ports.iter().filter(|own| own.protocol.is_udp() == port.is_udp);
-    ports.find(|own| own.service_ports.contains(&port.number)).map_or(port, |own| Port { number: own.number, ..port })
+/// Behind a load balancer that ends TLS, the ports 80 and 443 are often one HTTP port of the pod, with the same hosts.
+fn conflict_of_siblings(one: &Listener<'_>, other: &Listener<'_>) -> Option<Problem> {
+    let is_alias = one.port != other.port && [one.protocol, other.protocol] == [Protocol::Http; 2];
+    Claims::of_listener(one).conflict_with(other).filter(|_| !is_alias)
 }
 
 fn sharing(listener: &Listener<'_>) -> Sharing {
@@ -102,11 +103,7 @@ impl Claims {
 
     fn of_servers(servers: &[std::sync::Arc<Server>]) -> Option<Self> {
         let first = servers.first()?;
-        let sharing = match (&first.tls, first.protocol.is_http()) {
-            (Some(_), _) => Sharing::BySni,
-            (None, true) => Sharing::ByHostHeader,
-            (None, false) => Sharing::Never,
-        };
+        let sharing = Sharing::of(first);
         let encrypted = servers.iter().filter(|server| server.tls.is_some());
         let hosts =
             encrypted.flat_map(|server| server.hosts.iter().map(|it| (it.host.clone(), server.origin.to_string())));

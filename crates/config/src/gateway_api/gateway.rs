@@ -15,11 +15,12 @@ use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::finding::{Finding, Severity};
 use crate::gateway_status::{Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, Proxies, Status};
+use crate::json_size::json_size;
 use crate::object::{self, reference_of};
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::{ServedGateway, ServedListenerSet};
 
-/// What a listener takes in the proxy's configuration besides its routes and certificates, in bytes.
+/// What a listener takes in the proxy's configuration besides its routes and what its owner wrote, in bytes.
 const LISTENER_BYTES: usize = 512;
 
 pub(super) struct Gateway<'a> {
@@ -85,7 +86,7 @@ impl<'a> Gateway<'a> {
             )
         } else if self.rejection.is_some() {
             problem("ParentNotAccepted", "the Gateway is not accepted", "see the Gateway's status")
-        } else if !self.room.take(owner.namespace(), specs.len() * LISTENER_BYTES) {
+        } else if !self.room.take(owner.namespace(), specs.len() * LISTENER_BYTES + json_size(specs)) {
             problem(
                 "TooManyListeners",
                 "the Gateway has no room for more listeners of this namespace",
@@ -103,6 +104,12 @@ impl<'a> Gateway<'a> {
     pub(super) fn open_listeners(&self) -> impl Iterator<Item = &Listener<'a>> {
         let all = self.groups.iter().flat_map(|group| &group.listeners);
         all.filter(|listener| self.rejection.is_none() && listener.is_open())
+    }
+
+    /// The other listeners.
+    pub(super) fn closed_listeners(&self) -> impl Iterator<Item = &Listener<'a>> {
+        let all = self.groups.iter().flat_map(|group| &group.listeners);
+        all.filter(|listener| self.rejection.is_some() || !listener.is_open())
     }
 
     /// Adds the status and the findings of the Gateway and its ListenerSets.

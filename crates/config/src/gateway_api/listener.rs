@@ -17,10 +17,9 @@ use crate::gateway_status::{Condition, ListenerStatus, Port, Proxies};
 use crate::mesh_config::NamespaceSelector;
 use crate::resolve::Resolved;
 use crate::resolve::gateway_api::ServedGateway;
+use crate::resolve::gateway_ports::RESERVED_PORTS;
 use crate::resolve::secrets::ResolvedSecret;
 
-/// The ports on which a gateway process listens for itself.
-pub const RESERVED_PORTS: [u16; 4] = [15000, 15008, 15020, 15021];
 const PROTOCOLS: [(&str, Protocol); 5] = [
     ("HTTP", Protocol::Http),
     ("HTTPS", Protocol::Https),
@@ -65,14 +64,8 @@ pub(super) struct Listener<'a> {
     pub(super) conflict: Option<Problem>,
     unresolved: Vec<Problem>,
     pub(super) attached_routes: usize,
-    pub(super) hosts: BTreeMap<HostPattern, HostRules>,
-}
-
-/// The rules of the routes that share a host, oldest route first.
-pub(super) struct HostRules {
-    /// The routes of a host are all of one kind.
-    pub(super) kind: Kind,
-    pub(super) routes: Vec<Rules>,
+    /// The rules of the routes that share each host, oldest route first.
+    pub(super) hosts: BTreeMap<HostPattern, Vec<Rules>>,
 }
 
 impl<'a> Listener<'a> {
@@ -112,7 +105,8 @@ impl<'a> Listener<'a> {
             reason: "UnsupportedProtocol",
             ..Problem::unknown_word(format!("{path}.protocol"), &spec.protocol, &PROTOCOLS.map(|(name, _)| name))
         })?;
-        self.read_allowed_routes()?;
+        // The host of an invalid listener must be known too, because it stays reserved.
+        let allowed_routes = self.read_allowed_routes();
         if let Some(text) = &spec.hostname {
             let path = format!("{path}.hostname");
             if matches!(self.protocol, Protocol::Tcp | Protocol::Udp) {
@@ -120,6 +114,7 @@ impl<'a> Listener<'a> {
             }
             self.host = hostname(text, &path)?;
         }
+        allowed_routes?;
         self.check_port(resolved, gateway)?;
         let mode = spec.tls.as_ref().map(|tls| (tls, tls.mode.as_deref().unwrap_or("Terminate")));
         let invalid = |message, hint| Err(Problem::unsupported(format!("{path}.tls"), message, hint));
@@ -193,10 +188,13 @@ impl<'a> Listener<'a> {
         let Port { number, is_udp } = self.port;
         let ports = |name| resolved.local.services.get(name).into_iter().flat_map(|it| &it.ports);
         let has_port = |name| ports(name).any(|it| it.number == number && it.protocol.is_udp() == is_udp);
+        let pods = resolved.gateways.pods_of_api_gateway(&gateway.name).into_iter().flatten();
+        let pods = pods.filter_map(|pod| resolved.local.workloads.get(*pod));
+        let targets = pods.flat_map(|pod| resolved.gateway_ports.of_listener(&gateway.proxies, pod, self.port));
+        if let Some(reserved) = targets.chain([self.port]).find(|it| RESERVED_PORTS.contains(&it.number)) {
+            return unavailable(format!("the gateway uses port {} itself", reserved.number), "use another port");
+        }
         match &gateway.proxies {
-            _ if RESERVED_PORTS.contains(&number) => {
-                unavailable(format!("the gateway uses port {number} itself"), "use another port")
-            }
             Proxies::Existing(services) if !services.iter().any(has_port) => {
                 let transport = if is_udp { "UDP " } else { "" };
                 unavailable(
@@ -208,7 +206,18 @@ impl<'a> Listener<'a> {
         }
     }
 
-    /// Whether the gateway opens its port and reserves its host.
+    /// Whether it wins over newer listeners. No missing Secret or ConfigMap changes that.
+    pub(super) fn holds_its_place(&self) -> bool {
+        self.rejection.is_none() && self.conflict.is_none()
+    }
+
+    /// Whether it is known which host it has, or would have without its mistakes.
+    pub(super) fn has_known_host(&self) -> bool {
+        let is_read = self.spec.hostname.is_none() || self.host != HostPattern::any();
+        is_read && matches!(self.protocol, Protocol::Http | Protocol::Https | Protocol::Tls)
+    }
+
+    /// Whether the gateway opens its port.
     pub(super) fn is_open(&self) -> bool {
         self.obstacles().next().is_none()
     }

@@ -29,6 +29,13 @@ pub(super) fn every_call(headers: usize) -> (Rank, HttpMatch) {
     ([0, 0, headers, 0, 0], every_request().1)
 }
 
+/// Puts a gRPC match after the HTTP matches for an exact path or a prefix other than `/`, and before all others. A client
+/// chooses its content type, and must not avoid the filters of such a path that way.
+pub(super) fn among_http_rules([service, method, headers, ..]: Rank) -> Rank {
+    // The third number of an HTTP rank is 0 or 1.
+    [PREFIX, 0, 2 + service, method, headers]
+}
+
 pub(super) fn is_prefix(condition: &HttpMatch) -> bool {
     matches!(condition.uri, Some(StringMatch::Segments(_)))
 }

@@ -8,6 +8,7 @@ use federation_crds::{CostlyPattern, Manifest, ManifestKey, costly_pattern};
 use mesh::model::{HostPattern, HttpAction, HttpMatch, HttpRule, Origin};
 
 use super::backends::{Backends, Caller};
+use super::hostnames::Entries;
 use super::matches::{self, Rank, hostname};
 use super::problem::{Problem, without_effect};
 use super::room::NAMESPACE_BYTES_MAX;
@@ -15,6 +16,7 @@ use super::rule::{self, RuleSpec};
 use super::rules::{RankedRule, Rules};
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ParentStatus, RouteStatus};
+use crate::json_size::json_size;
 use crate::memo::Memo;
 use crate::object::reference_of;
 use crate::resolve::Resolved;
@@ -25,6 +27,7 @@ const HOST_BYTES: usize = 256;
 /// A route, which is compiled only when a parent of ours needs it.
 pub(super) struct Route<'a> {
     resolved: &'a Resolved<'a>,
+    entries: &'a Entries,
     pub(super) manifest: &'a Manifest,
     pub(super) parents: &'a [ParentReference],
     compiled: BTreeMap<Caller<'a>, Arc<CompiledRoute>>,
@@ -55,7 +58,12 @@ pub(super) struct CompiledRoute {
 
 impl<'a> Route<'a> {
     /// `None` if the object is not a route.
-    pub(super) fn new(resolved: &'a Resolved<'a>, manifest: &'a Manifest, memo: &mut Memo<Remembered>) -> Option<Self> {
+    pub(super) fn new(
+        resolved: &'a Resolved<'a>,
+        entries: &'a Entries,
+        manifest: &'a Manifest,
+        memo: &mut Memo<Remembered>,
+    ) -> Option<Self> {
         let parents = match manifest {
             Manifest::HttpRoute(route) => &route.spec.parent_refs,
             Manifest::GrpcRoute(route) => &route.spec.parent_refs,
@@ -65,12 +73,18 @@ impl<'a> Route<'a> {
         };
         let (compiled, statuses, rejections) = (BTreeMap::new(), Vec::with_capacity(parents.len()), Vec::new());
         let remembered = memo.take(manifest).unwrap_or_default();
-        Some(Self { resolved, manifest, parents, compiled, remembered, statuses, rejections })
+        Some(Self { resolved, entries, manifest, parents, compiled, remembered, statuses, rejections })
     }
 
     /// The route as a caller runs it.
     pub(super) fn compiled(&mut self, caller: Caller<'a>) -> Arc<CompiledRoute> {
-        let backends = Backends { resolved: self.resolved, route: self.manifest, caller, unresolved: Vec::new() };
+        let backends = Backends {
+            resolved: self.resolved,
+            entries: self.entries,
+            route: self.manifest,
+            caller,
+            unresolved: Vec::new(),
+        };
         let namespace = if let Caller::Gateway(namespace) = caller { Some(namespace) } else { None };
         let known = self.remembered.0.iter().find(|(of, _)| of.as_deref() == namespace).map(|(_, it)| Arc::clone(it));
         let route = known.unwrap_or_else(|| {
@@ -254,8 +268,4 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
     }
     route.rules = Rules { requests: rules.into(), connections: None };
     Ok(())
-}
-
-fn json_size(value: &impl serde::Serialize) -> usize {
-    serde_json::to_vec(value).map_or(0, |json| json.len())
 }

@@ -7,22 +7,49 @@ use mesh::model::{
     VirtualHost,
 };
 
-use super::conflicts::target_port;
 use super::gateway::Gateway;
-use super::listener::{HostRules, Listener, Protocol};
-use super::rules::merge;
+use super::listener::{Listener, Protocol};
+use super::rules::{Rules, merge};
+use super::{hidden, mixed_kinds};
 use crate::compiled::Compiled;
 use crate::gateways::{expects_proxy_protocol, gateway_node_id, share_material, share_secret};
 use crate::object::reference_of;
+use crate::pod_listeners::{Binding, Placeholders, Sharing, add_server, listener_at, prefer_service_port};
 use crate::resolve::Resolved;
 
-/// Adds a server for each open listener to the Gateway's pods, and gives them its Secrets.
-pub(super) fn add(resolved: &Resolved<'_>, gateway: &Gateway<'_>, compiled: &mut Compiled) {
-    let servers: Vec<_> = gateway.open_listeners().map(|it| (it, Arc::new(server(&gateway.served.name, it)))).collect();
+/// Adds a server for each listener to the pods of its Gateway, and gives them the Secrets.
+pub(super) fn add(resolved: &Resolved<'_>, gateways: &[Gateway<'_>], compiled: &mut Compiled) -> Placeholders {
+    for gateway in gateways {
+        prepare_pods(resolved, gateway, compiled);
+        for listener in gateway.open_listeners() {
+            let server = Arc::new(server(&gateway.served.name, listener, virtual_hosts(gateway, listener)));
+            compiled.findings.extend(server.routes.iter().flat_map(|it| hidden::findings(&it.routes, &it.host)));
+            for_each_port(resolved, gateway, listener, compiled, |port| {
+                prefer_service_port(port, listener.port.number);
+                add_server(port, listener.port.number, Arc::clone(&server));
+            });
+        }
+    }
+    let mut placeholders = Placeholders::new();
+    for gateway in gateways {
+        for listener in gateway.closed_listeners().filter(|listener| listener.has_known_host()) {
+            let server = Arc::new(placeholder(gateway, listener));
+            placeholders.insert(server.origin.clone());
+            for_each_port(resolved, gateway, listener, compiled, |port| {
+                if port.servers.iter().all(|other| leaves_room(other, &server)) {
+                    add_server(port, listener.port.number, Arc::clone(&server));
+                }
+            });
+        }
+    }
+    placeholders
+}
+
+fn prepare_pods(resolved: &Resolved<'_>, gateway: &Gateway<'_>, compiled: &mut Compiled) {
     let object = reference_of(gateway.served.manifest.key());
-    for (pod, workload) in &gateway.pods {
+    for (pod, _) in &gateway.pods {
         let reader = gateway_node_id(pod);
-        for (listener, _) in &servers {
+        for listener in gateway.open_listeners() {
             listener.certificates.iter().flatten().for_each(|secret| share_secret(secret, &reader, compiled));
             listener.clients.iter().for_each(|clients| share_material(&clients.roots, &reader, compiled));
         }
@@ -30,38 +57,59 @@ pub(super) fn add(resolved: &Resolved<'_>, gateway: &Gateway<'_>, compiled: &mut
         let proxy_protocol = expects_proxy_protocol(resolved, pod, (&object, "spec"), compiled);
         let config = compiled.workloads.entry((*pod).to_owned()).or_default().gateway.get_or_insert_default();
         config.proxy_protocol |= proxy_protocol;
-        for (listener, server) in &servers {
-            let (port, target_port) = (listener.port.number, target_port(workload, listener.port).number);
-            let listeners = if listener.port.is_udp { &mut config.udp_listeners } else { &mut config.listeners };
-            match listeners.iter_mut().find(|known| known.target_port == target_port) {
-                Some(shared) => shared.servers.push(Arc::clone(server)),
-                None => {
-                    listeners.push(mesh::model::Listener {
-                        port,
-                        target_port,
-                        bind: None,
-                        servers: vec![Arc::clone(server)],
-                        derived: Derived::default(),
-                    });
-                }
-            }
-        }
-        config.listeners.sort_by_key(|listener| listener.port);
-        config.udp_listeners.sort_by_key(|listener| listener.port);
     }
 }
 
-fn server(gateway: &str, listener: &Listener<'_>) -> Server {
+/// Visits the ports of pods that a listener leads to.
+fn for_each_port(
+    resolved: &Resolved<'_>,
+    gateway: &Gateway<'_>,
+    listener: &Listener<'_>,
+    compiled: &mut Compiled,
+    visit: impl Fn(&mut mesh::model::Listener),
+) {
+    for (pod, workload) in &gateway.pods {
+        let Some(config) = compiled.workloads.get_mut(*pod).and_then(|it| it.gateway.as_mut()) else { continue };
+        let listeners = if listener.port.is_udp { &mut config.udp_listeners } else { &mut config.listeners };
+        for target in resolved.gateway_ports.of_listener(&gateway.served.proxies, workload, listener.port) {
+            let binding = Binding { port: listener.port.number, target_port: target.number, address: None };
+            visit(listener_at(listeners, binding));
+        }
+    }
+}
+
+/// A server that has no rules and completes no handshake.
+fn placeholder(gateway: &Gateway<'_>, listener: &Listener<'_>) -> Server {
+    let mut server = server(&gateway.served.name, listener, virtual_hosts(gateway, listener));
+    if let Some(tls) = &mut server.tls {
+        tls.mode = listener.clients.as_ref().map_or(ServerTlsMode::Simple, |it| it.mode);
+        tls.certificates.clear();
+    }
+    server
+}
+
+fn leaves_room(other: &Server, placeholder: &Server) -> bool {
+    let has_its_host = other.hosts.iter().any(|it| placeholder.hosts.iter().any(|own| own.host == it.host));
+    Sharing::of(other) == Sharing::of(placeholder) && !has_its_host
+}
+
+/// A listener that does not serve keeps the hosts without their rules, so that no other namespace takes them meanwhile.
+fn virtual_hosts(gateway: &Gateway<'_>, listener: &Listener<'_>) -> Vec<VirtualHost> {
     let object = reference_of(listener.owner.key());
-    let virtual_host = |(host, HostRules { routes, .. }): (&HostPattern, &HostRules)| VirtualHost {
-        host: host.clone(),
-        routes: Arc::new(merge(object.clone(), gateway, routes.iter())),
+    let serves = gateway.rejection.is_none() && listener.serves();
+    let virtual_host = |(host, routes): (&HostPattern, &Vec<Rules>)| {
+        let routes = mixed_kinds::comparable(if serves { routes } else { &[] });
+        VirtualHost { host: host.clone(), routes: Arc::new(merge(object.clone(), &gateway.served.name, routes.iter())) }
     };
-    let mut routes: Vec<VirtualHost> = listener.hosts.iter().filter(|_| listener.serves()).map(virtual_host).collect();
-    routes.sort_by_key(|virtual_host| std::cmp::Reverse(virtual_host.host.specificity()));
+    let mut hosts: Vec<VirtualHost> = listener.hosts.iter().map(virtual_host).collect();
+    hosts.sort_by_key(|virtual_host| std::cmp::Reverse(virtual_host.host.specificity()));
+    hosts
+}
+
+fn server(gateway: &str, listener: &Listener<'_>, routes: Vec<VirtualHost>) -> Server {
     Server {
         origin: Origin {
-            object: Arc::new(object),
+            object: Arc::new(reference_of(listener.owner.key())),
             path: listener.path.clone(),
             name: Some(listener.spec.name.clone()),
         },
@@ -72,6 +120,8 @@ fn server(gateway: &str, listener: &Listener<'_>) -> Server {
         },
         hosts: vec![ServerHost { namespace: None, host: listener.host.clone() }],
         tls: matches!(listener.protocol, Protocol::Https | Protocol::Tls).then(|| tls(listener)),
+        excluded_hosts: Vec::new(),
+        port: None,
         https_redirect: false,
         grpc_web: false,
         routes,

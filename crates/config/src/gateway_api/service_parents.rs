@@ -12,6 +12,7 @@ use mesh::model::{AttachedRoutes, Host, MESH_GATEWAY, Namespace, Protocol, Servi
 
 use super::attach::PARENT_HINT;
 use super::backends::Caller;
+use super::hidden;
 use super::problem::{Problem, overridden, without_effect};
 use super::room::Room;
 use super::route::{CompiledRoute, Route};
@@ -199,6 +200,7 @@ impl<'a> Attachments<'a> {
                     MESH_GATEWAY,
                     routes.map(|it| &it.compiled.rules),
                 ));
+                compiled.findings.extend(hidden::findings(&routes, &service));
                 let attached =
                     AttachedRoutes { clusterset, consumer: (!is_producer).then(|| namespace.clone()), ports, routes };
                 compiled.services.entry(service.clone()).or_default().attached.push(attached);

@@ -9,7 +9,7 @@ use crate::resolve::routes::attach;
 use crate::traffic::BoundRoutes;
 
 /// The VirtualServices of each Gateway, by host, so that a server does not search all of them.
-pub(super) struct Bindings<'a> {
+pub(crate) struct Bindings<'a> {
     /// In order of precedence.
     all: &'a [BoundRoutes],
     gateways: BTreeMap<&'a str, OfGateway<'a>>,
@@ -25,7 +25,7 @@ struct OfGateway<'a> {
 }
 
 impl<'a> Bindings<'a> {
-    pub(super) fn new(all: &'a [BoundRoutes]) -> Self {
+    pub(crate) fn new(all: &'a [BoundRoutes]) -> Self {
         let mut gateways: BTreeMap<&str, OfGateway<'_>> = BTreeMap::new();
         for (position, bound) in all.iter().enumerate() {
             for gateway in &bound.routes.gateways {

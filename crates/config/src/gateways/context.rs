@@ -5,6 +5,7 @@ use federation_crds::istio::Gateway;
 use mesh::model::{ObjectRef, Workload};
 
 use super::bind::Bindings;
+use super::guests::OwnerClaims;
 use crate::object;
 use crate::resolve::Resolved;
 use crate::resolve::secrets::ResolvedSecret;
@@ -16,6 +17,7 @@ pub(super) struct Context<'a> {
     pub(super) key: &'a str,
     pub(super) workload: &'a Workload,
     pub(super) bindings: &'a Bindings<'a>,
+    pub(super) claims: &'a OwnerClaims<'a>,
 }
 
 impl<'a> Context<'a> {

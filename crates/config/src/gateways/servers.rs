@@ -43,6 +43,8 @@ pub(super) fn compile(
         derived: mesh::model::Derived::default(),
         gateway,
         hosts,
+        excluded_hosts: Vec::new(),
+        port: None,
         tls: settings.map(|settings| tls::compile(context, own, &format!("{path}.tls"), settings, compiled)),
         https_redirect: !encrypted && server.tls.as_ref().is_some_and(|tls| tls.https_redirect == Some(true)),
     }

@@ -26,8 +26,9 @@ pub struct Configuration(Arc<Indexed>);
 struct Indexed {
     manifests: Vec<Manifest>,
     config_maps: Vec<usize>,
+    has_api_gateways: bool,
     namespaces: BTreeMap<String, OfNamespace>,
-    /// The addresses of all WorkloadEntries.
+    /// The addresses of all WorkloadEntries, and of the endpoints of ServiceEntries.
     entry_addresses: BTreeSet<IpAddr>,
 }
 
@@ -54,7 +55,12 @@ impl Configuration {
         Arc::ptr_eq(&self.0, &other.0) || own.eq(others)
     }
 
-    /// Whether a WorkloadEntry has an address.
+    /// Whether it has a Gateway of the Gateway API.
+    pub(crate) fn has_api_gateways(&self) -> bool {
+        self.0.has_api_gateways
+    }
+
+    /// Whether a WorkloadEntry or an endpoint of a ServiceEntry has an address.
     pub(crate) fn has_entry_at(&self, address: IpAddr) -> bool {
         self.0.entry_addresses.contains(&address)
     }
@@ -96,12 +102,20 @@ impl Indexed {
                 }
                 Manifest::WorkloadEntry(entry) => {
                     index.of_namespace(namespace).entries.push(position);
-                    index.entry_addresses.extend(entry.spec.address.parse::<IpAddr>().ok());
+                    index.add_address(&entry.spec.address);
                 }
+                Manifest::ServiceEntry(entry) => {
+                    entry.spec.endpoints.iter().for_each(|it| index.add_address(&it.address))
+                }
+                Manifest::ApiGateway(_) => index.has_api_gateways = true,
                 _ => {}
             }
         }
         Self { manifests, ..index }
+    }
+
+    fn add_address(&mut self, text: &str) {
+        self.entry_addresses.extend(text.parse().map(|address: IpAddr| address.to_canonical()));
     }
 
     fn of_namespace(&mut self, name: &str) -> &mut OfNamespace {

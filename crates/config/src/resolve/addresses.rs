@@ -10,7 +10,7 @@ use k8s_openapi::api::discovery::v1::{Endpoint, EndpointSlice};
 use mesh::model::{Namespace, changed_shared_keys};
 
 use crate::inventory::Pod;
-use crate::object::namespace;
+use crate::object::{namespace, namespace_of_key};
 
 /// The label of the slices that Kubernetes writes for a Service with a selector.
 const OF_CONTROLLER: (&str, &str) = ("endpointslice.kubernetes.io/managed-by", "endpointslice-controller.k8s.io");
@@ -61,6 +61,11 @@ impl PodAddresses {
     pub fn meshed_pod(&self, address: IpAddr) -> Option<&str> {
         let owner = self.0.get(&address)?.first()?;
         owner.meshed.0.then_some(&owner.pod)
+    }
+
+    /// The namespaces of the pods that report an address, that of the newest pod first.
+    pub(crate) fn namespaces_at(&self, address: IpAddr) -> impl Iterator<Item = &str> {
+        self.0.get(&address).into_iter().flatten().map(|claim| namespace_of_key(&claim.pod))
     }
 
     /// The addresses whose pods differ between two indexes.

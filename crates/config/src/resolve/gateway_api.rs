@@ -9,7 +9,7 @@ use federation_crds::gateway_api::{
     AllowedNamespaces, ApiGateway, GROUP, GatewayClass, ListenerSet, ParentReference, Reference, ReferenceGrantSpec,
 };
 use federation_crds::{Kind, Manifest, ManifestKey};
-use mesh::model::Labels;
+use mesh::model::{Labels, Origin};
 
 use super::hosts::cluster_service;
 use super::scoping::NAME_LABEL;
@@ -159,6 +159,18 @@ impl<'a> GatewayApi<'a> {
             }),
             _ => false,
         }
+    }
+
+    /// Whether the listener of a Gateway or ListenerSet accepts the routes of a namespace.
+    pub(crate) fn listener_allows(&self, listener: &Origin, namespace: &str) -> bool {
+        let key = object::key_of(&listener.object);
+        let of_sets = self.listener_sets.iter().map(|it| (it.manifest, &it.set.spec.listeners));
+        let mut all = self.gateways.iter().map(|it| (it.manifest, &it.gateway.spec.listeners)).chain(of_sets);
+        let Some((owner, specs)) = all.find(|(owner, _)| key == Some(owner.key())) else { return false };
+        specs.iter().filter(|it| listener.name.as_ref() == Some(&it.name)).any(|it| {
+            let allowed = it.allowed_routes.as_ref().and_then(|allowed| allowed.namespaces.as_ref());
+            self.allows(allowed, owner.namespace(), namespace)
+        })
     }
 
     /// The object that a reference leads to, if it has one of the kinds and may be referred to. The default is the first.

@@ -24,6 +24,9 @@ pub const GATEWAY_ROLE_LABEL: &str = "gateway.isthmus.dev/role";
 /// of another namespace cannot select them.
 pub const MANAGED_LABEL: &str = "gateway.isthmus.dev/managed";
 
+/// With any value but `true`, this label keeps the Istio Gateways of other namespaces off a pod.
+const SHARED_LABEL: &str = "gateway.isthmus.dev/shared";
+
 /// A workload that has a proxy of the mesh.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Proxy<'a> {
@@ -68,6 +71,10 @@ impl<'a> Proxy<'a> {
         }
     }
 
+    fn is_shared(&self) -> bool {
+        !self.labels.contains_key(MANAGED_LABEL) && self.labels.get(SHARED_LABEL).is_none_or(|value| value == "true")
+    }
+
     fn is_labelled_as_gateway(&self) -> bool {
         let names_role = |value: &String| ["gateway", "ingress", "egress"].iter().any(|role| value.contains(role));
         self.labels.contains_key(GATEWAY_ROLE_LABEL) || self.labels.get(GATEWAY_LABEL).is_some_and(names_role)
@@ -88,9 +95,8 @@ impl<'a> Gateways<'a> {
         for manifest in manifests.iter().copied() {
             let Manifest::Gateway(gateway) = manifest else { continue };
             let (own, name) = (manifest.namespace(), gateway.metadata.name.as_deref().unwrap_or_default());
-            let may_select = |it: &&Proxy<'_>| {
-                !it.labels.contains_key(MANAGED_LABEL) || [root, object::namespace_of_key(it.key)].contains(&own)
-            };
+            let may_select =
+                |it: &&Proxy<'_>| it.is_shared() || [root, object::namespace_of_key(it.key)].contains(&own);
             let pods: BTreeSet<&str> =
                 proxies.iter().filter(may_select).filter(|it| it.runs(gateway)).map(|it| it.key).collect();
             // The root namespace is where shared gateways run, whatever their labels are.

@@ -165,6 +165,11 @@ pub(crate) fn covers(pattern: &HostPattern, host: &str) -> bool {
     pattern.as_str() == host || pattern.matches(host)
 }
 
+/// The more specific of two patterns, if the other one covers it.
+pub(crate) fn intersection<'h>(one: &'h HostPattern, other: &'h HostPattern) -> Option<&'h HostPattern> {
+    if covers(one, other.as_str()) { Some(other) } else { covers(other, one.as_str()).then_some(one) }
+}
+
 fn service(name: &str, namespace: &str) -> Option<ServiceName> {
     ServiceName::new(Namespace::new(namespace).ok()?, name).ok()
 }

@@ -6,7 +6,7 @@ use federation_crds::istio::virtual_service::Destination;
 use mesh::model::{HostPattern, MESH_GATEWAY, Namespace, ServerHost};
 
 use super::gateways::ResolvedGateway;
-use super::hosts::{HostLookupError, KnownHost};
+use super::hosts::{HostLookupError, KnownHost, intersection};
 use super::{Resolved, gateway_names};
 
 /// A VirtualService and its references.
@@ -71,14 +71,8 @@ pub(crate) fn server_host(text: &str, own: &str) -> Option<ServerHost> {
 
 /// The hosts that a server gives to a route of `namespace` for `host`: none, or the narrower of the two patterns.
 pub(crate) fn attach(server: &ServerHost, namespace: &Namespace, host: &HostPattern) -> Option<HostPattern> {
-    let covers = |wide: &HostPattern, narrow: &HostPattern| wide == narrow || wide.matches(narrow.as_str());
-    if server.namespace.as_ref().is_some_and(|allowed| allowed != namespace) {
-        None
-    } else if covers(&server.host, host) {
-        Some(host.clone())
-    } else {
-        covers(host, &server.host).then(|| server.host.clone())
-    }
+    let is_allowed = server.namespace.as_ref().is_none_or(|allowed| allowed == namespace);
+    intersection(&server.host, host).filter(|_| is_allowed).cloned()
 }
 
 fn gateways(object: &VirtualService) -> impl Iterator<Item = (String, &String)> {

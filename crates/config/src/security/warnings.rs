@@ -1,7 +1,7 @@
 //! Warnings about valid AuthorizationPolicies and RequestAuthentications that are probably unintended.
 
 use federation_crds::istio::AuthorizationPolicy;
-use federation_crds::istio::authorization_policy::{Action, Operation, PolicyRule, Source};
+use federation_crds::istio::authorization_policy::PolicyRule;
 use federation_crds::{Kind, Manifest};
 use mesh::model::ObjectRef;
 
@@ -25,11 +25,6 @@ fn of_policy(policy: &AuthorizationPolicy, findings: &mut Vec<Finding>) {
     let origin = object::reference(Kind::AuthorizationPolicy, &policy.metadata);
     for (index, rule) in policy.spec.rules.iter().enumerate() {
         let path = format!("spec.rules[{index}]");
-        if policy.spec.action == Action::Deny && is_for_http_only(rule) {
-            let message = "denies all traffic on TCP ports, because the rule has only HTTP fields";
-            let hint = "limit the rule to its HTTP ports with to[].operation.ports";
-            findings.push(object::finding(&origin, path.clone(), codes::SCHEMA_WARNING, message).hint(hint));
-        }
         for (field, value) in values(rule, &path).into_iter().filter(|(_, value)| has_literal_star(value)) {
             note_star(&origin, field, value, findings);
         }
@@ -41,22 +36,6 @@ fn note_star(origin: &ObjectRef, path: String, value: &str, findings: &mut Vec<F
     let hint = "* is a wildcard only at the start or end of a value; in paths, {*} matches one segment and {**} \
          matches the rest";
     findings.push(object::finding(origin, path, codes::SCHEMA_WARNING, message).hint(hint));
-}
-
-/// Istio's rule: no `to` names ports, or there is no `to` and no `from` has fields that apply to TCP connections.
-fn is_for_http_only(rule: &PolicyRule) -> bool {
-    let sources: Vec<&Source> = rule.from.iter().filter_map(|from| from.source.as_ref()).collect();
-    let operations: Vec<&Operation> = rule.to.iter().filter_map(|to| to.operation.as_ref()).collect();
-    if !operations.is_empty() {
-        return operations.iter().all(|operation| operation.ports.is_empty() && operation.not_ports.is_empty());
-    }
-    !sources.is_empty() && sources.iter().all(|source| !is_of_connections(source))
-}
-
-/// Whether a source has fields other than those about tokens.
-fn is_of_connections(source: &Source) -> bool {
-    let of_tokens = ["requestPrincipals", "notRequestPrincipals"];
-    source.fields().iter().any(|(field, values)| !values.is_empty() && !of_tokens.contains(field))
 }
 
 /// Fields of a source whose values may contain wildcards.
@@ -107,12 +86,7 @@ mod tests {
 
     #[test]
     fn istios_warnings_are_findings() {
-        let cases: [(&str, &[&str]); 8] = [
-            ("{action: DENY, rules: [{to: [{operation: {methods: [GET]}}]}]}", &["spec.rules[0]"]),
-            ("{action: DENY, rules: [{to: [{operation: {methods: [GET], ports: ['80']}}]}]}", &[]),
-            ("{action: ALLOW, rules: [{to: [{operation: {methods: [GET]}}]}]}", &[]),
-            ("{action: DENY, rules: [{from: [{source: {notRequestPrincipals: ['*']}}]}]}", &["spec.rules[0]"]),
-            ("{action: DENY, rules: [{from: [{source: {namespaces: [a]}}]}]}", &[]),
+        let cases: [(&str, &[&str]); 3] = [
             (
                 "{rules: [{to: [{operation: {paths: [/a/*/b, '/a/*', '*', '*/a', '/a/{*}/b']}}]}]}",
                 &["spec.rules[0].to[0].operation.paths[0]"],

@@ -23,7 +23,7 @@ pub(super) fn destination(spec: &crd::Destination, path: &str, scope: &mut RuleC
     }
     let subset = Some(spec.subset.clone()).filter(|subset| !subset.is_empty());
     let port = spec.port.as_ref().and_then(|port| u16::try_from(port.number).ok()).filter(|port| *port > 0);
-    Some(Destination { host, subset, port, tls: None })
+    Some(Destination { subset, ..Destination::new(host, port) })
 }
 
 /// Removes destinations with a weight of zero, which get no requests, as Istio does.

@@ -9,3 +9,4 @@
 
 mod docs;
 mod newer_documents;
+mod shared_gateway;

@@ -274,7 +274,7 @@ impl Engine {
                 self.connect_origin((view, decision), origin, ingress).await
             }
             Target::Hostname { host, port, one_address, .. } => {
-                let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
+                let addresses = self.addresses_of(decision, host, *port, *one_address).await?;
                 let origin = Origin { host, addresses, party: server_party(view, decision, target, host, None) };
                 self.connect_origin((view, decision), origin, ingress).await
             }

@@ -120,7 +120,7 @@ impl Engine {
             }
             Target::Hostname { host, port, one_address, .. } => {
                 let exchange = async {
-                    let addresses = self.dns_cache.addresses(&*self.config.resolver, host, *port, *one_address).await?;
+                    let addresses = self.addresses_of(decision, host, *port, *one_address).await?;
                     self.exchange_with_origin(decision, Origin { host, addresses, party: unmeshed(host) }, outgoing)
                         .await
                 };

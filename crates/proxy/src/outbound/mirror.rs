@@ -47,7 +47,8 @@ impl Outbound {
     ) {
         for destination in &decision.mirrors {
             let mut mirrors = decision.rule.iter().flat_map(|rule| &rule.mirrors);
-            let keeps_authority = mirrors.any(|mirror| mirror.keeps_authority && mirror.destination == *destination);
+            let keeps_authority =
+                mirrors.any(|mirror| mirror.keeps_authority && mirror.destination.host == destination.host);
             let authority = if keeps_authority { authority.clone() } else { shadow(authority) };
             // The version that a client negotiated with a gateway says nothing about the server.
             let is_negotiated = matches!(ingress, IngressKind::Gateway(_)) && !reply::is_grpc(&head.headers);

@@ -137,3 +137,23 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_backend_follows_whether_another_namespace_has_one_of_its_addresses() {
+    const FOREIGN: usize = super::PODS - 1;
+    for is_meshed in [true, false] {
+        let mut cluster = cluster(vec![false; OBJECTS.len()]);
+        cluster.added.insert(0, Route { kind: 0, host: 0, backend: 0, is_for_gateway: true }.manifest(0));
+        cluster.check([Change::Pod(FOREIGN, Some((0, is_meshed)))]);
+        for (change, is_denied) in [
+            (Change::Endpoint(0, super::PODS, Some((7, 0))), false),
+            (Change::PodAddress(FOREIGN, 7), true),
+            (Change::Endpoint(0, super::PODS, None), false),
+            (Change::Endpoint(0, super::PODS, Some((7, 0))), true),
+            (Change::Pod(FOREIGN, None), false),
+        ] {
+            cluster.check([change.clone()]);
+            assert_eq!(cluster.compiler.findings().iter().any(|it| it.code.0 == "ISM0017"), is_denied, "{change:?}");
+        }
+    }
+}

@@ -137,7 +137,7 @@ fn invalid_listeners_leave_the_others_alone() {
     assert_eq!(cluster.listeners(), listeners.map(|(_, conditions)| conditions));
     assert_eq!((cluster.gateway().accepted.is_true, cluster.gateway().accepted.reason), (true, "ListenersNotValid"));
     let open = &cluster.compiled.workloads[POD].gateway.as_ref().unwrap().listeners;
-    assert_eq!(open.iter().map(|it| (it.port, it.servers.len())).collect::<Vec<_>>(), [(80, 1), (81, 1), (85, 1)]);
+    assert_eq!(open.iter().map(|it| (it.port, it.servers.len())).collect::<Vec<_>>(), [(80, 1), (81, 2), (85, 1)]);
 }
 
 #[test]
@@ -211,17 +211,6 @@ fn a_gateway_runs_behind_an_existing_service_only_in_its_own_namespace() {
         let proxies = &cluster.compiled.gateway_api.gateways.values().next().unwrap().proxies;
         assert_eq!(matches!(proxies, Proxies::Existing(_)), runs);
     }
-}
-
-#[test]
-fn the_older_kind_of_route_keeps_a_host() {
-    let cluster = Cluster::with(&[
-        PLAIN,
-        "GRPCRoute shop/a {hostnames: [a.test]}",
-        "HTTPRoute shop/b {hostnames: [a.test]}",
-        "HTTPRoute shop/c {rules: []}",
-    ]);
-    assert_eq!(["a", "b", "c"].map(|name| cluster.route(name)), ["", "Accepted=HostnameConflict", ""]);
 }
 
 #[test]

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::host_index::HostIndex;
 use super::{HostPattern, HostRoutes, Origin, TlsMaterial};
-use crate::model::{Derived, Namespace};
+use crate::model::{Derived, Namespace, Workload};
 
 /// All listeners of one gateway workload.
 #[derive(Debug, Clone, PartialEq, Default, Serialize, Deserialize)]
@@ -47,7 +47,7 @@ impl GatewayConfig {
 /// One port that the gateway listens on.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Listener {
-    /// `servers[].port.number`: what rules and clients name.
+    /// What rules and clients name: the port of its first server, or the target port if another listener has that number.
     pub port: u16,
     /// The port that the process binds: the target of the gateway's Service for [`Self::port`].
     pub target_port: u16,
@@ -94,10 +94,17 @@ impl Listener {
         let index = self.derived.get::<OnceLock<ServerIndex>>();
         let index = index.map(|index| index.get_or_init(|| ServerIndex::new(&self.servers)));
         let places = index.into_iter().flat_map(move |it| it.hosts.matching(host).filter_map(|at| it.places.get(at)));
-        places.filter_map(|(position, host)| {
-            let server = self.servers.get(*position)?;
-            Some(ServerMatch { server, position: *position, pattern: &server.hosts.get(*host)?.host })
+        places.filter_map(move |(position, pattern)| {
+            let server = self.servers.get(*position).filter(|server| !server.excludes(host))?;
+            Some(ServerMatch { server, position: *position, pattern: &server.hosts.get(*pattern)?.host })
         })
+    }
+
+    /// Whether a pod that cannot bind this port must not be ready. Another namespace can add any port or address, and must
+    /// not be able to take the whole gateway out of service that way.
+    pub fn is_essential_to(&self, workload: &Workload) -> bool {
+        let is_exposed = self.bind.is_none() && workload.ports.iter().any(|it| it.number == self.target_port);
+        is_exposed || self.servers.iter().any(|it| it.origin.object.namespace == workload.namespace.as_str())
     }
 
     /// Whether gRPC-Web is translated for a host, which is in lower case and has no port.
@@ -118,6 +125,12 @@ pub struct Server {
     pub protocol: ServerProtocol,
     /// Hosts that it serves.
     pub hosts: Vec<ServerHost>,
+    /// Hosts that it does not serve after all, because the pod's owner has given them to others. Sorted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub excluded_hosts: Vec<HostPattern>,
+    /// The port in its Gateway, if the listener has another number.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub port: Option<u16>,
     /// TLS termination; `None`: plain text.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<ServerTls>,
@@ -143,11 +156,17 @@ impl Server {
             origin: self.origin.clone(),
             gateway: self.gateway.clone(),
             hosts: self.hosts.clone(),
+            excluded_hosts: self.excluded_hosts.clone(),
             tls: self.tls.clone(),
             routes,
             derived: Derived::default(),
             ..*self
         }
+    }
+
+    fn excludes(&self, host: &str) -> bool {
+        let mut wildcards = self.excluded_hosts.iter().take_while(|it| it.is_wildcard());
+        wildcards.any(|it| it.matches(host)) || self.excluded_hosts.binary_search_by(|it| it.as_str().cmp(host)).is_ok()
     }
 
     /// The virtual hosts that match a host (lower case, no port), the most specific first.
@@ -198,6 +217,11 @@ impl ServerProtocol {
     pub fn is_http(self) -> bool {
         matches!(self, Self::Http | Self::IsolatedHttp)
     }
+
+    /// Whether the server is a listener of the Gateway API.
+    pub fn is_isolated(self) -> bool {
+        matches!(self, Self::IsolatedHttp | Self::IsolatedOpaque)
+    }
 }
 
 /// TLS of a server.
@@ -234,6 +258,23 @@ pub struct ServerTls {
     /// Groups for the key exchange by Envoy's names; empty = all.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ecdh_curves: Vec<String>,
+}
+
+impl ServerTls {
+    /// Whether clients must present a certificate.
+    pub fn requires_client_certificate(&self) -> bool {
+        matches!(self.mode, ServerTlsMode::Mutual | ServerTlsMode::IstioMutual)
+    }
+
+    /// Whether both admit the same clients.
+    pub fn has_same_client_auth(&self, other: &Self) -> bool {
+        self.mode == other.mode
+            && self.client_ca == other.client_ca
+            && (self.client_ca.is_some() || self.certificates == other.certificates)
+            && self.subject_alt_names == other.subject_alt_names
+            && self.certificate_hashes == other.certificate_hashes
+            && self.spki_hashes == other.spki_hashes
+    }
 }
 
 /// Supported TLS versions; 1.0 and 1.1 are not (RFC 8996: must not be used).

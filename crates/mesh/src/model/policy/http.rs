@@ -7,7 +7,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::{ClaimMatch, ObjectRef, Origin, OriginateTls, Pattern, StringMatch, TcpRule, TlsRule, Visibility};
-use crate::model::{Host, Labels, Namespace, RetryPolicy};
+use crate::model::{BackendScope, Host, Labels, Namespace, RetryPolicy, ServiceName};
 
 /// The gateway name for sidecars.
 pub const MESH_GATEWAY: &str = "mesh";
@@ -31,6 +31,14 @@ pub struct HostRoutes {
     /// TCP rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tcp: Vec<Arc<TcpRule>>,
+}
+
+impl HostRoutes {
+    /// Where each rule comes from.
+    pub fn rule_origins(&self) -> impl Iterator<Item = &Origin> {
+        let of_connections = self.tls.iter().map(|it| &it.origin).chain(self.tcp.iter().map(|it| &it.origin));
+        self.http.iter().map(|it| &it.origin).chain(of_connections)
+    }
 }
 
 /// The merged routes of the Gateway API for some ports and clients of a service. A client gets the first that applies.
@@ -180,12 +188,20 @@ pub struct Destination {
     /// then. Only servers of the Gateway API have it, so no proxy that would ignore it gets it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<Arc<OriginateTls>>,
+    /// What it may lead to. At a listener of the Gateway API, `None` means the default scope; elsewhere, anything.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub scope: Option<Arc<BackendScope>>,
 }
 
 impl Destination {
     /// A port of a host, without a subset.
     pub fn new(host: Host, port: Option<u16>) -> Self {
-        Self { host, subset: None, port, tls: None }
+        Self { host, subset: None, port, tls: None, scope: None }
+    }
+
+    /// The Service, or the host of a ServiceEntry if the destination names its namespace.
+    pub fn service_or_entry(&self) -> Option<&ServiceName> {
+        self.host.service().or_else(|| self.scope.as_ref()?.entry.as_ref())
     }
 }
 

@@ -1,8 +1,11 @@
 //! The client and its request.
 
+use std::sync::{Arc, LazyLock};
+
 use super::{EntryPoint, RouteRequest};
 use crate::model::{
-    DestinationRules, Labels, Namespace, OutboundPolicy, Service, TopologyLabels, View, Visibility, Workload,
+    BackendScope, Destination, DestinationRules, Labels, Namespace, OutboundPolicy, Server, Service, TopologyLabels,
+    View, Visibility, Workload,
 };
 
 /// The arguments of a decision.
@@ -13,6 +16,8 @@ pub(super) struct Context<'a> {
     workload: Option<&'a Workload>,
     /// Set for a call of the proxy itself.
     pub(super) call: Option<CallScope<'a>>,
+    /// Set while a rule of this server of a gateway is applied.
+    server: Option<&'a Server>,
 }
 
 /// Whose objects apply to a call of the proxy itself.
@@ -30,7 +35,27 @@ pub(super) struct CallScope<'a> {
 
 impl<'a> Context<'a> {
     pub(super) fn new(view: &'a View, request: &'a RouteRequest<'a>) -> Self {
-        Self { view, request, workload: view.workload.as_deref(), call: None }
+        Self { view, request, workload: view.workload.as_deref(), call: None, server: None }
+    }
+
+    pub(super) fn at(&self, server: &'a Server) -> Self {
+        Self { server: Some(server), ..*self }
+    }
+
+    /// What a destination of the rule may lead to, if that is limited.
+    pub(super) fn scope_of<'d>(&self, destination: &'d Destination) -> Option<&'d Arc<BackendScope>> {
+        static DEFAULT: LazyLock<Arc<BackendScope>> = LazyLock::new(Arc::default);
+        let is_limited = self.server.is_some_and(|server| server.protocol.is_isolated());
+        destination.scope.as_ref().or_else(|| is_limited.then(|| &*DEFAULT))
+    }
+
+    /// The port of a destination that names none, unless its service has only one.
+    pub(super) fn requested_port(&self) -> u16 {
+        self.server_port().unwrap_or(self.request.port)
+    }
+
+    fn server_port(&self) -> Option<u16> {
+        self.server?.port
     }
 
     pub(super) fn of_call(view: &'a View, request: &'a RouteRequest<'a>, call: CallScope<'a>) -> Self {
@@ -54,7 +79,7 @@ impl<'a> Context<'a> {
             EntryPoint::Workload => self.request.port,
             EntryPoint::Gateway(port) => {
                 let listener = self.workload.and_then(|workload| workload.config.gateway.as_ref()?.listener(port));
-                listener.map_or(port, |listener| listener.port)
+                self.server_port().or(listener.map(|listener| listener.port)).unwrap_or(port)
             }
         }
     }

@@ -9,8 +9,8 @@ use serde::Serialize;
 
 use super::RouteRequest;
 use crate::model::{
-    AbortStatus, ClusterName, ClusterTraffic, Denial, Destination, GroupKey, HttpRule, ObjectRef, Protocol, Reason,
-    ServiceName, SpiffeId, TrafficPolicy, View,
+    AbortStatus, BackendScope, ClusterName, ClusterTraffic, Denial, Destination, GroupKey, HttpRule, ObjectRef,
+    Protocol, Reason, ServiceName, SpiffeId, TrafficPolicy, View,
 };
 use crate::model::{CONNECT_TIMEOUT, RetryCondition, RetryPolicy};
 
@@ -73,6 +73,9 @@ pub struct RouteDecision {
     /// Set when any endpoint of the Service and its subset may take the request.
     #[serde(skip)]
     pub balanced_over: Option<ServiceScope>,
+    /// What the destination may lead to, if it is a backend of a Gateway of the Gateway API.
+    #[serde(skip)]
+    pub backend_scope: Option<Arc<BackendScope>>,
     /// A service that the decision needs and the view lacks: the caller requests it and decides again.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(rename = "wants")]
@@ -167,6 +170,7 @@ impl RouteDecision {
             affinity: None,
             cross_cluster: None,
             balanced_over: None,
+            backend_scope: None,
             missing_service: None,
             reasons: Vec::new(),
         }

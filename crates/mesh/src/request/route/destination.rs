@@ -30,7 +30,11 @@ pub(super) fn decide(
         return;
     }
     let named = destination.host.service();
-    let found = lookup::find(context, &destination.host);
+    decision.backend_scope = context.scope_of(destination).cloned();
+    let found = match &decision.backend_scope {
+        Some(scope) => lookup::find_backend(context, &destination.host, scope),
+        None => lookup::find(context, &destination.host),
+    };
     let LookupResult::Service(mut resolved) = found else {
         let wanted = if let LookupResult::Missing(service) = &found { Some(service) } else { named };
         decision.note_missing_service(context.view, wanted);
@@ -39,7 +43,8 @@ pub(super) fn decide(
         decision.reasons.push(Reason::Note { text });
         return decision.refuse(Reason::NoEndpoint);
     };
-    if resolved.wildcard {
+    // A Service wins over a ServiceEntry with its name, also if the proxy has yet to ask for the Service.
+    if resolved.entry().is_some() {
         decision.note_missing_service(context.view, named);
     }
     let same = |client: &&ResolvedService<'_>| client.clusterset && client.service.name == resolved.service.name;
@@ -48,7 +53,7 @@ pub(super) fn decide(
     // An alias that accepts every port keeps the requested one.
     let any_port = requested_service
         .is_some_and(|client| resolved.service.config.alias.is_some() && client.service.name == resolved.service.name);
-    let requested = context.request.port;
+    let requested = context.requested_port();
     let implied = || if any_port { requested } else { port_of(resolved.service, requested) };
     let port = destination.port.unwrap_or_else(implied);
     route_to_service(context, &resolved, destination.subset.as_deref(), port, decision);
@@ -257,7 +262,8 @@ fn select_endpoints(
         return;
     }
     let mut only = dialled_pod(context, resolved);
-    if decision.policy.balancer == Balancer::Passthrough {
+    let scope = decision.backend_scope.clone();
+    if decision.policy.balancer == Balancer::Passthrough && scope.is_none() {
         let dialled = context.request.connection.destination_ip;
         let of_service = dialled.is_none_or(|address| {
             resolved.service.cluster_addresses.contains(&address)
@@ -270,8 +276,8 @@ fn select_endpoints(
             return;
         }
     }
-    let tiers =
-        targets::tiers(context, resolved, &targets::EndpointFilter { labels, address: only, cacheable }, decision);
+    let filter = targets::EndpointFilter { labels, address: only, scope: scope.as_deref(), cacheable };
+    let tiers = targets::tiers(context, resolved, &filter, decision);
     if tiers.is_empty() {
         return decision.refuse(Reason::NoEndpoint);
     }

@@ -13,8 +13,8 @@ use crate::model::{
 };
 use crate::request::HttpRequest;
 
-/// Routes, with the gateway whose name their matches may use.
-type GatewayRoutes<'a> = (&'a str, &'a HostRoutes);
+/// Routes, with the server that they are bound to.
+type GatewayRoutes<'a> = (&'a Server, &'a HostRoutes);
 
 pub(super) fn decide(context: &Context<'_>, port: u16, decision: &mut RouteDecision) {
     decision.service = None;
@@ -58,7 +58,7 @@ fn request(context: &Context<'_>, listener: &Listener, http: &HttpRequest<'_>, d
     }
     let bound: Vec<GatewayRoutes<'_>> = bound_to(context, &servers, (&host, pattern)).collect();
     match select(context, http, &bound) {
-        Some(selected) => rules::apply(context, &selected, None, decision),
+        Some((server, selected)) => rules::apply(&context.at(server), &selected, None, decision),
         None => decision.no_route(bound.first().map(|(_, routes)| &routes.origin)),
     }
 }
@@ -84,7 +84,7 @@ fn decide_isolated(
     let selected =
         server.routes_for(host).find_map(|it| rules::select(context, &server.gateway, http, &it.routes.http));
     match &selected {
-        Some(selected) => rules::apply(context, selected, None, decision),
+        Some(selected) => rules::apply(&context.at(server), selected, None, decision),
         None => decision.reasons.push(Reason::Note { text: format!("no route of {} matches", server.origin) }),
     }
     selected.is_some()
@@ -147,20 +147,24 @@ fn bound_to<'a>(
 ) -> impl Iterator<Item = GatewayRoutes<'a>> {
     servers.iter().flat_map(move |server| {
         let of_host = visible_for(context, server, host).filter(move |virtual_host| virtual_host.host == *pattern);
-        of_host.map(|virtual_host| (server.gateway.as_str(), virtual_host.routes.as_ref()))
+        of_host.map(|virtual_host| (*server, virtual_host.routes.as_ref()))
     })
 }
 
 /// The rules of several objects for one host are joined, in order; rules that match every request come last.
-fn select<'a>(context: &Context<'_>, http: &HttpRequest<'_>, bound: &[GatewayRoutes<'a>]) -> Option<SelectedRule<'a>> {
+fn select<'a>(
+    context: &Context<'_>,
+    http: &HttpRequest<'_>,
+    bound: &[GatewayRoutes<'a>],
+) -> Option<(&'a Server, SelectedRule<'a>)> {
     let mut last = None;
-    for (gateway, routes) in bound {
-        let Some(selected) = rules::select(context, gateway, http, &routes.http) else { continue };
+    for (server, routes) in bound.iter().copied() {
+        let Some(selected) = rules::select(context, &server.gateway, http, &routes.http) else { continue };
         let condition = selected.matched.and_then(|index| selected.rule.matches.get(index));
         if condition.is_some_and(|condition| !is_met_by_all(condition)) {
-            return Some(selected);
+            return Some((server, selected));
         }
-        last = last.or(Some(selected));
+        last = last.or(Some((server, selected)));
     }
     last
 }
@@ -178,16 +182,18 @@ fn connection(context: &Context<'_>, listener: &Listener, decision: &mut RouteDe
     }
     let (passed, ended): (Vec<&Server>, Vec<&Server>) =
         encrypted.into_iter().partition(|server| has_mode(server, ServerTlsMode::Passthrough));
-    if let Some(rule) = opaque::tls_rule(context, all_bound(context, &passed).flat_map(tls_of)) {
-        return opaque::apply_tls(context, rule, None, decision);
+    if let Some(rule) = opaque::tls_rule(context, all_bound(context, &passed).flat_map(tls_of))
+        && let Some(server) = passed.first()
+    {
+        return opaque::apply_tls(&context.at(server), rule, None, decision);
     }
     let plain = servers().filter(|server| {
         let mesh = sni.is_none() && has_mode(server, ServerTlsMode::IstioMutual);
         server.protocol == ServerProtocol::Tcp && (server.tls.is_none() || mesh)
     });
-    let candidates: Vec<&Server> = ended.into_iter().chain(plain).collect();
-    match opaque::tcp_rule(context, all_bound(context, &candidates).flat_map(tcp_of)) {
-        Some(rule) => opaque::apply_tcp(context, rule, None, decision),
+    let with_rule = |server| Some((server, opaque::tcp_rule(context, all_bound(context, &[server]).flat_map(tcp_of))?));
+    match ended.into_iter().chain(plain).find_map(with_rule) {
+        Some((server, rule)) => opaque::apply_tcp(&context.at(server), rule, None, decision),
         None => decision.no_route(None),
     }
 }
@@ -207,7 +213,7 @@ fn decide_isolated_opaque(context: &Context<'_>, server: &Server, decision: &mut
         None => server.routes.last().filter(|it| it.host.as_str() == "*"),
     };
     match host.and_then(|it| it.routes.tcp.first()) {
-        Some(rule) => opaque::apply_tcp(context, rule, None, decision),
+        Some(rule) => opaque::apply_tcp(&context.at(server), rule, None, decision),
         None => {
             decision.reasons.push(Reason::Note { text: format!("no route of {} matches", server.origin) });
             decision.no_route(None);
@@ -216,17 +222,17 @@ fn decide_isolated_opaque(context: &Context<'_>, server: &Server, decision: &mut
 }
 
 fn all_bound<'a>(context: &Context<'_>, servers: &[&'a Server]) -> impl Iterator<Item = GatewayRoutes<'a>> {
-    servers.iter().flat_map(move |server| {
-        visible(context, server).map(|virtual_host| (server.gateway.as_str(), virtual_host.routes.as_ref()))
-    })
+    servers
+        .iter()
+        .flat_map(move |server| visible(context, server).map(|virtual_host| (*server, virtual_host.routes.as_ref())))
 }
 
-fn tls_of<'a>((gateway, routes): GatewayRoutes<'a>) -> impl Iterator<Item = (&'a str, &'a Arc<crate::model::TlsRule>)> {
-    routes.tls.iter().map(move |rule| (gateway, rule))
+fn tls_of<'a>((server, routes): GatewayRoutes<'a>) -> impl Iterator<Item = (&'a str, &'a Arc<crate::model::TlsRule>)> {
+    routes.tls.iter().map(move |rule| (server.gateway.as_str(), rule))
 }
 
-fn tcp_of<'a>((gateway, routes): GatewayRoutes<'a>) -> impl Iterator<Item = (&'a str, &'a Arc<crate::model::TcpRule>)> {
-    routes.tcp.iter().map(move |rule| (gateway, rule))
+fn tcp_of<'a>((server, routes): GatewayRoutes<'a>) -> impl Iterator<Item = (&'a str, &'a Arc<crate::model::TcpRule>)> {
+    routes.tcp.iter().map(move |rule| (server.gateway.as_str(), rule))
 }
 
 fn has_mode(server: &Server, mode: ServerTlsMode) -> bool {

@@ -81,12 +81,25 @@ pub(super) struct Variant {
     port: u16,
     udp: bool,
     clusterset: bool,
+    scoped: bool,
 }
 
 impl Variant {
     /// Labels and policy count by their memory address: both must belong to the view, or live as long.
     pub(super) fn of(labels: &Labels, policy: &Arc<TrafficPolicy>, (port, udp): (u16, bool), clusterset: bool) -> Self {
-        Self { labels: std::ptr::from_ref(labels).addr(), policy: Arc::as_ptr(policy).addr(), port, udp, clusterset }
+        Self {
+            labels: std::ptr::from_ref(labels).addr(),
+            policy: Arc::as_ptr(policy).addr(),
+            port,
+            udp,
+            clusterset,
+            scoped: false,
+        }
+    }
+
+    /// The same without the pods of other namespaces.
+    pub(super) fn scoped(self) -> Self {
+        Self { scoped: true, ..self }
     }
 }
 

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use super::context::Context;
 use super::index;
 use crate::model::{
-    CLUSTER_ZONE, ClusterName, Host, HostRoutes, Import, ImportPod, OriginateTls, Service, ServiceEntryConfig,
-    ServiceName, SpiffeId,
+    BackendScope, CLUSTER_ZONE, ClusterName, Host, HostRoutes, Import, ImportPod, OriginateTls, Resolution, Service,
+    ServiceEntryConfig, ServiceName, SpiffeId,
 };
 use crate::request::ip_to_label;
 
@@ -82,6 +82,20 @@ pub(super) fn find<'a>(context: &Context<'a>, host: &Host) -> LookupResult<'a> {
         };
     }
     found
+}
+
+/// Looks up a backend of a Gateway. No alias and no other ServiceEntry stands in for it, and the client never chooses the
+/// server.
+pub(super) fn find_backend<'a>(context: &Context<'a>, host: &Host, scope: &BackendScope) -> LookupResult<'a> {
+    let found = match (host, &scope.entry) {
+        (Host::Clusterset(name), _) => return clusterset(context, name),
+        (Host::Cluster(name), _) => service(context, name),
+        (_, entry) => entry.as_ref().and_then(|name| context.view.service_entries.get(name)).map(Arc::as_ref),
+    };
+    let has_own_endpoints = |it: &ResolvedService<'_>| {
+        it.service.config.alias.is_none() && it.entry().is_none_or(|entry| entry.resolution != Resolution::None)
+    };
+    found.map(ResolvedService::of).filter(has_own_endpoints).map_or(LookupResult::Unknown, LookupResult::Service)
 }
 
 /// The Gateway API attaches routes to a service's address, while Istio goes by the `Host` header. If the two lead to

@@ -16,7 +16,8 @@ pub fn retarget(view: &View, decision: &RouteDecision, entropy: u64) -> Option<R
         HttpAction::Route(destinations) => destinations.get(index)?.destination.tls.clone(),
         _ => None,
     });
-    let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port), tls };
+    let scope = decision.backend_scope.clone();
+    let destination = Destination { host, subset: decision.subset.clone(), port: Some(decision.port), tls, scope };
     let mut request = RouteRequest { entropy, ..RouteRequest::to(&destination.host, decision.port) };
     request.connection.udp = decision.protocol.is_udp();
     let RouteDecision { revision, service, policy, outcome, cross_cluster, .. } =

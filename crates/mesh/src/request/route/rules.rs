@@ -8,7 +8,9 @@ use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
 use super::matching::{is_for_client, is_met};
 use super::{destination, opaque, redirect, scope};
-use crate::model::{FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason, WeightedDestination};
+use crate::model::{
+    Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason, WeightedDestination,
+};
 use crate::request::HttpRequest;
 
 /// The rule that applies, and the index of its match.
@@ -171,7 +173,8 @@ fn draw_mirrors(context: &Context<'_>, rule: &HttpRule, decision: &mut RouteDeci
     for (index, mirror) in rule.mirrors.iter().enumerate() {
         if draw::hits(mirror.share, context.request.entropy, DrawPurpose::Mirror(index)) {
             decision.note_missing_service(context.view, mirror.destination.host.service());
-            decision.mirrors.push(mirror.destination.clone());
+            let scope = context.scope_of(&mirror.destination).cloned();
+            decision.mirrors.push(Destination { scope, ..mirror.destination.clone() });
         }
     }
 }

@@ -11,8 +11,8 @@ use super::index::{self, KeptTargets, Variant};
 use super::locality::TargetCandidate;
 use super::lookup::ResolvedService;
 use crate::model::{
-    ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import, Labels, NODE_LABEL,
-    Protocol, Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
+    BackendScope, ClientTls, ClusterMode, ClusterName, ClusterTraffic, Endpoint, Group, HostnameEndpoint, Import,
+    Labels, NODE_LABEL, Protocol, Reason, RemoteCluster, Resolution, Service, SpiffeId, TopologyLabels, View,
 };
 
 /// Selects endpoints of a service.
@@ -21,6 +21,8 @@ pub(super) struct EndpointFilter<'a> {
     pub(super) labels: &'a Labels,
     /// Only the endpoint that was dialled directly.
     pub(super) address: Option<IpAddr>,
+    /// Leaves out the meshed pods of other namespaces that it does not name.
+    pub(super) scope: Option<&'a BackendScope>,
     /// The labels and the policy belong to the view, so that results may be cached there.
     pub(super) cacheable: bool,
 }
@@ -38,9 +40,11 @@ pub(super) fn tiers(
     let is_fixed = filter.cacheable
         && !resolved.wildcard
         && filter.address.is_none()
+        && filter.scope.is_none_or(|scope| scope.granted.is_empty())
         && !clusters::is_order_drawn(context.view, resolved.service);
     let port = (decision.port, decision.protocol.is_udp());
     let variant = Variant::of(filter.labels, &decision.policy, port, resolved.clusterset);
+    let variant = if filter.scope.is_some() { variant.scoped() } else { variant };
     let Some(kept) = is_fixed.then(|| index::targets(context.view, resolved.service, variant)).flatten() else {
         return compute_tiers(context, resolved, filter, decision).into();
     };
@@ -74,7 +78,12 @@ fn compute_tiers(
         text: format!("the Service has internalTrafficPolicy Local: only endpoints on the node {node} are used"),
     }));
     let is_near = |it: &&Endpoint| node.is_none() || it.labels.get(NODE_LABEL).map(String::as_str) == node;
-    let endpoints = endpoints.iter().filter(is_near);
+    // The agent invalidates such a backend, but new endpoints can arrive before the new routes.
+    let is_in_scope = |it: &&Endpoint| {
+        it.belongs_to(service.name.namespace())
+            || filter.scope.is_none_or(|scope| scope.granted.iter().any(|namespace| it.belongs_to(namespace)))
+    };
+    let endpoints = endpoints.iter().filter(is_near).filter(is_in_scope);
     let mut local = local_candidates(endpoints.clone(), filter, own, decision);
     local.extend(dns_candidates(context, resolved, filter, decision.port));
     decision.reasons.push(match local.len() {

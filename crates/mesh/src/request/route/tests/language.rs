@@ -336,6 +336,8 @@ impl Builder {
             tls,
             https_redirect: words.has("redirect"),
             grpc_web: false,
+            excluded_hosts: Vec::new(),
+            port: None,
             routes: Vec::new(),
             derived: Default::default(),
         };
@@ -449,5 +451,8 @@ pub(crate) fn destination(text: &str) -> Destination {
         None => (host, None),
     });
     let subset = words.next().map(str::to_owned);
-    Destination { host: Host::parse(host, &namespace("default")), subset, port, tls: None }
+    // The compiler knows that such a name is no Service.
+    let host =
+        if host.ends_with(".example") { Host::External(host.into()) } else { Host::parse(host, &namespace("default")) };
+    Destination { host, subset, port, tls: None, scope: None }
 }

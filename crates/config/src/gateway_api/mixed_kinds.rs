@@ -1,0 +1,33 @@
+//! HTTPRoutes and GRPCRoutes for one host. The API allows that, but defines no order between their rules.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use federation_crds::Kind;
+use mesh::model::{HttpRule, StringMatch};
+
+use super::matches::among_http_rules;
+use super::rules::{RankedRule, Rules};
+
+const CONTENT_TYPE: &str = "content-type";
+
+/// The routes of a host, with ranks that can be compared. If there are both kinds, GRPCRoutes get only gRPC calls.
+pub(super) fn comparable(routes: &[Rules]) -> Cow<'_, [Rules]> {
+    let is_grpc = |it: &RankedRule| it.rule.origin.object.kind == Kind::GrpcRoute.as_str();
+    let first_rules = || routes.iter().filter_map(|it| it.requests.first());
+    if first_rules().all(is_grpc) || !first_rules().any(is_grpc) {
+        return routes.into();
+    }
+    let rule = |it: &RankedRule| if is_grpc(it) { for_calls_only(it) } else { it.clone() };
+    routes.iter().map(|it| Rules { requests: it.requests.iter().map(rule).collect(), connections: None }).collect()
+}
+
+fn for_calls_only(ranked: &RankedRule) -> RankedRule {
+    let mut rule = HttpRule::clone(&ranked.rule);
+    for condition in rule.matches.iter_mut().filter(|it| !it.headers.contains_key(CONTENT_TYPE)) {
+        condition.headers.insert(CONTENT_TYPE.to_owned(), StringMatch::Prefix("application/grpc".to_owned()));
+        // gRPC-Web is plain HTTP, which a server for browsers handles.
+        condition.without_headers.insert(CONTENT_TYPE.to_owned(), StringMatch::Prefix("application/grpc-".to_owned()));
+    }
+    RankedRule { rank: among_http_rules(ranked.rank), rule: Arc::new(rule) }
+}

@@ -1,0 +1,97 @@
+//! The ports in the policies of a gateway. Istio matches the port of the pod, while a Gateway names that of the Service.
+//!
+//! Both work. A proxy compares only the number of the listener, so that number is added wherever the listener is meant.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use mesh::model::{
+    AnyNot, AuthorizationAction, AuthorizationRules, ConditionKey, ConditionValue, GatewayConfig, HttpMatch,
+    InboundPolicy, Listener, RateLimit, Workload,
+};
+
+/// What it means for a request that its port is in a list.
+#[derive(Clone, Copy)]
+enum Effect {
+    Restricts,
+    Grants,
+}
+
+/// The ports that lead to one listener.
+struct Names {
+    of_pod: u16,
+    of_services: BTreeSet<u16>,
+}
+
+/// By the number of the listeners, which one for TCP and one for UDP can share.
+struct ListenerNames(BTreeMap<u16, Vec<Names>>);
+
+pub(super) fn translate(policy: &mut InboundPolicy, gateway: &GatewayConfig, pod: &Workload) {
+    let mut listeners = ListenerNames(BTreeMap::new());
+    for (all, is_udp) in [(&gateway.listeners, false), (&gateway.udp_listeners, true)] {
+        for listener in all {
+            listeners.0.entry(listener.port).or_default().push(Names::of(listener, is_udp, pod));
+        }
+    }
+    policy.authorization.iter_mut().for_each(|rules| listeners.add_to_rules(Arc::make_mut(rules)));
+    policy.rate_limits.iter_mut().for_each(|limit| listeners.add_to_limit(Arc::make_mut(limit)));
+}
+
+impl Names {
+    fn of(listener: &Listener, is_udp: bool, pod: &Workload) -> Self {
+        let of_pod = listener.target_port;
+        let bound = pod.ports.iter().filter(|it| it.number == of_pod && it.protocol.is_udp() == is_udp);
+        // The pod may not be in the slices of its Services yet.
+        let written = listener.servers.iter().map(|it| it.port.unwrap_or(listener.port)).filter(|port| *port != of_pod);
+        Self { of_pod, of_services: bound.flat_map(|it| it.service_ports.iter().copied()).chain(written).collect() }
+    }
+}
+
+impl ListenerNames {
+    fn add_to_rules(&self, policy: &mut AuthorizationRules) {
+        let effects = match policy.action {
+            AuthorizationAction::Allow => [Effect::Grants, Effect::Restricts],
+            _ => [Effect::Restricts, Effect::Grants],
+        };
+        for rule in &mut policy.rules {
+            for operation in &mut rule.to {
+                self.add_to_lists(&mut operation.ports, effects, |port| port);
+            }
+            for condition in rule.when.iter_mut().filter(|it| it.key == ConditionKey::DestinationPort) {
+                self.add_to_lists(&mut condition.values, effects, ConditionValue::Port);
+            }
+        }
+    }
+
+    fn add_to_lists<T: PartialEq>(&self, lists: &mut AnyNot<T>, effects: [Effect; 2], element: fn(u16) -> T) {
+        for (list, effect) in [&mut lists.any, &mut lists.not].into_iter().zip(effects) {
+            let numbers = self.also_meant(effect, |port| list.contains(&element(port)));
+            list.extend(numbers.into_iter().map(element));
+        }
+    }
+
+    fn add_to_limit(&self, limit: &mut RateLimit) {
+        for condition in limit.matches.clone() {
+            let numbers = self.also_meant(Effect::Restricts, |port| condition.port == Some(port));
+            limit.matches.extend(numbers.into_iter().map(|port| HttpMatch { port: Some(port), ..condition.clone() }));
+        }
+    }
+
+    /// The numbers of the listeners that a list names in another way. In doubt, a list restricts but does not grant.
+    fn also_meant(&self, effect: Effect, is_listed: impl Fn(u16) -> bool) -> Vec<u16> {
+        let may_mean = |it: &Names| is_listed(it.of_pod) || it.of_services.iter().copied().any(&is_listed);
+        let must_mean = |it: &Names| {
+            let by_services = !it.of_services.is_empty() && it.of_services.iter().copied().all(&is_listed);
+            by_services || (is_listed(it.of_pod) && !self.is_service_port_of_another(it.of_pod))
+        };
+        let meant = self.0.iter().filter(|(_, names)| match effect {
+            Effect::Restricts => names.iter().any(may_mean),
+            Effect::Grants => names.iter().all(must_mean),
+        });
+        meant.map(|(number, _)| *number).filter(|number| !is_listed(*number)).collect()
+    }
+
+    fn is_service_port_of_another(&self, of_pod: u16) -> bool {
+        self.0.values().flatten().any(|it| it.of_pod != of_pod && it.of_services.contains(&of_pod))
+    }
+}
