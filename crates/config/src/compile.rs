@@ -5,13 +5,14 @@ use crate::gateways::{Bindings, Party};
 use crate::input::Input;
 use crate::memo::Memo;
 use crate::resolve::Resolved;
-use crate::{gateway_api, gateways, pod_listeners, responses, security, telemetry, traffic};
+use crate::{gateway_api, gateways, pod_listeners, responses, security, size_limit, telemetry, traffic};
 
 /// The compiled routes of one compilation. They are valid for the next if it has the same other objects and services.
 #[derive(Debug, Default)]
 pub(crate) struct RouteMemo {
     virtual_services: Memo<traffic::Remembered>,
     gateway_api: Memo<gateway_api::Remembered>,
+    sizes: size_limit::RuleSizes,
 }
 
 /// Compiles the configuration of a cluster. It never fails and does not depend on the order of the manifests.
@@ -28,6 +29,8 @@ pub(crate) fn compile_remembering(resolved: &Resolved<'_>, memo: &mut RouteMemo)
     let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
     traffic::compile_policies(resolved, &mut compiled);
     add_listeners(resolved, &routes, memo, &mut compiled);
+    size_limit::limit_routes(&mut memo.sizes, &mut compiled);
+    size_limit::limit_destination_rules(&mut compiled);
     add_workloads(resolved, compiled)
 }
 
@@ -36,6 +39,7 @@ pub(crate) fn compile_routes(resolved: &Resolved<'_>, memo: &mut RouteMemo) -> C
     let mut compiled = Compiled { findings: resolved.findings.clone(), ..Compiled::default() };
     let routes = traffic::compile_routes(resolved, &mut memo.virtual_services, &mut compiled);
     add_listeners(resolved, &routes, memo, &mut compiled);
+    size_limit::limit_routes(&mut memo.sizes, &mut compiled);
     compiled.findings.sort();
     compiled
 }

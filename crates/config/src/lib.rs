@@ -36,6 +36,7 @@ mod pod_listeners;
 pub mod resolve;
 mod responses;
 mod security;
+mod size_limit;
 pub mod support;
 mod telemetry;
 mod traffic;

@@ -9,11 +9,14 @@ use std::sync::Arc;
 
 use mesh::model::{ServiceConfig, ServiceName, WorkloadConfig, changed_keys};
 
+use crate::analyze::codes;
 use crate::compile::{RouteMemo, compile_remembering, compile_routes};
 use crate::compiled::Compiled;
 use crate::finding::Finding;
 use crate::gateway_status::Status;
 use crate::input::Input;
+use crate::inventory::is_route;
+use crate::object::key_of;
 use crate::resolve::Resolved;
 
 /// Follows the routes of a cluster for as long as its other objects stay the same.
@@ -53,6 +56,15 @@ impl RouteCompiler {
         let before = self.last.take().unwrap_or_else(|| compile_routes(&Resolved::new(before), &mut self.memo));
         let mut after = compile_routes(&Resolved::new(after), &mut self.memo);
         if before.entries != after.entries || before.secrets != after.secrets {
+            return None;
+        }
+        // Whole listeners may be left out then, and policies depend on which there are.
+        if before
+            .findings
+            .iter()
+            .chain(&after.findings)
+            .any(|it| it.code == codes::TOO_LARGE && key_of(&it.object).is_some_and(|it| !is_route(it.kind)))
+        {
             return None;
         }
         let routes_of = |name: &ServiceName| (name.clone(), after.services.get(name).cloned().unwrap_or_default());

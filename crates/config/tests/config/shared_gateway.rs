@@ -6,3 +6,4 @@ mod hosts;
 mod objects;
 mod ports;
 mod properties;
+mod sizes;
