@@ -125,6 +125,11 @@ async fn command_lines_of_the_second_release_work() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn command_lines_of_the_third_release_work() {
+    command_lines_work(Released::THIRD).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn command_lines_of_the_latest_release_work() {
     command_lines_work(Released::LATEST).await;
 }
@@ -226,7 +231,7 @@ fn released_commands_keep_their_flags() {
     };
     let sections = page.split("\n## ").skip(1).filter_map(|section| section.split_once('\n'));
     let today = sections.map(|(command, help)| (command.to_owned(), flags(help))).collect();
-    for release in [Released::SECOND, Released::LATEST] {
+    for release in [Released::SECOND, Released::THIRD, Released::LATEST] {
         compare(release, "flags.json", &today).unwrap();
     }
 }
@@ -326,7 +331,8 @@ fn read_yaml(path: &Path) -> Value {
 
 #[test]
 fn released_chart_values_keep_their_keys_and_types() {
-    let charts = [Released::SECOND, Released::LATEST].map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
+    let charts = [Released::SECOND, Released::THIRD, Released::LATEST]
+        .map(|release| [(release, "isthmus"), (release, "isthmus-hub")]);
     for (release, chart) in charts.into_iter().flatten() {
         let released = release.file("charts").join(chart);
         let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
