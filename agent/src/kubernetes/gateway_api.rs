@@ -8,6 +8,7 @@
 //!
 //! [`deploy`] and [`status`] are pure and return writes; [`controller`] executes them.
 
+mod certificates;
 mod controller;
 mod deploy;
 mod infrastructure;

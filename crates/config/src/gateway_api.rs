@@ -11,6 +11,8 @@
 mod attach;
 mod backend_tls;
 mod backends;
+mod certificate_status;
+mod certificates;
 mod client_validation;
 mod conflicts;
 mod filters;
@@ -47,11 +49,12 @@ use problem::Problem;
 use route::Route;
 
 pub use crate::gateway_status::{
-    ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, Proxies, RouteStatus,
-    SUPPORTED_FEATURES, Status,
+    ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, PresentedCertificate,
+    Proxies, RouteStatus, SUPPORTED_FEATURES, Status,
 };
 pub use crate::resolve::gateway_api::{CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER};
 pub use crate::resolve::gateways::MANAGED_LABEL;
+pub(crate) use certificates::presented_certificates;
 pub(crate) use route::Remembered;
 
 /// Compiles them into `compiled`, which has the servers of the pods' owners and the routes of VirtualServices already.
@@ -84,6 +87,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
     for manifest in resolved.manifests.iter().copied() {
         add_class(resolved, manifest, &mut status, compiled);
     }
+    status.certificates = presented_certificates(resolved);
     compiled.gateway_api = Arc::new(status);
     drop(gateways);
     compiled.entries = entries;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use federation_crds::ManifestKey;
 use federation_crds::gateway_api::ParentReference;
-use mesh::model::ServiceName;
+use mesh::model::{Secret, ServiceName};
 
 /// The features of the conformance suite that a GatewayClass lists, sorted as `supportedFeatures` must be. Those of the
 /// mesh do not belong there.
@@ -73,6 +73,20 @@ pub struct Status {
     /// The routes that name one of these Gateways or ListenerSets, a Service or a ServiceImport. Also the
     /// BackendTLSPolicies whose targets these Gateways use, with the Gateways as their parents.
     pub routes: BTreeMap<ManifestKey, RouteStatus>,
+    /// The input of [`Self::with_rejected_certificates`]. The certificates of one listener are adjacent.
+    pub certificates: Vec<PresentedCertificate>,
+}
+
+/// A listener's reference to a Secret that has a certificate and a key in PEM format.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct PresentedCertificate {
+    /// The Gateway or ListenerSet.
+    pub(crate) owner: ManifestKey,
+    /// The name of the listener.
+    pub(crate) listener: String,
+    /// The path of the reference.
+    pub(crate) path: String,
+    pub(crate) secret: Secret,
 }
 
 /// A condition without its time.

@@ -55,6 +55,7 @@ impl Edge {
     pub(super) async fn follow(self: Arc<Self>, mut views: watch::Receiver<Arc<View>>) {
         loop {
             let view = views.borrow_and_update().clone();
+            self.tls.observe(&view);
             let failed = self.reconcile(&view).await;
             tokio::select! {
                 changed = views.changed() => if changed.is_err() && !failed { return },

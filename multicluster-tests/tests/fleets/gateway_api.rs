@@ -39,7 +39,7 @@ spec:
   addresses: [{type: Hostname, value: istio-ingressgateway}]
   listeners:
     - {name: http, port: 80, protocol: HTTP, allowedRoutes: &all {namespaces: {from: All}}}
-    - {name: a, port: 443, protocol: HTTPS, hostname: a.shop.test, tls: &tls {certificateRefs: [{name: shop-tls}]}, allowedRoutes: *all}
+    - {name: a, port: 443, protocol: HTTPS, hostname: a.shop.test, tls: &tls {certificateRefs: [{name: shop-tls}, {name: not-issued}]}, allowedRoutes: *all}
     - {name: b, port: 443, protocol: HTTPS, hostname: b.shop.test, tls: *tls, allowedRoutes: *all}
 ";
 const ROUTES: &str = "
@@ -130,6 +130,13 @@ async fn one_gateway_serves_an_import_with_tls_policies_drain_and_failover() {
     assert_eq!(answer(curl("a.shop.test", encrypted, "/", &certificates, &[]).await).whoami.cluster, "east");
     let other_host = ["-H", "host: b.shop.test", "-o", "/dev/null", "-w", "%{http_code}"];
     assert_eq!(curl("a.shop.test", encrypted, "/", &certificates, &other_host).await.as_deref(), Ok("421"));
+
+    step("a renewal whose key does not fit");
+    let renewal = certificates.secret_of("shop-tls", &[("tls.crt", "shop.crt"), ("tls.key", "ca.key")]);
+    scenario.apply("east", &renewal).await;
+    assert_eq!(answer(curl("a.shop.test", encrypted, "/", &certificates, &[]).await).whoami.cluster, "east");
+    let findings = String::from_utf8(scenario.hubctl(&["analyze", "--cluster", "east"]).await.stdout).expect("text");
+    assert!(findings.contains("does not belong to its certificate"), "{findings}");
 
     step("failover and drain");
     let wait_for = async |cluster: &str| {

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, SystemTime};
 
 use federation_crds::Kind;
 use futures_util::{FutureExt as _, StreamExt as _};
@@ -13,6 +13,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 use tokio_stream::StreamMap;
 
+use super::certificates::{CertificateChecks, RECHECK_INTERVAL};
 use super::infrastructure::Settings;
 use super::inputs::Inputs;
 use super::ledger::Ledger;
@@ -44,6 +45,7 @@ pub(super) struct Controller {
     mirror: Mirror,
     deployed: Ledger,
     reported: Ledger,
+    certificates: CertificateChecks,
     /// No plan is made before then.
     paused_until: Instant,
 }
@@ -51,7 +53,16 @@ pub(super) struct Controller {
 impl Controller {
     pub(super) fn new(requests: Requests, pods: Option<injection::Options>) -> Self {
         let (mirror, deployed, reported) = Default::default();
-        Self { requests, pods, watches: StreamMap::new(), mirror, deployed, reported, paused_until: Instant::now() }
+        Self {
+            requests,
+            pods,
+            watches: StreamMap::new(),
+            mirror,
+            deployed,
+            reported,
+            certificates: CertificateChecks::default(),
+            paused_until: Instant::now(),
+        }
     }
 
     /// Runs until it is dropped.
@@ -104,6 +115,10 @@ impl Controller {
         let has_deployed = execute(&self.requests, writes, &mut self.deployed, &mut self.mirror).await;
 
         let began = Instant::now();
+        let with_unusable = self.certificates.report(in_force, SystemTime::now());
+        let in_force = with_unusable.as_ref().unwrap_or(in_force);
+        // A certificate that is not valid yet becomes valid without any event.
+        let recheck = with_unusable.as_ref().map(|_| Instant::now() + RECHECK_INTERVAL);
         let outcomes = Outcomes { deployments: &deployments, rejected: &self.deployed.rejected };
         let writes = status::writes(&Inputs::new(in_force, &self.mirror), outcomes, Timestamp::now());
         let writes = self.reported.due(writes.into_iter().map(|write| vec![write]).collect(), Instant::now());
@@ -111,7 +126,7 @@ impl Controller {
         self.paused_until = began + began.elapsed() * if writes.len() > ROUND_MAX { 0 } else { 1 + PAUSE_FACTOR };
         let has_reported = execute(&self.requests, writes, &mut self.reported, &mut self.mirror).await;
 
-        let retry = self.deployed.next_retry.into_iter().chain(self.reported.next_retry).min();
+        let retry = self.deployed.next_retry.into_iter().chain(self.reported.next_retry).chain(recheck).min();
         match has_deployed || has_reported {
             true => Instant::now() + SETTLE_TIME,
             false => retry.unwrap_or_else(|| Instant::now() + RESYNC_INTERVAL),

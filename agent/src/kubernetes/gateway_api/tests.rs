@@ -1,5 +1,6 @@
 //! The plans of the controller, for objects that pass through the real compiler.
 
+mod certificates;
 mod deployments;
 mod running;
 mod statuses;

@@ -1,4 +1,4 @@
-//! Certificates and keys that Gateways and DestinationRules present.
+//! Certificates and keys that Gateways, ListenerSets and DestinationRules present.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
 use super::{checks, codes};
 use crate::finding::Finding;
+use crate::gateway_api::presented_certificates;
 use crate::gateways::material;
 use crate::input::Input;
 use crate::resolve::Resolved;
@@ -33,7 +34,8 @@ pub fn check_key_pairs(
 }
 
 fn add_rejected(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>, findings: &mut Vec<Finding>) {
-    let Resolved { secrets, .. } = Resolved::new(input);
+    let resolved = Resolved::new(input);
+    let secrets = &resolved.secrets;
     let mut found = Findings::default();
     for SecretReference { object, credential, namespaces } in &secrets.references {
         let mut named: Vec<_> = namespaces.iter().map(|namespace| secrets.get(namespace, credential.name)).collect();
@@ -41,11 +43,14 @@ fn add_rejected(input: &Input<'_>, check: impl Fn(&Secret) -> Result<(), String>
         named.extend(namespaces.is_empty().then(|| secrets.of_rule(object.namespace(), credential.name)));
         for named in named.iter().filter(|_| credential.is_key_pair) {
             let Some(Err(why)) = named.secret.map(|secret| check(&material(&named.key, secret))) else { continue };
-            let hint = "put a valid certificate and its matching key in the Secret; TLS handshakes fail until then";
+            let hint = "put a valid certificate and its matching key in the Secret";
             let details =
                 FindingDetails { path: &credential.path, message: format!("Secret {}: {why}", named.key), hint };
             found.add_for(object, codes::INVALID_CREDENTIAL, details);
         }
+    }
+    for certificate in presented_certificates(&resolved) {
+        found.0.extend(check(&certificate.secret).err().map(|why| certificate.finding(&why)));
     }
     // Compilation has reported what is not even PEM.
     found.0.retain(|new| {

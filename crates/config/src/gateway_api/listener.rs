@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::gateway_api::{GROUP, GatewayListener, ListenerTls};
+use federation_crds::gateway_api::{GROUP, GatewayListener};
 use federation_crds::{Kind, Manifest};
 use mesh::model::HostPattern;
 
+use super::certificates::ListenerCertificates;
 use super::client_validation::{ClientValidation, ClientValidations};
 use super::matches::hostname;
-use super::material::key_pair;
 use super::problem::{Problem, without_effect};
 use super::rules::Rules;
 use crate::finding::Finding;
@@ -57,7 +57,7 @@ pub(super) struct Listener<'a> {
     pub(super) port: Port,
     pub(super) host: HostPattern,
     pub(super) kinds: Vec<Kind>,
-    /// The certificates, if it terminates TLS. If one reference fails it has none, and rejects handshakes.
+    /// The certificates of its valid references, if it terminates TLS. Without any, it rejects handshakes.
     pub(super) certificates: Option<Vec<ResolvedSecret<'a>>>,
     pub(super) clients: Option<Arc<ClientValidation>>,
     pub(super) rejection: Option<Problem>,
@@ -119,7 +119,11 @@ impl<'a> Listener<'a> {
         let mode = spec.tls.as_ref().map(|tls| (tls, tls.mode.as_deref().unwrap_or("Terminate")));
         let invalid = |message, hint| Err(Problem::unsupported(format!("{path}.tls"), message, hint));
         match (self.protocol, mode) {
-            (Protocol::Https | Protocol::Tls, Some((tls, "Terminate"))) => self.read_certificates(resolved, tls),
+            (Protocol::Https | Protocol::Tls, Some((tls, "Terminate"))) => {
+                let certificates = ListenerCertificates::read(resolved, self.owner, tls, &path);
+                self.unresolved.splice(..0, certificates.unresolved);
+                self.certificates = Some(certificates.found);
+            }
             (Protocol::Tls, Some((_, "Passthrough"))) | (Protocol::Http | Protocol::Tcp | Protocol::Udp, None) => {}
             (Protocol::Https | Protocol::Tls, None) => {
                 return invalid("this protocol needs tls", "add tls.certificateRefs with the name of a Secret");
@@ -130,18 +134,6 @@ impl<'a> Listener<'a> {
             (_, Some(_)) => return invalid("this protocol has no TLS", "use the protocol HTTPS or TLS"),
         }
         Ok(())
-    }
-
-    fn read_certificates(&mut self, resolved: &'a Resolved<'a>, tls: &ListenerTls) {
-        let (path, invalid) = (format!("{}.tls.certificateRefs", self.path), "InvalidCertificateRef");
-        let references = tls.certificate_refs.iter().enumerate();
-        let found =
-            references.map(|(index, to)| key_pair(resolved, (self.owner, to), &format!("{path}[{index}]"), invalid));
-        let found = match tls.certificate_refs.is_empty() {
-            true => Err(Problem::new(invalid, &path, "no certificate is named", "name a Secret")),
-            false => found.collect(),
-        };
-        self.certificates = Some(found.map_err(|problem| self.unresolved.insert(0, problem)).unwrap_or_default());
     }
 
     fn read_allowed_routes(&mut self) -> Result<(), Problem> {

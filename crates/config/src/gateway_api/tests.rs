@@ -2,6 +2,7 @@
 
 mod certificates;
 mod connections;
+mod listener_certificates;
 mod listener_sets;
 mod routing;
 mod service_parents;

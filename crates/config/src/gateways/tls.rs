@@ -10,7 +10,7 @@ use crate::compiled::Compiled;
 use crate::object;
 use crate::resolve::secrets::CA_SUFFIX;
 
-/// Compiles the settings of one server. A missing Secret is a finding; the server then rejects handshakes.
+/// Compiles the settings of one server. A missing Secret is a finding; the server then uses its other certificates.
 pub(super) fn compile(
     context: &Context<'_>,
     own: &SelectedGateway<'_>,
@@ -172,7 +172,7 @@ impl MaterialResolver<'_, '_> {
             secrets::share_checked_secret(&found, &secrets::gateway_node_id(self.context.key), kind, self.compiled);
         if let Some((code, message)) = problem {
             let path = format!("{}.{field}", self.path);
-            let hint = "create or fix the Secret; TLS handshakes are rejected until then";
+            let hint = "create or fix the Secret; TLS handshakes that need it fail until then";
             self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
         }
         TlsMaterial::Secret(found.key)

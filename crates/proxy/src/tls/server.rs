@@ -3,12 +3,13 @@
 mod certificates;
 mod cipher_suites;
 mod client_verifier;
+mod working_pairs;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use identity::{Credentials, PeerPolicy};
-use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsVersion, View};
+use mesh::model::{Secret, ServerTls, ServerTlsMode, TlsMaterial, TlsVersion, View};
 use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{NoClientAuth, NoServerSessionStorage};
@@ -17,6 +18,7 @@ use rustls::{ServerConfig, SupportedProtocolVersion};
 
 use super::material::{MaterialError, MaterialLoader};
 use certificates::Certificates;
+use working_pairs::WorkingPairs;
 
 /// The most TLS settings in the cache. Servers with the same settings share an entry.
 const CONFIGS_MAX: usize = 4096;
@@ -28,6 +30,7 @@ pub struct ServerConfigs(Arc<ServerConfigCache>);
 struct ServerConfigCache {
     credentials: Credentials,
     materials: MaterialLoader,
+    working_pairs: WorkingPairs,
     /// One for each list of protocols.
     configs: Mutex<HashMap<ServerTls, Vec<CachedConfig>>>,
 }
@@ -35,15 +38,33 @@ struct ServerConfigCache {
 /// A configuration and its inputs. It has its own session cache, so that no session is resumed under another one.
 struct CachedConfig {
     alpn: Vec<Vec<u8>>,
-    material: Vec<Arc<Secret>>,
+    material: ServerMaterial,
     config: Arc<ServerConfig>,
+}
+
+/// The certificates and roots of a server.
+#[derive(PartialEq)]
+struct ServerMaterial {
+    /// One for each configured certificate.
+    key_pairs: Vec<Result<Arc<Secret>, MaterialError>>,
+    /// `None` if the server asks for no client certificate.
+    client_roots: Option<Arc<Secret>>,
 }
 
 impl ServerConfigs {
     /// `credentials` are the mesh credentials, used for [`ServerTlsMode::IstioMutual`].
     pub fn new(credentials: Credentials) -> Self {
-        let (materials, configs) = (MaterialLoader::default(), Mutex::default());
-        Self(Arc::new(ServerConfigCache { credentials, materials, configs }))
+        Self(Arc::new(ServerConfigCache {
+            credentials,
+            materials: MaterialLoader::default(),
+            working_pairs: WorkingPairs::default(),
+            configs: Mutex::default(),
+        }))
+    }
+
+    /// Takes note of the Secrets in a new view, so that a later renewal with the wrong key does not replace a working pair.
+    pub fn observe(&self, view: &View) {
+        self.0.working_pairs.observe(view);
     }
 
     /// The configuration of a server with the current certificates and keys. Must not be called for passthrough servers.
@@ -73,19 +94,39 @@ impl ServerConfigs {
             return true;
         }
         let strict = ServerTls { mode: ServerTlsMode::Mutual, ..tls.clone() };
-        let verifier = self.material(tls, view).and_then(|material| client_verifier::verifier(&strict, &material));
+        let verifier = self.client_roots(tls, view).and_then(|roots| client_verifier::verifier(&strict, &roots));
         verifier.is_ok_and(|verifier| verifier.verify_client_cert(leaf, intermediates, UnixTime::now()).is_ok())
     }
 
-    /// The Secrets of the certificates in their order, then that of the client CA if there is one.
-    fn material(&self, tls: &ServerTls, view: &View) -> Result<Vec<Arc<Secret>>, MaterialError> {
-        tls.certificates.iter().chain(&tls.client_ca).map(|from| self.0.materials.load(from, view)).collect()
+    fn material(&self, tls: &ServerTls, view: &View) -> Result<ServerMaterial, MaterialError> {
+        let key_pair = |source| Ok(self.0.working_pairs.presented(source, self.0.materials.load(source, view)?));
+        let client_roots = match tls.mode {
+            ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual | ServerTlsMode::InsecureFallback => {
+                Some(self.client_roots(tls, view)?)
+            }
+            ServerTlsMode::Simple
+            | ServerTlsMode::IstioMutual
+            | ServerTlsMode::Passthrough
+            | ServerTlsMode::AutoPassthrough => None,
+        };
+        Ok(ServerMaterial { key_pairs: tls.certificates.iter().map(key_pair).collect(), client_roots })
+    }
+
+    /// The settings alone decide where the roots are. If they are missing there, the roots beside another certificate must not
+    /// take their place, because those admit other clients.
+    fn client_roots(&self, tls: &ServerTls, view: &View) -> Result<Arc<Secret>, MaterialError> {
+        let may_have_roots = |source: &&TlsMaterial| !matches!(source, TlsMaterial::Files { ca: None, .. });
+        let source = tls.client_ca.as_ref().or_else(|| tls.certificates.iter().find(may_have_roots));
+        let source = source.ok_or_else(|| {
+            MaterialError::new("the TLS settings", "no root certificates are configured to verify client certificates")
+        })?;
+        self.0.materials.load(source, view)
     }
 
     fn build(
         &self,
         tls: &ServerTls,
-        material: &[Arc<Secret>],
+        material: &ServerMaterial,
         alpn: &[&[u8]],
     ) -> Result<Arc<ServerConfig>, MaterialError> {
         let refused = |why: String| MaterialError::new("the TLS settings", why);
@@ -102,19 +143,17 @@ impl ServerConfigs {
             | ServerTlsMode::OptionalMutual
             | ServerTlsMode::InsecureFallback => {}
         }
-        let own = &material[..tls.certificates.len().min(material.len())];
-        let certificates = Certificates::new(own)?;
+        let certificates = Certificates::new(&material.key_pairs)?;
         let mut provider = cipher_suites::provider(&tls.cipher_suites).map_err(refused)?;
         cipher_suites::restrict_curves(&mut provider, &tls.ecdh_curves);
         let builder = ServerConfig::builder_with_provider(Arc::new(provider));
         let builder = builder.with_protocol_versions(&versions(tls)).map_err(|error| refused(error.to_string()))?;
-        let (verifier, authenticates_clients): (Arc<dyn ClientCertVerifier>, _) = match tls.mode {
-            ServerTlsMode::Simple => (Arc::new(NoClientAuth), false),
-            // The last one: the client CA's Secret, or else the roots next to the certificate.
-            _ => (client_verifier::verifier(tls, material)?, true),
+        let verifier: Arc<dyn ClientCertVerifier> = match &material.client_roots {
+            Some(roots) => client_verifier::verifier(tls, roots)?,
+            None => Arc::new(NoClientAuth),
         };
         let mut config = builder.with_client_cert_verifier(verifier).with_cert_resolver(Arc::new(certificates));
-        if authenticates_clients {
+        if material.client_roots.is_some() {
             // A resumed session would not authenticate the client again.
             config.session_storage = Arc::new(NoServerSessionStorage {});
             config.send_tls13_tickets = 0;

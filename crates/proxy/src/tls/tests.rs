@@ -1,5 +1,7 @@
 //! Handshakes between [`TlsOriginator`] and [`ServerConfigs`] over real sockets, with certificates made here.
 
+mod unusable_certificates;
+
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;

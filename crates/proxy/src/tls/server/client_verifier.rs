@@ -29,18 +29,8 @@ struct ClientVerifier {
     admits_any: bool,
 }
 
-/// The verifier of a server. The roots are in the last Secret: that of the client CA comes after the certificates.
-pub(super) fn verifier(
-    tls: &ServerTls,
-    material: &[Arc<Secret>],
-) -> Result<Arc<dyn ClientCertVerifier>, MaterialError> {
-    let source = match &tls.client_ca {
-        Some(_) => material.last(),
-        None => material.iter().find(|secret| !secret.ca.is_empty()).or(material.first()),
-    };
-    let missing =
-        || MaterialError::new("the TLS settings", "no root certificates are configured to verify client certificates");
-    let source = source.ok_or_else(missing)?;
+/// The verifier of a server, with the roots and revocation lists of `source`.
+pub(super) fn verifier(tls: &ServerTls, source: &Secret) -> Result<Arc<dyn ClientCertVerifier>, MaterialError> {
     let trust = TrustStore::from_secret(source)?;
     let mut builder = WebPkiClientVerifier::builder_with_provider(trust.roots, identity::provider());
     let revocation = !trust.crls.is_empty();
