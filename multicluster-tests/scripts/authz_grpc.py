@@ -1,4 +1,7 @@
-"""An external authorizer over gRPC (envoy.service.auth.v3): authz_grpc.py <host>:<port>. Lets in `x-let: in`."""
+"""An external authorizer over gRPC (envoy.service.auth.v3): authz_grpc.py <host>:<port>. Lets in `x-let: in`.
+
+It sets the headers that `x-report-in` lists, on the request and its response, to the header names and body that it got.
+"""
 
 import sys
 from concurrent import futures
@@ -20,6 +23,10 @@ class Check(external_auth_pb2_grpc.AuthorizationServicer):
         if http.headers.get("x-let") == "in":
             said = f"grpc {http.method} {http.path} {request.attributes.source.principal}"
             allowed = external_auth_pb2.OkHttpResponse(headers=[header("x-checked-by", said)])
+            seen = " ".join([*sorted(name for name in http.headers if name[0] != ":"), http.body])
+            for name in http.headers.get("x-report-in", "").split():
+                allowed.headers.append(header(name, seen))
+                allowed.response_headers_to_add.append(header(name, seen))
             return external_auth_pb2.CheckResponse(status=status_pb2.Status(code=0), ok_response=allowed)
         denied = external_auth_pb2.DeniedHttpResponse(
             status=http_status_pb2.HttpStatus(code=401), headers=[header("x-why", "list")], body="not on the list"

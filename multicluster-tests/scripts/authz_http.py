@@ -1,6 +1,7 @@
-"""An external authorizer over HTTP: authz_http.py <host> <port>. Lets in whoever sends `x-let: in`."""
+"""An external authorizer over HTTP: authz_http.py <host> <port> [<certificate> <key>]. Lets in `x-let: in`."""
 
 import http.server
+import ssl
 import sys
 
 
@@ -20,4 +21,9 @@ class Check(http.server.BaseHTTPRequestHandler):
     do_GET = do_POST = do_PUT = do_DELETE = answer
 
 
-http.server.ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Check).serve_forever()
+server = http.server.ThreadingHTTPServer((sys.argv[1], int(sys.argv[2])), Check)
+if sys.argv[3:]:
+    tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    tls.load_cert_chain(*sys.argv[3:])
+    server.socket = tls.wrap_socket(server.socket, server_side=True)
+server.serve_forever()

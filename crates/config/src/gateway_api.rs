@@ -15,6 +15,7 @@ mod certificate_status;
 mod certificates;
 mod client_validation;
 mod conflicts;
+mod external_auth;
 mod filters;
 mod gateway;
 mod hidden;

@@ -171,7 +171,9 @@ pub fn document() -> Result<String, Vec<String>> {
          Isthmus supports it. An object with a\nfield that is not listed here is rejected. \"Finding\" means \
          that `hubctl analyze` reports the field; see\n[Analysis messages](../reference/analysis.md).\n\nIn \
          field paths, `[]` stands for each element of a list and `{}` for each key of a map. A string match \
-         (`exact`,\n`prefix` or `regex`) is listed as one field.\n\n<!-- Generated from \
+         (`exact`,\n`prefix` or `regex`) is listed as one field.\n\nThe Gateway API has \
+         [its own tables](gateway-api.md#filters-timeouts-and-retries),\nas does its \
+         [`ExternalAuth` filter](gateway-api-auth.md#fields).\n\n<!-- Generated from \
          crates/config/src/support and the schemas. To regenerate:\nISTHMUS_WRITE_DOCS=1 cargo test --workspace \
          --test config -->\n",
     );

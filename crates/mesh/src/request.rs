@@ -9,6 +9,7 @@ mod backend_address;
 mod balance;
 mod blame;
 mod check_format;
+mod external_auth;
 mod facts;
 mod failure;
 mod fair_share;
@@ -46,6 +47,7 @@ pub use backend_address::is_in_backend_scope;
 pub use balance::{HashRingLookup, Load, Pick, TieBreak, hash_ring, pick};
 pub use blame::{Blame, Culprit, FailureFacts, Upload, UploadFailure, blame};
 pub use check_format::{CheckFacts, ClientCertificate, render_check_header, unsupported_check_operators};
+pub use external_auth::{is_reserved_for_proxies, may_authorizer_edit, route_authorizer};
 pub use facts::{Claims, ConnectionFacts, HttpRequest, query_parameter, query_parameter_name};
 pub use failure::{Failure, ResponseStatus, http_of_grpc};
 pub use fair_share::{
@@ -85,7 +87,7 @@ pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
     LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest,
     ServiceScope, SetCookie, Target, Tier, apply_headers, cors, has_address, must_reroute, retarget, rewrite, route,
-    route_call, route_to,
+    route_call, route_check, route_to,
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

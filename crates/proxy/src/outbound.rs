@@ -15,6 +15,7 @@ mod dns_cache;
 mod edits;
 mod exchange;
 mod export;
+mod external_auth;
 mod forward;
 mod hostnames;
 mod http;
@@ -47,6 +48,7 @@ use crate::calls::CallClient;
 use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::io::stream::BoxFuture;
 use crate::per_view::PerView;
+use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
 use crate::transport::balance::{Backoff, LoadTable};
 use crate::transport::hbone::HboneConnection;
@@ -153,6 +155,9 @@ struct Engine {
     dns_cache: DnsCache,
     mirrors: Mirrors,
     own_calls: OnceLock<CallClient>,
+    /// The engine for the authorizers of routes.
+    route_checks: OnceLock<Outbound>,
+    pending_checks: PendingChecks,
     /// The workload in records, by its identity.
     own_party: PerView<Option<SpiffeId>, Party>,
 }
@@ -243,6 +248,8 @@ impl Outbound {
             dns_cache: DnsCache::default(),
             mirrors: Mirrors::default(),
             own_calls: OnceLock::new(),
+            route_checks: OnceLock::new(),
+            pending_checks: PendingChecks::default(),
             own_party: PerView::default(),
             config,
         });

@@ -73,6 +73,7 @@ impl ConnectionInfo {
             sni: self.sni.clone(),
             scheme: self.scheme,
             peer: self.peer.clone(),
+            certificate: self.certificate_parts.clone(),
             policy_verdict,
             claims: None,
             udp: false,

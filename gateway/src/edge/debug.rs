@@ -65,6 +65,7 @@ impl Edge {
             sni: protocol.tls.then(|| Arc::from(described.request.host.as_str())),
             scheme: protocol.scheme.unwrap_or("http"),
             peer: None,
+            certificate: None,
             policy_verdict: PolicyVerdict::default(),
             claims: None,
             udp: described.udp,

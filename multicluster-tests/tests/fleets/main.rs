@@ -17,6 +17,7 @@ mod edge_hygiene;
 mod envoy_edges;
 mod foreign;
 mod gateway_api;
+mod gateway_api_auth;
 mod gateway_api_protocols;
 mod hostile_hub;
 mod hub_certificates;

@@ -12,12 +12,20 @@ use mesh::model::{
 };
 
 use super::backends::Backends;
+use super::external_auth;
 use super::matches::{absolute_path, expression, header_name, hostname};
 use super::problem::{Problem, number};
 
 /// The first two also apply to a backend, and the first three to a GRPCRoute.
-const TYPES: [&str; 6] =
-    ["RequestHeaderModifier", "ResponseHeaderModifier", "RequestMirror", "RequestRedirect", "URLRewrite", "CORS"];
+const TYPES: [&str; 7] = [
+    "RequestHeaderModifier",
+    "ResponseHeaderModifier",
+    "RequestMirror",
+    "RequestRedirect",
+    "URLRewrite",
+    "CORS",
+    "ExternalAuth",
+];
 
 /// Where filters are written.
 #[derive(Clone, Copy)]
@@ -35,6 +43,7 @@ enum Typed<'a> {
     Redirect(&'a RequestRedirect),
     Rewrite(&'a UrlRewrite),
     Cors(&'a Cors),
+    ExternalAuth(&'a serde_json::Value),
 }
 
 /// Each filter with the path of its settings.
@@ -73,11 +82,10 @@ fn typed<'a>(filters: &'a [Filter], place: Place, path: &str) -> Result<Vec<(Typ
             ("requestRedirect", filter.request_redirect.as_ref().map(Typed::Redirect)),
             ("urlRewrite", filter.url_rewrite.as_ref().map(Typed::Rewrite)),
             ("cors", filter.cors.as_ref().map(Typed::Cors)),
+            ("externalAuth", filter.external_auth.as_ref().map(Typed::ExternalAuth)),
         ];
         let (field, own) = (settings[position].0, settings[position].1.take());
-        let has_others = settings.iter().any(|(_, it)| it.is_some())
-            || filter.external_auth.is_some()
-            || filter.extension_ref.is_some();
+        let has_others = settings.iter().any(|(_, it)| it.is_some()) || filter.extension_ref.is_some();
         let message = format!("a filter of type {kind} must have {field}, and no other settings");
         let own = own
             .filter(|_| !has_others)
@@ -112,6 +120,7 @@ pub(super) fn apply(
                 });
             }
             Typed::Cors(spec) => rule.cors = Some(cors(spec, &path)?),
+            Typed::ExternalAuth(spec) => external_auth::apply(spec, &path, rule, backends)?,
         }
     }
     Ok(())
@@ -123,7 +132,7 @@ pub(super) fn of_backend(filters: &[Filter], path: &str) -> Result<HeaderOperati
         match filter {
             Typed::RequestHeaders(spec) => operations.request = header_edits(spec, &path)?,
             Typed::ResponseHeaders(spec) => operations.response = header_edits(spec, &path)?,
-            Typed::Mirror(_) | Typed::Redirect(_) | Typed::Rewrite(_) | Typed::Cors(_) => {}
+            Typed::Mirror(_) | Typed::Redirect(_) | Typed::Rewrite(_) | Typed::Cors(_) | Typed::ExternalAuth(_) => {}
         }
     }
     Ok(operations)

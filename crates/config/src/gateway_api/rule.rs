@@ -12,6 +12,7 @@ use mesh::model::{
 use super::backends::{Backends, invalid};
 use super::filters::{self, Place};
 use super::problem::{Problem, number};
+use super::rules::close_without_authorizer;
 
 /// The largest weight that the API allows.
 const WEIGHT_MAX: u32 = 1_000_000;
@@ -44,6 +45,7 @@ pub(super) fn failing(origin: Origin, why: &str) -> HttpRule {
         fault: None,
         mirrors: Vec::new(),
         cors: None,
+        external_auth: None,
         headers: HeaderOperations::default(),
     }
 }
@@ -79,6 +81,7 @@ pub(super) fn compile(
     rule.timeout = timeout(spec.timeouts.and_then(|it| it.request.as_ref()), "request")?;
     let per_try_timeout = timeout(spec.timeouts.and_then(|it| it.backend_request.as_ref()), "backendRequest")?;
     rule.retry = retry(spec.retry, per_try_timeout, &format!("{path}.retry"))?.map(Arc::new);
+    close_without_authorizer(&mut rule);
     Ok(rule)
 }
 

@@ -2,7 +2,10 @@
 
 use std::sync::Arc;
 
-use mesh::model::{Destination, HostRoutes, HttpAction, HttpRule, ObjectRef, TcpRule, Visibility};
+use mesh::model::{
+    Destination, HeaderOperations, Host, HostRoutes, HttpAction, HttpRule, ObjectRef, TcpRule, Visibility,
+    WeightedDestination,
+};
 
 use super::matches::Rank;
 
@@ -23,13 +26,15 @@ pub(super) struct Rules {
 }
 
 impl Rules {
-    /// Everything that gets traffic, mirrors included.
+    /// Everything that gets traffic, including mirrors and authorizers.
     pub(super) fn destinations(&self) -> impl Iterator<Item = &Destination> {
         let rules = || self.requests.iter().map(|ranked| &ranked.rule);
         let routed =
             rules().flat_map(|rule| if let HttpAction::Route(all) = &rule.action { all.as_slice() } else { &[] });
         let weighted = routed.chain(self.connections.iter().flat_map(|rule| &rule.destinations));
-        weighted.map(|it| &it.destination).chain(rules().flat_map(|rule| &rule.mirrors).map(|it| &it.destination))
+        let mirrors = rules().flat_map(|rule| &rule.mirrors).map(|it| &it.destination);
+        let authorizers = rules().flat_map(|rule| &rule.external_auth).map(|it| &it.backend);
+        weighted.map(|it| &it.destination).chain(mirrors).chain(authorizers)
     }
 
     /// A copy in which each of those has been changed.
@@ -40,11 +45,27 @@ impl Rules {
                 all.iter_mut().for_each(|it| change(&mut it.destination));
             }
             rule.mirrors.iter_mut().for_each(|it| change(&mut it.destination));
+            if let Some(auth) = &mut rule.external_auth {
+                change(&mut Arc::make_mut(auth).backend);
+            }
+            close_without_authorizer(rule);
         }
         let weighted = connections.iter_mut().flat_map(|rule| &mut Arc::make_mut(rule).destinations);
         weighted.for_each(|it| change(&mut it.destination));
         Self { requests: requests.into(), connections }
     }
+}
+
+/// Makes a rule whose authorizer is an invalid backend answer 500, as it would with that backend alone.
+pub(super) fn close_without_authorizer(rule: &mut HttpRule) {
+    let Some(auth) = rule.external_auth.take_if(|auth| matches!(auth.backend.host, Host::Unresolved(_))) else {
+        return;
+    };
+    let nowhere =
+        WeightedDestination { destination: auth.backend.clone(), weight: 1, headers: HeaderOperations::default() };
+    rule.action = HttpAction::Route(vec![nowhere]);
+    rule.mirrors.clear();
+    rule.fault = None;
 }
 
 /// The rules of routes of one kind, which come oldest first, in the order in which a proxy tries them.

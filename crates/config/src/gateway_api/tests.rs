@@ -2,6 +2,7 @@
 
 mod certificates;
 mod connections;
+mod external_auth;
 mod listener_certificates;
 mod listener_sets;
 mod routing;

@@ -38,6 +38,7 @@ pub(super) fn rule(route: &crd::HttpRoute, origin: Origin, scope: &mut RuleConte
         retry: route.retries.as_ref().map(|found| retries(found, &format!("{path}.retries"), scope.notes).into()),
         fault: route.fault.as_ref().map(|found| faults::fault(found, &format!("{path}.fault"), scope.notes)),
         mirrors: faults::mirrors(route, &path, scope),
+        external_auth: None,
         cors: route
             .cors_policy
             .as_ref()

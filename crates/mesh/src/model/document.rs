@@ -37,8 +37,10 @@ const ELEMENTS: [&str; 17] = [
     "upsert",
 ];
 /// Settings that can be left out of what contains them.
-const SETTINGS: [(&str, &str); 16] = [
+const SETTINGS: [(&str, &str); 17] = [
     ("http", "cors"),
+    // The rule then answers 500 (`HttpRule::require_external_auth`).
+    ("http", "external_auth"),
     ("http", "fault"),
     ("http", "retry"),
     ("any", "balancer"),

@@ -37,7 +37,7 @@ use crate::request::{Claims, ConnectionFacts, HttpRequest};
 use context::Context;
 use lookup::LookupResult;
 
-pub use call::{CallPurpose, OwnCall, route_call};
+pub use call::{CallPurpose, OwnCall, route_call, route_check};
 pub use cors::{CorsDecision, cors};
 pub use decision::{
     Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, ServiceScope, SetCookie,

@@ -7,7 +7,7 @@ use http::uri::Authority;
 use http::{HeaderMap, HeaderValue};
 use identity::PeerIdentity;
 use mesh::model::{Reason, View};
-use mesh::request::{Claims, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
+use mesh::request::{Claims, ClientCertificate, ConnectionFacts, EntryPoint, HttpRequest, RouteDecision};
 
 use crate::overload::Source;
 use crate::records::access::{Downstream, Record};
@@ -29,6 +29,8 @@ pub struct RequestContext {
     pub scheme: &'static str,
     /// The client's authenticated identity.
     pub peer: Option<Arc<PeerIdentity>>,
+    /// The verified certificate of a client outside the mesh.
+    pub certificate: Option<Arc<ClientCertificate>>,
     /// The claims of the request's verified token.
     pub claims: Option<Arc<Claims>>,
     /// The verdict of the gateway's own policies; for the record.
@@ -38,7 +40,7 @@ pub struct RequestContext {
 }
 
 impl RequestContext {
-    fn client(&self) -> IpAddr {
+    pub(super) fn client(&self) -> IpAddr {
         self.remote_ip.unwrap_or(self.source.ip())
     }
 }

@@ -13,6 +13,7 @@ use super::context::IngressKind;
 use super::decide::facts;
 use crate::http::body::{self, Body};
 use crate::http::reply;
+use crate::policy::enforcer::ResponseHeaders;
 
 const ORIGINAL_PATH: HeaderName = HeaderName::from_static("x-envoy-original-path");
 const SERVICE_TIME: HeaderName = HeaderName::from_static("x-envoy-upstream-service-time");
@@ -26,6 +27,8 @@ pub(super) struct ResponseEdits<'d> {
     cors: HeaderMap,
     /// The response to a preflight.
     preflight: Option<HeaderMap>,
+    /// What the rule's authorizer adds.
+    pub(super) of_authorizer: ResponseHeaders,
 }
 
 /// The parts of a request that values of headers may refer to (`mesh::request::FormatFacts`).
@@ -104,7 +107,7 @@ impl<'d> ResponseEdits<'d> {
         let format_context = FormatContext::for_decision(decision, head, authority, ingress);
         let cookie = decision.affinity.as_ref().and_then(|affinity| affinity.set_cookie.as_ref());
         let cookie = cookie.and_then(|cookie| HeaderValue::from_bytes(cookie.value.as_bytes()).ok());
-        Self { decision, format_context, cookie, cors, preflight }
+        Self { decision, format_context, cookie, cors, preflight, of_authorizer: ResponseHeaders::default() }
     }
 
     /// Header operations on the request, with format strings replaced by their values.
@@ -125,6 +128,7 @@ impl<'d> ResponseEdits<'d> {
 
     /// Changes a response of a server, or a local reply.
     pub(super) fn apply<B>(&self, response: &mut Response<B>) {
+        self.of_authorizer.apply(response.headers_mut());
         let status = response.status().as_u16();
         for edits in operations(self.decision).map(|operations| &operations.response) {
             let edits = match &self.format_context {

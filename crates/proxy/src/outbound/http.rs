@@ -16,6 +16,7 @@ use super::connect::{EarlyData, Established};
 use super::context::{IngressKind, RequestContext};
 use super::edits::{self, ResponseEdits};
 use super::exchange::{Exchange, OutgoingRequest};
+use super::external_auth::GuardedRule;
 use super::forward::{ForwardError, ForwardedResponse};
 use super::stream::authority_of;
 use crate::error::{UpstreamError, flag};
@@ -132,7 +133,7 @@ impl Outbound {
     }
 
     async fn route_request(self, request: AdmittedRequest) -> Response<Body> {
-        let AdmittedRequest { mut view, ref ingress, mut head, body, authority, switch, mut record } = request;
+        let AdmittedRequest { mut view, ref ingress, mut head, mut body, authority, switch, mut record } = request;
         let decision = self.0.decide_http(&mut view, &head, &authority, ingress).await;
         record.update(|record| {
             ingress.record_decision(record, &decision);
@@ -142,6 +143,21 @@ impl Outbound {
         let mut answers = ResponseEdits::of(&decision, &head, &authority, ingress);
         if let Some(response) = answers.preflight() {
             return local_reply(response, record, flag::NONE);
+        }
+        if let IngressKind::Gateway(context) = ingress
+            && let Some(rule) = &decision.rule
+            && let Some(auth) = &rule.external_auth
+        {
+            match Box::pin(self.authorize(&view, GuardedRule { rule, auth, context }, &mut head, &mut body)).await {
+                Ok(admission) => {
+                    record.update(|record| record.reasons.extend(admission.reasons));
+                    answers.of_authorizer = admission.response_headers;
+                }
+                Err(mut refusal) => {
+                    answers.apply(&mut refusal.response);
+                    return refusal.respond(record);
+                }
+            }
         }
         if decision.fault != InjectedFault::default()
             && let Some(mut response) =

@@ -26,15 +26,33 @@ impl Outbound {
     /// The client for the proxy's own calls. It shares no connection, DNS answer or circuit breaker with the workload, so
     /// the workload's traffic can neither redirect nor starve it.
     pub fn own_calls(&self) -> CallClient {
-        let start = || {
-            let config = self.0.config.clone();
-            let resolver =
-                config.resolver.without_entries().unwrap_or_else(|| Arc::new(WithoutSearchDomains(config.resolver)));
-            // An issuer can be behind the gateway that needs its keys.
-            let dialer = config.dialer.chosen_by(Chooser::Proxy);
-            CallClient::new(Self::start(OutboundConfig { resolver, dialer, ..config }))
-        };
-        self.0.own_calls.get_or_init(start).clone()
+        // An issuer can be behind the gateway that needs its keys.
+        self.0.own_calls.get_or_init(|| CallClient::new(self.separate_engine(Chooser::Proxy))).clone()
+    }
+
+    /// Sends a check to the authorizer of a route. Teams choose these servers, so the checks share
+    /// nothing with the proxy's own calls either, and cannot reach the proxy's listeners.
+    pub(super) async fn send_check(
+        &self,
+        backend: &Destination,
+        request: Request<Body>,
+    ) -> Result<Response<Body>, UpstreamError> {
+        let Self(engine) = self.0.route_checks.get_or_init(|| self.separate_engine(Chooser::Route));
+        let (authority, head, body) = split(request)?;
+        let query = query(backend.host.clone(), backend.port.unwrap_or_default(), &head, &authority);
+        let mut view = engine.view();
+        let route = |view: &View, request: &RouteRequest<'_>| mesh::request::route_check(view, backend, request);
+        let decision = engine.decide_with(&mut view, &query, route).await;
+        Box::pin(engine.send_by_decision((&view, &decision), &head, body, &authority)).await
+    }
+
+    /// Starts another engine, whose DNS answers no ServiceEntry can change.
+    fn separate_engine(&self, chooser: Chooser) -> Self {
+        let config = self.0.config.clone();
+        let resolver =
+            config.resolver.without_entries().unwrap_or_else(|| Arc::new(WithoutSearchDomains(config.resolver)));
+        let dialer = config.dialer.chosen_by(chooser);
+        Self::start(OutboundConfig { resolver, dialer, ..config })
     }
 
     /// Sends a request to a destination, whatever routes its host has, and waits for the head of the response. `port`

@@ -12,6 +12,7 @@ mod rate_limit;
 mod reauthorize;
 mod refusal_reason;
 mod responses;
+mod route_authorizer;
 mod size_limits;
 mod tokens;
 
@@ -40,6 +41,7 @@ use refusal_reason::RefusalReason;
 pub use downstream::DownstreamInfo;
 pub use edits::ResponseHeaders;
 pub use reauthorize::{FlowContent, OpenFlow, Reauthorizer};
+pub(crate) use route_authorizer::{PendingChecks, RouteCheck};
 pub use tokens::is_valid_token;
 
 /// Applies inbound policies; clones share it.
@@ -246,22 +248,7 @@ impl PolicyEnforcer {
         *request.body_mut() = body;
         let verdict =
             authorizer::check_request(&self.0.calls, authorizer, downstream, &clone_head(request), &body_prefix).await;
-        evaluation.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
-        match verdict {
-            Verdict::Allowed(edits) => {
-                edits.apply(request).map_err(|why| {
-                    evaluation.reasons.push(Reason::Note { text: why.to_owned() });
-                    RefusalReason::AuthorizerFailed(authorizer.status_on_error)
-                })?;
-                evaluation.response.extend(edits.response);
-                Ok(())
-            }
-            Verdict::Denied(written) => Err(RefusalReason::DeniedByAuthorizer(written)),
-            Verdict::Failed(_) if authorizer.fail_open => Ok(()),
-            Verdict::Failed(_) | Verdict::Invalid(_) => {
-                Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error))
-            }
-        }
+        evaluation.follow_verdict(authorizer, verdict, request)
     }
 
     /// Decides on a connection whose bytes are opaque, before the application is connected to.
@@ -295,6 +282,31 @@ impl PolicyEnforcer {
 }
 
 impl PolicyEvaluation {
+    /// Edits or rejects a request as its authorizer decided.
+    fn follow_verdict(
+        &mut self,
+        authorizer: &ExternalAuthorizer,
+        verdict: Verdict,
+        request: &mut Request<Body>,
+    ) -> Result<(), RefusalReason> {
+        self.reasons.push(Reason::Note { text: describe_verdict(&authorizer.name, &verdict) });
+        match verdict {
+            Verdict::Allowed(edits) => {
+                edits.apply(request).map_err(|why| {
+                    self.reasons.push(Reason::Note { text: why.to_owned() });
+                    RefusalReason::AuthorizerFailed(authorizer.status_on_error)
+                })?;
+                self.response.extend(edits.response);
+                Ok(())
+            }
+            Verdict::Denied(written) => Err(RefusalReason::DeniedByAuthorizer(written)),
+            Verdict::Failed(_) if authorizer.fail_open => Ok(()),
+            Verdict::Failed(_) | Verdict::Invalid(_) => {
+                Err(RefusalReason::AuthorizerFailed(authorizer.status_on_error))
+            }
+        }
+    }
+
     /// Applies the AUDIT, DENY and ALLOW policies.
     fn authorize(
         &mut self,

@@ -59,6 +59,7 @@ fn ingress() -> RequestContext {
         sni: None,
         scheme: "https",
         peer: None,
+        certificate: None,
         policy_verdict: PolicyVerdict::default(),
         claims: None,
     }

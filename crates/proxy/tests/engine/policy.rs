@@ -34,6 +34,7 @@ pub(crate) fn rule() -> HttpRule {
         fault: None,
         mirrors: Vec::new(),
         cors: None,
+        external_auth: None,
         headers: HeaderOperations::default(),
     }
 }

@@ -181,8 +181,9 @@ fn action(rule: &HttpRule) -> String {
         0 => "no retries".to_owned(),
         attempts => format!("{attempts} retries"),
     });
-    let fault = rule.fault.as_ref().and_then(faults);
+    let fault = rule.configured_fault().and_then(faults);
     let others = [
+        (rule.external_auth.is_some(), "external auth"),
         (!rule.mirrors.is_empty(), "mirror"),
         (rule.rewrite.is_some(), "rewrite"),
         (rule.cors.is_some(), "cors"),

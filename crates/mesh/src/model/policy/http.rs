@@ -76,7 +76,7 @@ pub struct HttpRule {
     /// `None` = the default policy.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry: Option<std::sync::Arc<RetryPolicy>>,
-    /// Faults to inject.
+    /// Faults to inject; see also [`Self::require_external_auth`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fault: Option<FaultInjection>,
     /// Copies of requests to other destinations; their responses are discarded.
@@ -88,6 +88,51 @@ pub struct HttpRule {
     /// Header operations of the whole rule; those of a destination come after.
     #[serde(default, skip_serializing_if = "HeaderOperations::is_empty")]
     pub headers: HeaderOperations,
+    /// The authorizer that must allow each request. Set it with [`Self::require_external_auth`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_auth: Option<Arc<ExternalAuth>>,
+}
+
+impl HttpRule {
+    /// Puts the rule behind an authorizer. The rule also gets a fault that answers every request with 500, which only a
+    /// gateway that understands the authorizer skips. Older proxies would otherwise forward the requests unchecked, or leave
+    /// them to another rule.
+    pub fn require_external_auth(&mut self, auth: ExternalAuth) {
+        let abort = AbortFault { share: FractionalPercent::ALL, with: AbortStatus::Http(500) };
+        self.fault = Some(FaultInjection { delay: None, abort: Some(abort) });
+        self.external_auth = Some(Arc::new(auth));
+    }
+
+    /// The faults that the rule's author asked for.
+    pub fn configured_fault(&self) -> Option<&FaultInjection> {
+        self.fault.as_ref().filter(|_| self.external_auth.is_none())
+    }
+}
+
+/// The `ExternalAuth` filter of an HTTPRoute (GEP-1494). Header names are in lower case.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct ExternalAuth {
+    /// The authorizer, with its port.
+    pub backend: Destination,
+    /// Checks use Envoy's gRPC service instead of HTTP.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub grpc: bool,
+    /// Prepended to the path of an HTTP check.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub path_prefix: String,
+    /// The client's headers that the authorizer gets. If it is empty, a gRPC authorizer gets all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub request_headers: Vec<String>,
+    /// The headers of an HTTP authorizer's response that the backend gets; empty = all.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub response_headers: Vec<String>,
+    /// The largest body in bytes, if the authorizer gets the body.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub body_max: Option<u16>,
+    /// The edits of a filter that precedes this one. Values are plain text.
+    #[serde(default, skip_serializing_if = "HeaderEdits::is_empty")]
+    pub earlier_edits: HeaderEdits,
 }
 
 /// Conditions that must all hold.

@@ -99,6 +99,26 @@ pub fn route_call(view: &View, call: &OwnCall<'_>, request: &RouteRequest<'_>) -
     decision
 }
 
+/// Decides where the check of a route's authorizer may go.
+pub fn route_check(view: &View, backend: &Destination, request: &RouteRequest<'_>) -> RouteDecision {
+    let scope = CallScope {
+        name: &backend.host.text(),
+        // The gateway's DestinationRules apply, as they do to the route's backends.
+        owner: view.workload.as_ref().map(|gateway| gateway.namespace.as_str()),
+        entries_of: None,
+        https: false,
+    };
+    let mut decision = RouteDecision::undecided_without_client(view, request);
+    // Without a scope, the endpoints of the backend could be the pods of any namespace.
+    let backend = Destination { scope: Some(backend.scope.clone().unwrap_or_default()), ..backend.clone() };
+    destination::decide(&Context::of_call(view, request, scope), &backend, None, &mut decision);
+    // To pass through is to dial the request's authority, so the client would choose its own authorizer.
+    if decision.outcome == RouteOutcome::Passthrough {
+        decision.refuse(Reason::NoEndpoint);
+    }
+    decision
+}
+
 /// Resolves the host of a key URL that the agent has not seen, by the agent's rules. `None` if the host is an address or may
 /// be a Service.
 fn discovered_target(

@@ -7,7 +7,7 @@ use super::decision::{RouteDecision, RouteOutcome};
 use super::draw::{self, DrawPurpose};
 use super::lookup::ResolvedService;
 use super::matching::{is_for_client, is_met};
-use super::{destination, opaque, redirect, scope};
+use super::{EntryPoint, destination, opaque, redirect, scope};
 use crate::model::{
     Destination, FaultInjection, HostRoutes, HttpAction, HttpRule, MESH_GATEWAY, Reason, WeightedDestination,
 };
@@ -106,7 +106,12 @@ pub(super) fn apply(
     if let Some(retry) = &rule.retry {
         decision.retry = retry.clone();
     }
-    if let Some(fault) = &rule.fault {
+    let fault = match context.request.entry_point {
+        EntryPoint::Gateway(_) => rule.configured_fault(),
+        // Sidecars do not query the authorizer of a rule.
+        EntryPoint::Workload => rule.fault.as_ref(),
+    };
+    if let Some(fault) = fault {
         inject_fault(fault, context.request.entropy, decision);
     }
     match &rule.action {

@@ -1,4 +1,4 @@
-//! External authorizers, which CUSTOM policies query.
+//! External authorizers, which CUSTOM policies and the `ExternalAuth` filters of routes query.
 //!
 //! One request and one response, by gRPC (`envoy.service.auth.v3`) or HTTP. An authorizer that cannot be reached, times
 //! out or responds with invalid data has failed; the provider's `failOpen` decides what follows.

@@ -18,10 +18,11 @@ pub(super) fn render(decision: &Decision) -> String {
     let configured = decision.policy.as_ref().zip(decision.policy_origin.as_ref());
     line("policy", configured.map(|(settings, origin)| policy(settings, origin)));
     let rule = decision.rule.as_ref();
+    line("auth", rule.and_then(external_auth));
     line("shares", rule.and_then(shares));
     line("changes", rule.map(changes));
     line("timeout", decision.timeout.map(|ms| format!("{ms} ms")));
-    let fault = rule.and_then(|rule| rule.fault.as_ref());
+    let fault = rule.and_then(HttpRule::configured_fault);
     line("faults", fault.and_then(faults));
     line("drawn", fault.map(|_| injected_faults(&decision.fault)));
     line("mirrors", Some(decision.mirrors.iter().map(destination).collect::<Vec<_>>().join(", ")));
@@ -29,6 +30,16 @@ pub(super) fn render(decision: &Decision) -> String {
     line("affinity", hash.map(|hash| format!("hash {hash:016x}: requests with the same hash go to the same endpoint")));
     line("limits", Some(timeouts_and_retries(decision)));
     text
+}
+
+/// The authorizer is not queried, so the rest of the report assumes that it allows the request.
+fn external_auth(rule: &HttpRule) -> Option<String> {
+    let auth = rule.external_auth.as_ref()?;
+    let protocol = if auth.grpc { "gRPC" } else { "HTTP" };
+    let tls = if auth.backend.tls.is_some() { " over TLS" } else { "" };
+    let body = auth.body_max.map(|max| format!(", with a body of at most {max} bytes")).unwrap_or_default();
+    let authorizer = destination(&auth.backend);
+    Some(format!("{authorizer}{} must allow the request first ({protocol}{tls}{body})", auth.path_prefix))
 }
 
 fn timeouts_and_retries(decision: &Decision) -> String {

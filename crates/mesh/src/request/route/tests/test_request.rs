@@ -236,6 +236,7 @@ fn http_rule(origin: Origin, matches: &str, action: &str, options: &str) -> Http
         fault: (delay.is_some() || abort.is_some()).then_some(FaultInjection { delay, abort }),
         mirrors: mirror.into_iter().collect(),
         cors: None,
+        external_auth: None,
         headers,
     }
 }
