@@ -77,8 +77,7 @@ fuzz_target!(|text: &str| {
         }
     }
     let peer = "10.0.0.1".parse().expect("an address");
-    let forwarded = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
-    let remote = mesh::request::remote_ip(forwarded, peer, 2);
+    let remote = mesh::request::remote_ip(&headers, peer, 2);
     use mesh::model::PathNormalization::{Base, DecodeAndMergeSlashes, MergeSlashes};
     for how in [Base, MergeSlashes, DecodeAndMergeSlashes] {
         if let Some(normal) = mesh::request::normalize_path(path, how) {
@@ -109,6 +108,7 @@ fuzz_target!(|text: &str| {
         remote_ip: Some(remote),
         destination_ip: None,
         sni: Some(sni).filter(|sni| !sni.is_empty()),
+        scheme: None,
         udp: false,
     };
     let entropy = text.len() as u64;

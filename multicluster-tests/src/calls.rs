@@ -35,7 +35,7 @@ pub struct CallOutcome {
 impl CallOutcome {
     /// The value of a response header; empty without one.
     pub fn header(&self, name: &str) -> &str {
-        self.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+        self.headers.get(name).and_then(|value| str::from_utf8(value.as_bytes()).ok()).unwrap_or_default()
     }
 
     /// The value of a request header as the server received it.

@@ -19,6 +19,7 @@ use futures_util::stream;
 use http::HeaderMap;
 use http_body_util::BodyExt as _;
 use hyper::body::Incoming;
+use mesh::request::parse_value;
 use prometheus_client::metrics::counter::Counter;
 use serde::Deserialize;
 use telemetry::{Admin, Format, MetricsText, Registry};
@@ -160,7 +161,7 @@ async fn next_data(body: &mut Incoming, deadline: Instant) -> Result<Option<Byte
 
 /// How long the application may take: most of the scraper's timeout, which is 10 s by default.
 fn time_limit(headers: &HeaderMap) -> Duration {
-    let seconds = headers.get(TIMEOUT_HEADER).and_then(|value| value.to_str().ok()?.parse::<f64>().ok());
+    let seconds = headers.get(TIMEOUT_HEADER).and_then(parse_value::<f64>);
     Duration::from_secs_f64(seconds.filter(|seconds| *seconds > 0.0).unwrap_or(10.0).min(120.0) * 0.8)
 }
 

@@ -14,8 +14,10 @@ mod facts;
 mod failure;
 mod fair_share;
 mod format;
+mod forwarded;
 mod hash;
 mod head;
+mod header_values;
 mod http1_scanner;
 mod http2_bounds;
 mod inspection;
@@ -25,7 +27,6 @@ mod path;
 mod priority;
 mod rate_limit;
 mod raw_target;
-mod remote_ip;
 mod resolve;
 mod response_policy;
 mod retry;
@@ -55,11 +56,13 @@ pub use fair_share::{
     memory_for_flows, next_window,
 };
 pub use format::{FormatFacts, render_format, unsupported_operators};
+pub use forwarded::{FORWARDED_FOR, FORWARDED_PROTO, client_scheme, remote_ip};
 pub use hash::{HashMember, HashRing};
 pub use head::{
     AdmittedRequest, HEAD_MAX, HEADERS_MAX, HeadRefusal, HeadRules, MESH_HEAD_MAX, MESH_HEADERS_MAX, RequestHead,
     TARGET_MAX, admit_request, checked_authority, is_tunnel_response, needs_default_host,
 };
+pub use header_values::{cookie_values, list_contains, list_elements, parse_value};
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PrematureResets, RESET_BURST_MAX};
 pub use inspection::{needs_host_header, needs_sni};
@@ -73,21 +76,21 @@ pub use rate_limit::{
     ApplicableRateLimit, RateLimitStatus, TokenBucket, TokenBuckets, applicable_rate_limits, body_limit,
 };
 pub use raw_target::{escape_target, restore_target};
-pub use remote_ip::remote_ip;
 pub(crate) use resolve::ip_to_label;
 pub use resolve::{
     ALIASES_MAX, DNS_TTL, DnsData, DnsDecision, DnsOutcome, DnsReason, DnsRecord, Question, QuestionKind,
     WITHOUT_ENTRIES_OPTION, Zone, Zones, resolve,
 };
 pub use response_policy::{
-    accepted_encoding, edit_response, edit_response_headers, is_never_compressed, mark_compressed, remove_digests,
+    CachedTags, accepted_encoding, edit_response, edit_response_headers, is_never_compressed, mark_compressed,
+    remove_digests,
 };
 pub use retry::{Attempt, FailedAttempt, RETRY_BODY_MAX, RetryDecision, counts_as_attempt, retry};
 pub use route::{
     Affinity, CallPurpose, CorsDecision, CrossClusterRouting, ENVOY_HEADER_PREFIX, EntryPoint, InjectedFault,
     LocalTiers, OwnCall, REQUEST_OVERRIDE_HEADERS, RequestEdits, RouteDecision, RouteOutcome, RouteRequest,
-    ServiceScope, SetCookie, Target, Tier, apply_headers, cors, has_address, must_reroute, retarget, rewrite, route,
-    route_call, route_check, route_to,
+    ServiceScope, SetCookie, Target, Tier, apply_cors, apply_headers, cors, has_address, must_reroute, retarget,
+    rewrite, route, route_call, route_check, route_to,
 };
 pub use source_connection_cap::{SourceConnectionCap, SourceConnectionPermit, source_network};
 pub use spillover::{LocalHealth, LocalShare, SpilloverDecision, decide_spillover};

@@ -190,9 +190,9 @@ impl UpstreamError {
 
     /// Reads the denial from another proxy's local reply.
     pub fn from_response(status: StatusCode, headers: &HeaderMap, peer: &str) -> Option<Self> {
-        let reason = headers.get(DENIAL)?.to_str().ok()?;
+        let reason = String::from_utf8_lossy(headers.get(DENIAL)?.as_bytes());
         let message = format!("{peer} rejected the request with {}: {reason}", status.as_u16());
-        let denial = Denial::from_wire(reason)?;
+        let denial = Denial::from_wire(&reason)?;
         Some(Self::denied(denial, message))
     }
 

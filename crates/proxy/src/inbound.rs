@@ -21,7 +21,7 @@ use ::http::{HeaderMap, HeaderValue};
 use dial::{Dialer, Source};
 use identity::{Credentials, HandshakeLimiter, PeerIdentity};
 use mesh::model::{AppEndpoint, Denial, Protocol, Reason, SpiffeId, View, WorkloadPort};
-use mesh::request::{InboundDecision, InboundPeer, PortScope};
+use mesh::request::{InboundDecision, InboundPeer, PortScope, parse_value};
 use tokio::net::TcpListener;
 
 use crate::http::headers;
@@ -178,7 +178,7 @@ impl Caller {
 
     /// Who a request or flow with this head counts for. Only the heads of a peer's own streams may be passed.
     fn share_source(&self, headers: &HeaderMap) -> overload::Source {
-        let client = || headers.get(headers::CLIENT)?.to_str().ok()?.parse().ok();
+        let client = || parse_value(headers.get(headers::CLIENT)?);
         match &self.peer {
             CallerIdentity::Mutual(peer) => overload::Source::Workload(peer.id.clone(), client()),
             CallerIdentity::Plain => overload::Source::Address(self.source.ip()),

@@ -350,7 +350,7 @@ impl Engine {
         self.remote_flows.shared.sweep();
         self.opaque.sweep();
         self.remote_dialer.gateways.sweep();
-        self.direct.sweep();
+        self.direct.sweep(&self.view());
         self.destinations.sweep();
         self.dns_cache.sweep();
         self.backoff.sweep();

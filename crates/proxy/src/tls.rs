@@ -2,7 +2,8 @@
 //!
 //! [`TlsOriginator`] is the client side (`DestinationRule.trafficPolicy.tls`), [`ServerConfigs`] the server side
 //! (`Gateway.servers[].tls`). Both read certificates from the view's secrets or from files and check them for each
-//! handshake, so that the next connection uses renewed ones; open connections continue.
+//! handshake, so that the next connection uses renewed ones; open connections continue. Pools give no more requests to a
+//! connection whose certificates have changed since its handshake.
 
 mod client_hello;
 mod close;
@@ -16,6 +17,7 @@ mod trust;
 pub use client_hello::{ClientHelloInfo, read_client_hello};
 pub use close::TlsClose;
 pub use material::MaterialError;
+pub(crate) use material::MaterialVersion;
 pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
 pub use subject_alt_names::{client_cert_header, client_certificate};

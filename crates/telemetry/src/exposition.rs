@@ -38,7 +38,7 @@ impl Format {
 
 /// All values of a header, as one list.
 pub(crate) fn joined(headers: &HeaderMap, name: &HeaderName) -> String {
-    headers.get_all(name).iter().filter_map(|value| value.to_str().ok()).collect::<Vec<_>>().join(",")
+    headers.get_all(name).iter().map(|value| String::from_utf8_lossy(value.as_bytes())).collect::<Vec<_>>().join(",")
 }
 
 /// The weight that a list such as `Accept` gives to `wanted`; 0 if the list does not name it.

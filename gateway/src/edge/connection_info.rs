@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use http::HeaderValue;
 use identity::PeerIdentity;
-use mesh::model::{ServerProtocol, ServerTls, SpiffeId};
+use mesh::model::{ServerProtocol, ServerTls, SpiffeId, View};
 use mesh::request::ClientCertificate;
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::policy::enforcer::DownstreamInfo;
@@ -58,6 +58,14 @@ impl ConnectionInfo {
         }
     }
 
+    /// The number of trusted proxies in front of the gateway. A mesh peer is none of them.
+    pub(super) fn trusted_hops(&self, view: &View) -> u32 {
+        view.workload
+            .as_ref()
+            .filter(|_| self.peer.is_none())
+            .map_or(0, |workload| workload.config.inbound.trusted_hops)
+    }
+
     /// The name or the address that the client connected to.
     pub(super) fn dialled_host(&self) -> Option<String> {
         let address = || Some(SocketAddr::new(self.destination_ip?.to_canonical(), self.port).to_string());
@@ -72,6 +80,7 @@ impl ConnectionInfo {
             destination_ip: self.destination_ip,
             sni: self.sni.clone(),
             scheme: self.scheme,
+            connection_scheme: self.scheme,
             peer: self.peer.clone(),
             certificate: self.certificate_parts.clone(),
             policy_verdict,

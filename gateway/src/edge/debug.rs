@@ -8,6 +8,7 @@ use admin_api::edge::GetListeners;
 use admin_api::proxy::{Explain, Explanation, GetEndpoints, GetPools, GetView, ProxyView, RequestQuery};
 use admin_api::{Failure, Raw};
 use mesh::model::{Listener, ServerTlsMode};
+use mesh::request::client_scheme;
 use proxy::outbound::debug::{self, DebugRequest};
 use proxy::outbound::{PolicyVerdict, RequestContext};
 use proxy::records::redact::without_credentials;
@@ -57,13 +58,16 @@ impl Edge {
         };
         let protocol = ClientProtocol::for_host(listener, &described.request.host)
             .map_err(|error| Failure::new(error, "add the host to a server of a Gateway"))?;
+        let hops = workload.config.inbound.trusted_hops;
+        let scheme = protocol.scheme.map(|own| client_scheme(&described.request.headers, own, hops));
         let request_context = RequestContext {
             port,
             source: SocketAddr::from((Ipv4Addr::UNSPECIFIED, 0)),
             remote_ip: None,
             destination_ip: None,
             sni: protocol.tls.then(|| Arc::from(described.request.host.as_str())),
-            scheme: protocol.scheme.unwrap_or("http"),
+            scheme: scheme.unwrap_or("http"),
+            connection_scheme: protocol.scheme.unwrap_or("http"),
             peer: None,
             certificate: None,
             policy_verdict: PolicyVerdict::default(),
@@ -72,7 +76,7 @@ impl Edge {
         };
         let http = protocol.scheme.is_some();
         let decision = self.outbound.explain_at_gateway(&described.request, request_context, http).await;
-        let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, protocol.scheme));
+        let admission = Raw::new(&debug::describe_policy(&view, &workload, &described, port, scheme));
         Ok(Explanation { admission: Some(admission), ..debug::describe_route(&described, &decision, http, None) })
     }
 }

@@ -3,15 +3,13 @@
 use std::net::{IpAddr, SocketAddr};
 
 use http::header::{HeaderMap, HeaderName, HeaderValue};
+use mesh::request::{FORWARDED_FOR, FORWARDED_PROTO, remote_ip};
 
-const FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
-const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 const EXTERNAL_ADDRESS: HeaderName = HeaderName::from_static("x-envoy-external-address");
 const INTERNAL: HeaderName = HeaderName::from_static("x-envoy-internal");
 
 /// Appends the peer to `x-forwarded-for` and sets `x-forwarded-proto`; returns the client behind the trusted hops.
-/// Trusted hops may also set the scheme. `x-envoy-external-address` and `x-envoy-internal` of clients are always
-/// dropped.
+/// `scheme` is the result of `client_scheme`. `x-envoy-external-address` and `x-envoy-internal` of clients are always dropped.
 pub(super) fn set_forwarded_headers(
     headers: &mut HeaderMap,
     source: SocketAddr,
@@ -19,18 +17,15 @@ pub(super) fn set_forwarded_headers(
     hops: u32,
 ) -> IpAddr {
     let peer = source.ip().to_canonical();
-    let forwarded_for: Vec<_> = headers.get_all(FORWARDED_FOR).iter().filter_map(|value| value.to_str().ok()).collect();
-    let client = mesh::request::remote_ip(forwarded_for.iter().copied(), peer, hops);
-    let chain = match forwarded_for.is_empty() {
-        true => peer.to_string(),
-        false => format!("{},{peer}", forwarded_for.join(",")),
-    };
-    if let Ok(chain) = HeaderValue::from_str(&chain) {
+    let client = remote_ip(headers, peer, hops);
+    let own_entry = peer.to_string();
+    let reported = headers.get_all(FORWARDED_FOR).iter().map(HeaderValue::as_bytes).filter(|value| !value.is_empty());
+    let chain: Vec<&[u8]> = reported.chain([own_entry.as_bytes()]).collect();
+    if let Ok(chain) = HeaderValue::from_bytes(&chain.join(&b',')) {
         headers.insert(FORWARDED_FOR, chain);
     }
-    if hops == 0 || !headers.contains_key(FORWARDED_PROTO) {
-        headers.insert(FORWARDED_PROTO, HeaderValue::from_static(scheme));
-    }
+    // One plain value, so that no application reads another scheme from it than the routes did.
+    headers.insert(FORWARDED_PROTO, HeaderValue::from_static(scheme));
     headers.remove(EXTERNAL_ADDRESS);
     headers.remove(INTERNAL);
     if !is_internal(client)
@@ -59,8 +54,10 @@ mod tests {
             (HeaderName::from_static(name), HeaderValue::from_static(value))
         };
         let mut headers: HeaderMap = given.iter().map(pair).collect();
-        let client = set_forwarded_headers(&mut headers, source.parse().unwrap(), "https", hops);
-        let get = |name: HeaderName| headers.get(name).map(|value| value.to_str().unwrap().to_owned());
+        let scheme = mesh::request::client_scheme(&headers, "https", hops);
+        let client = set_forwarded_headers(&mut headers, source.parse().unwrap(), scheme, hops);
+        let get =
+            |name: HeaderName| headers.get(name).map(|value| str::from_utf8(value.as_bytes()).unwrap().to_owned());
         [
             get(FORWARDED_FOR).unwrap_or_default(),
             get(FORWARDED_PROTO).unwrap_or_default(),

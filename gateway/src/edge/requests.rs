@@ -5,7 +5,9 @@ use std::sync::Arc;
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
 use mesh::model::{Denial, Listener, Reason, ServerProtocol, ServerTlsMode, View};
-use mesh::request::{HeadRules, HttpRequest, InboundPeer, PortScope, edit_response_headers};
+use mesh::request::{
+    HeadRules, HttpRequest, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value,
+};
 use proxy::error::flag;
 use proxy::http::body::Body;
 use proxy::http::grpc_web::GrpcWeb;
@@ -16,7 +18,7 @@ use proxy::io::listen::{self, Lifecycle};
 use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{PolicyVerdict, RequestContext, gateway_source};
 use proxy::overload::{Cost, Share};
-use proxy::policy::enforcer::{ConnectionRefusal, FlowContent, OpenFlow, Refusal};
+use proxy::policy::enforcer::{ConnectionRefusal, DownstreamInfo, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
 use proxy::records::access::{ClosedBy, Downstream, Record, Reporter};
 use proxy::request::{self, Entry, Sender, StartedRequest};
@@ -38,7 +40,7 @@ impl Edge {
             let (edge, connection) = (edge.clone(), connection.clone());
             Box::pin(async move {
                 let view = edge.view();
-                let plan = ResponsePlan::of(&view, &request);
+                let plan = ResponsePlan::of(&view, &request, connection.source.ip(), connection.trusted_hops(&view));
                 let mut response = edge.handle_request(request, share, view, &connection).await;
                 edge.responses.apply(plan, &mut response);
                 if connection.peer.is_none() {
@@ -96,7 +98,9 @@ impl Edge {
             Ok(started) => started,
             Err(rejection) => return *rejection,
         };
-        record.join_trace(&view, request.headers_mut(), connection.scheme);
+        let hops = connection.trusted_hops(&view);
+        let scheme = client_scheme(request.headers(), connection.scheme, hops);
+        record.join_trace(&view, request.headers_mut(), scheme);
         let Some(workload) = &view.workload else {
             return record.local_reply(reply::text(
                 StatusCode::SERVICE_UNAVAILABLE,
@@ -104,12 +108,7 @@ impl Edge {
             ));
         };
         let policy = &workload.config.inbound;
-        let client = forwarded::set_forwarded_headers(
-            request.headers_mut(),
-            connection.source,
-            connection.scheme,
-            hops(connection, policy.trusted_hops),
-        );
+        let client = forwarded::set_forwarded_headers(request.headers_mut(), connection.source, scheme, hops);
         let remote_ip = Some(client);
         record.update(|record| {
             record.set_request(&request);
@@ -143,16 +142,18 @@ impl Edge {
         if let Some(grpc_web) = &grpc_web {
             request = grpc_web.request(request);
         }
-        let response = match self.guard.admit(policy, &connection.facts(remote_ip), &mut request).await {
+        let downstream = DownstreamInfo { scheme, ..connection.facts(remote_ip) };
+        let response = match self.guard.admit(policy, &downstream, &mut request).await {
             Ok(admission) => {
                 if request.headers().contains_key(http::header::UPGRADE) {
                     let content = FlowContent::tunnel(&request, admission.claims.clone());
-                    let flow = OpenFlow { downstream: connection.facts(remote_ip), port: None, content };
+                    let flow = OpenFlow { downstream: downstream.clone(), port: None, content };
                     TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(&view, flow));
                 }
                 let policy_verdict = PolicyVerdict { reasons: admission.reasons, audit: admission.audit };
                 let request_context = RequestContext {
                     claims: admission.claims,
+                    scheme,
                     ..connection.request_context(remote_ip, policy_verdict)
                 };
                 let started = StartedRequest { request, authority, record };
@@ -246,11 +247,6 @@ fn unknown_port(grpc: bool) -> Refusal {
     Refusal { response, denial, flag: flag::NO_ROUTE, details, reasons, audit: false }
 }
 
-/// The number of trusted hops in front of the gateway: a mesh peer is none of them.
-fn hops(connection: &ConnectionInfo, trusted: u32) -> u32 {
-    if connection.peer.is_some() { 0 } else { trusted }
-}
-
 /// The host of an authority, as routes match it.
 fn host(authority: &str) -> String {
     let headers = HeaderMap::new();
@@ -309,10 +305,10 @@ impl PeerHandler for MeshConnection {
     ) -> BoxFuture<'static, Response<Body>> {
         Box::pin(async move {
             proxy::http::target::read_headers(&mut request);
-            let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
+            let named = request.headers().get(headers::PORT).and_then(parse_value);
             let port = named.or(headers::authority(&request).and_then(|authority| authority.port_u16()));
             let view = self.edge.view();
-            let plan = ResponsePlan::of(&view, &request);
+            let plan = ResponsePlan::of(&view, &request, self.source.ip(), 0);
             let mut response = match port.and_then(|port| self.connection_info(&view, port, peer.clone())) {
                 Some(connection) => self.edge.handle_request(request, share, view, &connection).await,
                 None => match self.edge.start_request(request, &view, &self.at_port(port.unwrap_or_default(), peer)) {

@@ -38,7 +38,7 @@ impl Endpoint {
             let stream = self.connect().await.map_err(|error| format!("cannot connect: {error}"))?;
             let response = http1_client::send_with(Builder::new().max_buf_size(READ_BUFFER), stream, request).await;
             let (head, body) = response.map_err(|error| error.to_string())?.into_parts();
-            let header = |name| head.headers.get(name).and_then(|value| value.to_str().ok());
+            let header = |name| head.headers.get(name).and_then(|value| str::from_utf8(value.as_bytes()).ok());
             if head.status == StatusCode::OK {
                 let is_open = header(CONTENT_TYPE).is_some_and(|it| it.to_ascii_lowercase().starts_with(OPEN_METRICS));
                 return Ok((if is_open { Format::OpenMetrics } else { Format::Prometheus }, body));

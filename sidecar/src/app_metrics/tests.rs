@@ -40,7 +40,7 @@ impl Pod {
             http1_client::send(stream, request.body(Empty::<Bytes>::new()).unwrap()).await.unwrap().into_parts();
         assert_eq!(head.status, 200);
         let text = String::from_utf8(body.collect().await.unwrap().to_bytes().into()).unwrap();
-        (head.headers["content-type"].to_str().unwrap().to_owned(), text)
+        (str::from_utf8(head.headers["content-type"].as_bytes()).unwrap().to_owned(), text)
     }
 
     /// Answers one request. Returns its head and the connection.

@@ -137,6 +137,6 @@ async fn exchange(
 /// Where the kubelet would ask next. It does not follow a redirect to another host, and takes it for success.
 fn redirect(from: &Url, head: &response::Parts) -> Option<Url> {
     let to = head.headers.get(LOCATION).filter(|_| head.status.is_redirection())?;
-    let to = from.join(to.to_str().ok()?).ok()?;
+    let to = from.join(str::from_utf8(to.as_bytes()).ok()?).ok()?;
     (to.host() == from.host() && matches!(to.scheme(), "http" | "https")).then_some(to)
 }

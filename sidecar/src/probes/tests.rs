@@ -26,7 +26,7 @@ async fn application() -> u16 {
 }
 
 fn answer(request: &Request<Incoming>) -> Response<Full<Bytes>> {
-    let header = |name: &str| request.headers().get(name).map(|value| value.to_str().unwrap());
+    let header = |name: &str| request.headers().get(name).map(|value| str::from_utf8(value.as_bytes()).unwrap());
     let as_kubelet = header("user-agent") == Some("kube-probe/1.34") && header("host") == Some("shop.example");
     let (status, location) = match request.uri().to_string().as_str() {
         "/ok?full=1" if as_kubelet && header("x-key") == Some("7") => (200, ""),

@@ -49,7 +49,7 @@ async fn follow_redirects(mut url: Uri, tls: Arc<ClientConfig>) -> Result<String
     for _ in 0..=MAX_REDIRECTS {
         let response = Box::pin(get(&url, Arc::clone(&tls))).await?;
         match response.headers().get(LOCATION).filter(|_| response.status().is_redirection()) {
-            Some(location) => url = redirected(&url, location.to_str()?)?,
+            Some(location) => url = redirected(&url, str::from_utf8(location.as_bytes())?)?,
             None if response.status() == StatusCode::OK => return Ok(String::from_utf8(response.into_body().into())?),
             None => bail!("the endpoint returned {}", response.status()),
         }

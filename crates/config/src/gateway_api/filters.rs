@@ -111,7 +111,7 @@ pub(super) fn apply(
             Typed::Mirror(spec) => rule.mirrors.extend(mirror(spec, &path, backends)?),
             Typed::Redirect(spec) => rule.action = HttpAction::Redirect(redirect(spec, has_only_prefixes, &path)?),
             Typed::Rewrite(spec) => {
-                let [full_path, uri] = new_path(spec.path.as_ref(), has_only_prefixes, &path)?;
+                let [full_path, uri] = new_path(spec.path.as_ref(), absolute_path, has_only_prefixes, &path)?;
                 rule.rewrite = Some(Rewrite {
                     uri,
                     full_path,
@@ -200,20 +200,36 @@ fn redirect(spec: &RequestRedirect, has_only_prefixes: bool, path: &str) -> Resu
         )
     })?;
     let port = spec.port.map(|port| number(port, 1..=u16::MAX, &format!("{path}.port"))).transpose()?;
-    let [uri, prefix_rewrite] = new_path(spec.path.as_ref(), has_only_prefixes, path)?;
+    let [uri, prefix_rewrite] = new_path(spec.path.as_ref(), redirect_target, has_only_prefixes, path)?;
     let (authority, scheme) = (exact_host(spec.hostname.as_ref(), path)?, spec.scheme.clone());
     Ok(Redirect { uri, prefix_rewrite, authority, scheme, port: RedirectPort::Replaced(port), status })
 }
 
+/// Returns a text if it is valid. The second argument is the path of its field.
+type PathCheck = for<'a> fn(&'a str, &str) -> Result<&'a str, Problem>;
+
+/// A path that may have a query and a fragment.
+fn redirect_target<'a>(text: &'a str, path: &str) -> Result<&'a str, Problem> {
+    let is_valid = text.starts_with('/') && absolute_path(&text.replace(['?', '#'], ""), path).is_ok();
+    let hint = "start with /, and percent-encode spaces, quotes and characters outside ASCII";
+    is_valid.then_some(text).ok_or_else(|| Problem::unsupported(path, format!("{text:?} is not a path"), hint))
+}
+
 /// The replacement of the whole path, and that of the matched prefix.
-fn new_path(spec: Option<&PathModifier>, has_only_prefixes: bool, path: &str) -> Result<[Option<String>; 2], Problem> {
+fn new_path(
+    spec: Option<&PathModifier>,
+    check_full_path: PathCheck,
+    has_only_prefixes: bool,
+    path: &str,
+) -> Result<[Option<String>; 2], Problem> {
     let Some(PathModifier { kind, replace_full_path, replace_prefix_match }) = spec else { return Ok([None, None]) };
     let path = format!("{path}.path");
-    let checked =
-        |text: &str| absolute_path(if text.is_empty() { "/" } else { text }, &path).map(|text| Some(text.to_owned()));
+    let checked = |check: PathCheck, text: &str| {
+        check(if text.is_empty() { "/" } else { text }, &path).map(|text| Some(text.to_owned()))
+    };
     match (kind.as_str(), replace_full_path, replace_prefix_match) {
-        ("ReplaceFullPath", Some(text), None) => Ok([checked(text)?, None]),
-        ("ReplacePrefixMatch", None, Some(text)) if has_only_prefixes => Ok([None, checked(text)?]),
+        ("ReplaceFullPath", Some(text), None) => Ok([checked(check_full_path, text)?, None]),
+        ("ReplacePrefixMatch", None, Some(text)) if has_only_prefixes => Ok([None, checked(absolute_path, text)?]),
         ("ReplacePrefixMatch", None, Some(_)) => Err(Problem::unsupported(
             &path,
             "ReplacePrefixMatch needs matches of type PathPrefix",

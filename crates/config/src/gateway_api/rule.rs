@@ -130,6 +130,7 @@ fn destinations(
 fn retry(spec: Option<&Retry>, per_try_timeout: Option<Duration>, path: &str) -> Result<Option<RetryPolicy>, Problem> {
     let on = [RetryCondition::ConnectFailure, RetryCondition::RefusedStream].into();
     let mut policy = RetryPolicy { configured: true, per_try_timeout, on, ..RetryPolicy::default() };
+    policy.per_try_covers_body = per_try_timeout.is_some();
     let Some(Retry { codes, attempts, backoff }) = spec else { return Ok(per_try_timeout.map(|_| policy)) };
     policy.on.insert(RetryCondition::Reset);
     policy.statuses =
@@ -137,7 +138,10 @@ fn retry(spec: Option<&Retry>, per_try_timeout: Option<Duration>, path: &str) ->
     if let Some(attempts) = attempts {
         policy.attempts = number(*attempts, 0..=RETRIES_MAX, &format!("{path}.attempts"))?;
     }
-    policy.backoff = limit(backoff.as_ref(), &format!("{path}.backoff"))?.unwrap_or(policy.backoff);
+    if let Some(backoff) = limit(backoff.as_ref(), &format!("{path}.backoff"))? {
+        policy.backoff = backoff;
+        policy.backoff_is_minimum = true;
+    }
     Ok(Some(policy))
 }
 

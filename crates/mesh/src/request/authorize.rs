@@ -22,7 +22,7 @@ use crate::model::{
 use crate::request::{Claims, ConnectionFacts, HttpRequest};
 
 use attributes::RequestAttributes;
-use rule::{MissingHttp, matching_rule};
+use rule::{InDoubt, matching_rule};
 
 pub use federated::policy_for_peer;
 pub use inbound::{
@@ -114,7 +114,7 @@ fn custom(
         if attributes.http.is_none() && matches!(authorizer.protocol, ExternalAuthorizerProtocol::Http { .. }) {
             continue;
         }
-        let Some(origin) = matching_rule(rules, attributes, MissingHttp::IgnoreField) else { continue };
+        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would ask"));
             continue;
@@ -131,7 +131,7 @@ fn custom(
 fn audit(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) -> bool {
     let mut audit = false;
     for rules in policies_with_action(policy, &AuthorizationAction::Audit) {
-        let Some(origin) = matching_rule(rules, attributes, MissingHttp::IgnoreField) else { continue };
+        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would audit"));
         } else {
@@ -144,7 +144,7 @@ fn audit(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &m
 
 fn deny(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) -> Result<(), Denial> {
     for rules in policies_with_action(policy, &AuthorizationAction::Deny) {
-        let Some(origin) = matching_rule(rules, attributes, MissingHttp::IgnoreField) else { continue };
+        let Some(origin) = matching_rule(rules, attributes, InDoubt::Match) else { continue };
         if rules.dry_run {
             reasons.push(dry_run(origin, "would deny"));
         } else {
@@ -160,7 +160,7 @@ fn allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &m
     dry_run_allow(policy, attributes, reasons);
     let mut unmatched = Vec::new();
     for rules in policies_with_action(policy, &AuthorizationAction::Allow).filter(|rules| !rules.dry_run) {
-        if let Some(origin) = matching_rule(rules, attributes, MissingHttp::NeverMatch) {
+        if let Some(origin) = matching_rule(rules, attributes, InDoubt::NoMatch) {
             reasons.push(Reason::Rule { origin: origin.clone() });
             return Ok(());
         }
@@ -177,7 +177,7 @@ fn allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &m
 /// What the dry-run ALLOW policies would decide if they were the only ones.
 fn dry_run_allow(policy: &InboundPolicy, attributes: &RequestAttributes<'_>, reasons: &mut Vec<Reason>) {
     let on_trial = || policies_with_action(policy, &AuthorizationAction::Allow).filter(|rules| rules.dry_run);
-    let matched = on_trial().find_map(|rules| matching_rule(rules, attributes, MissingHttp::NeverMatch));
+    let matched = on_trial().find_map(|rules| matching_rule(rules, attributes, InDoubt::NoMatch));
     match (matched, on_trial().next()) {
         (Some(origin), _) => reasons.push(dry_run(origin, "would allow")),
         (None, Some(rules)) => {

@@ -1,5 +1,6 @@
 //! The facts of one request or connection, as decisions see them.
 
+use std::borrow::Cow;
 use std::net::IpAddr;
 
 use http::HeaderMap;
@@ -11,7 +12,7 @@ use serde_json::{Map, Value};
 pub struct HttpRequest<'a> {
     /// The HTTP method of the request.
     pub method: &'a str,
-    /// `http` or `https`.
+    /// `http` or `https`, as the client used. Behind trusted hops it can differ from [`ConnectionFacts::scheme`].
     pub scheme: &'a str,
     /// The authority as the client wrote it.
     pub authority: &'a str,
@@ -43,6 +44,11 @@ impl<'a> HttpRequest<'a> {
         Some(text)
     }
 
+    /// Each field of a header as text. Applications differ in which field of a repeated header they read.
+    pub fn header_fields(&self, name: &str) -> impl Iterator<Item = Cow<'a, str>> + use<'a> {
+        self.headers.get_all(name).into_iter().map(|value| String::from_utf8_lossy(value.as_bytes()))
+    }
+
     /// The authority without its port, lower case.
     pub fn host(&self) -> String {
         let host = match self.authority.rsplit_once(':') {
@@ -64,6 +70,8 @@ pub struct ConnectionFacts<'a> {
     pub destination_ip: Option<IpAddr>,
     /// The name in the ClientHello.
     pub sni: Option<&'a str>,
+    /// At a gateway, `https` if the gateway terminated TLS and otherwise `http`. `None`: the scheme of the request.
+    pub scheme: Option<&'a str>,
     /// A flow of UDP datagrams.
     pub udp: bool,
 }

@@ -10,7 +10,7 @@ use http::uri::Authority;
 use http::{Method, StatusCode, Uri, Version};
 
 use crate::model::PathNormalization;
-use crate::request::{ENVOY_HEADER_PREFIX, normalize_path};
+use crate::request::{ENVOY_HEADER_PREFIX, normalize_path, parse_value};
 
 /// Maximum of header fields of a request as clients send it (Envoy's default).
 pub const HEADERS_MAX: usize = 100;
@@ -260,10 +260,7 @@ fn authority(head: &RequestHead<'_>) -> Result<Authority, HeadRefusal> {
     if hosts.next().is_some() {
         return Err(HeadRefusal::DuplicateHost);
     }
-    let host = host.map(|host| {
-        let text = host.to_str().map_err(|_| HeadRefusal::InvalidHost)?;
-        text.parse::<Authority>().map_err(|_| HeadRefusal::InvalidHost)
-    });
+    let host = host.map(|host| Authority::try_from(host.as_bytes()).map_err(|_| HeadRefusal::InvalidHost));
     let Some(target) = head.target.authority() else {
         return checked_authority(host.ok_or(HeadRefusal::NoHost)??);
     };
@@ -322,7 +319,7 @@ fn check_framing(headers: &HeaderMap) -> Result<(), HeadRefusal> {
     }
     // Not even a sign: `parse` alone would accept one.
     let digits = !length.is_empty() && length.as_bytes().iter().all(u8::is_ascii_digit);
-    let number = length.to_str().is_ok_and(|text| text.parse::<u64>().is_ok());
+    let number = parse_value::<u64>(length).is_some();
     if lengths.next().is_none() && digits && number { Ok(()) } else { Err(HeadRefusal::ContentLength) }
 }
 

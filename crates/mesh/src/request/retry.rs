@@ -88,6 +88,11 @@ impl RetryPolicy {
             })
     }
 
+    /// The pause before every retry, if the backoff is a minimum. `jitter` is from 0 to 1, and adds up to a fifth.
+    pub fn required_backoff(&self, jitter: f64) -> Option<Duration> {
+        self.backoff_is_minimum.then(|| self.backoff.saturating_add((self.backoff / 5).mul_f64(jitter)))
+    }
+
     /// The maximum backoff before a retry, the first being 1; the shell picks a random one up to it (Envoy's jittered
     /// exponential backoff: doubled each time, at most ten times the base).
     pub fn max_backoff(&self, retry: u32) -> Duration {

@@ -38,7 +38,7 @@ use context::Context;
 use lookup::LookupResult;
 
 pub use call::{CallPurpose, OwnCall, route_call, route_check};
-pub use cors::{CorsDecision, cors};
+pub use cors::{CorsDecision, apply_cors, cors};
 pub use decision::{
     Affinity, CrossClusterRouting, InjectedFault, LocalTiers, RouteDecision, RouteOutcome, ServiceScope, SetCookie,
     Target, Tier,

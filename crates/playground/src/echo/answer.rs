@@ -20,7 +20,7 @@ pub(super) fn describe(whoami: &Whoami, head: &http::request::Parts, protocol: &
 
 /// The `URI=` of the last element of `x-forwarded-client-cert`, which the local sidecar added.
 pub(super) fn client_identity(headers: &HeaderMap) -> Option<String> {
-    let value = headers.get("x-forwarded-client-cert")?.to_str().ok()?;
+    let value = String::from_utf8_lossy(headers.get("x-forwarded-client-cert")?.as_bytes());
     let element = value.rsplit(',').next()?;
     let uri = element.split(';').find_map(|pair| pair.trim().strip_prefix("URI="))?;
     Some(uri.trim_matches('"').to_owned())

@@ -83,9 +83,9 @@ pub(super) struct ResponseOverrides {
 
 impl ResponseOverrides {
     pub(super) fn from_headers(headers: &HeaderMap) -> Self {
-        let text = |name| headers.get(name).and_then(|value| value.to_str().ok());
+        let text = |name| headers.get(name).and_then(|value| str::from_utf8(value.as_bytes()).ok());
         let header = |value: &HeaderValue| {
-            let (name, value) = value.to_str().ok()?.split_once('=')?;
+            let (name, value) = str::from_utf8(value.as_bytes()).ok()?.split_once('=')?;
             Some((name.parse().ok()?, value.parse().ok()?))
         };
         Self {

@@ -228,9 +228,9 @@ impl<F: FnOnce(BodyEnd)> Drop for TrackedBody<F> {
 /// The `grpc-status` among headers or trailers.
 pub fn grpc_status(headers: &http::HeaderMap) -> Option<String> {
     static NAME: http::HeaderName = http::HeaderName::from_static("grpc-status");
-    let value = headers.get(&NAME)?.to_str().ok()?;
+    let value = String::from_utf8_lossy(headers.get(&NAME)?.as_bytes());
     // Statuses are small numbers; anything else must not become a metric label.
-    (value.len() <= 2 && value.bytes().all(|b| b.is_ascii_digit())).then(|| value.to_owned())
+    (value.len() <= 2 && value.bytes().all(|b| b.is_ascii_digit())).then(|| value.into_owned())
 }
 
 /// An error and its sources in one line, for logs.

@@ -72,7 +72,8 @@ impl GrpcWeb {
 
 /// What follows `media_type` in a value of this type, without parameters.
 fn message_format<'a>(value: Option<&'a HeaderValue>, media_type: &str) -> Option<&'a str> {
-    let (own, format) = value?.to_str().ok()?.split([';', ',']).next()?.trim().split_at_checked(media_type.len())?;
+    let first = value?.as_bytes().split(|byte| b";,".contains(byte)).next()?;
+    let (own, format) = str::from_utf8(first.trim_ascii()).ok()?.split_at_checked(media_type.len())?;
     (own.eq_ignore_ascii_case(media_type) && (format.is_empty() || format.starts_with('+'))).then_some(format)
 }
 

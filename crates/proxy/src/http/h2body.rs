@@ -13,6 +13,7 @@ use h2::server::SendResponse;
 use h2::{RecvStream, SendStream};
 use http::{HeaderMap, Method, Request, Response, StatusCode};
 use http_body::{Body as HttpBody, Frame, SizeHint};
+use mesh::request::parse_value;
 use tokio_util::task::AbortOnDropHandle;
 
 use crate::http::body::{Body, BodyError, CoalescingBody};
@@ -38,7 +39,7 @@ impl H2Body {
         if stream.is_end_stream() {
             return crate::http::body::empty();
         }
-        let declared = headers.get(http::header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
+        let declared = headers.get(http::header::CONTENT_LENGTH).and_then(parse_value);
         CoalescingBody::wrap(Self { stream: Receiver::of_body(stream, meter), data_ended: false, declared })
     }
 }

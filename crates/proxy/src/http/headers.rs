@@ -1,11 +1,13 @@
 //! Header handling: hop-by-hop headers, headers that the mesh adds, and headers that it never trusts.
 
 use http::header::{CONNECTION, Entry, HOST, HeaderMap, HeaderName, HeaderValue, TE};
-use http::uri::Authority;
+use http::uri::{Authority, Scheme};
 use http::{Request, Uri};
 use identity::{PeerIdentity, hex};
 use mesh::model::SpiffeId;
-use mesh::request::{AdmittedRequest, HeadRefusal, HeadRules, RequestHead};
+use mesh::request::{
+    AdmittedRequest, FORWARDED_PROTO, HeadRefusal, HeadRules, RequestHead, list_contains, list_elements, parse_value,
+};
 
 use crate::http::target::AbsoluteForm;
 
@@ -23,7 +25,6 @@ const XFCC_NAME: &str = "x-forwarded-client-cert";
 const INTERNAL_PREFIX: &str = "x-isthmus-";
 /// One id for a request on all its hops.
 pub const REQUEST_ID: HeaderName = HeaderName::from_static("x-request-id");
-const FORWARDED_PROTO: HeaderName = HeaderName::from_static("x-forwarded-proto");
 
 /// Whether a request may be forwarded (`mesh::request::admit_request`), and its authority. From here on its `host`, if it has
 /// one, equals the authority of its target, its path is normalised, the headers named by `connection` are gone, and its
@@ -108,20 +109,12 @@ pub fn strip_hop_by_hop(headers: &mut HeaderMap) {
         (Some((&TE, value)), None) if value == "trailers" => return,
         _ => {}
     }
-    let named: Vec<HeaderName> = headers
-        .get_all(CONNECTION)
-        .iter()
-        .filter_map(|value| value.to_str().ok())
-        .flat_map(|value| value.split(','))
-        .filter_map(|name| name.trim().parse().ok())
-        .collect();
+    let named: Vec<HeaderName> = list_elements(headers, CONNECTION).filter_map(parse_value).collect();
     // A client must not remove headers that routing and framing depend on.
     for name in named.into_iter().filter(|name| *name != HOST && *name != TE) {
         headers.remove(name);
     }
-    let trailers = headers.get(TE).is_some_and(|value| {
-        value.to_str().is_ok_and(|value| value.split(',').any(|part| part.trim().eq_ignore_ascii_case("trailers")))
-    });
+    let trailers = list_contains(headers, TE, "trailers");
     strip_where(headers, is_hop_by_hop);
     if trailers {
         headers.insert(TE, HeaderValue::from_static("trailers"));
@@ -165,7 +158,7 @@ pub fn ensure_request_id(headers: &mut HeaderMap) -> &str {
     let random = || HeaderValue::from_bytes(&uuid(rand::random())).unwrap_or(HeaderValue::from_static(""));
     let id = match headers.entry(REQUEST_ID) {
         Entry::Occupied(mut known) => {
-            if known.get().len() > 128 || known.get().to_str().is_err() {
+            if known.get().len() > 128 || !known.get().as_bytes().is_ascii() {
                 known.insert(random());
             }
             known.into_mut()
@@ -174,7 +167,7 @@ pub fn ensure_request_id(headers: &mut HeaderMap) -> &str {
     };
     // Each is used once. As sensitive it stays out of HPACK's table, where it would displace the fields that repeat.
     id.set_sensitive(true);
-    id.to_str().unwrap_or_default()
+    str::from_utf8(id.as_bytes()).unwrap_or_default()
 }
 
 /// A random UUID (RFC 9562 §5.4).
@@ -203,13 +196,13 @@ pub fn set_forwarded_scheme(headers: &mut HeaderMap, scheme: &'static str) {
 
 /// The authority that a request is for: of its URI, else its `host`.
 pub fn authority<B>(request: &Request<B>) -> Option<Authority> {
-    let host = || request.headers().get(HOST)?.to_str().ok()?.parse().ok();
+    let host = || parse_value(request.headers().get(HOST)?);
     request.uri().authority().cloned().or_else(host)
 }
 
-/// Rewrites the URI to `http://<authority><path>`, which an HTTP/2 client needs, and drops `host`.
-pub fn to_http2<B>(request: &mut Request<B>, authority: &Authority) {
-    *request.uri_mut() = absolute_uri(authority, request.uri());
+/// Rewrites the URI to `<scheme>://<authority><path>`, which an HTTP/2 client needs, and drops `host`.
+pub fn to_http2<B>(request: &mut Request<B>, scheme: Scheme, authority: &Authority) {
+    *request.uri_mut() = absolute_uri(scheme, authority, request.uri());
     *request.version_mut() = http::Version::HTTP_2;
     request.headers_mut().remove(HOST);
 }
@@ -233,10 +226,10 @@ pub fn to_http1<B>(request: &mut Request<B>, authority: &Authority) {
     }
 }
 
-/// `http://<authority><path of uri>`.
-pub fn absolute_uri(authority: &Authority, uri: &Uri) -> Uri {
+/// `<scheme>://<authority><path of uri>`.
+pub fn absolute_uri(scheme: Scheme, authority: &Authority, uri: &Uri) -> Uri {
     let mut parts = http::uri::Parts::default();
-    parts.scheme = Some(http::uri::Scheme::HTTP);
+    parts.scheme = Some(scheme);
     parts.authority = Some(authority.clone());
     parts.path_and_query = uri.path_and_query().cloned().or_else(|| "/".parse().ok());
     Uri::from_parts(parts).unwrap_or_default()
@@ -283,13 +276,16 @@ mod tests {
     use super::*;
 
     fn headers(pairs: &[(&'static str, &'static str)]) -> HeaderMap {
-        pairs.iter().map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_static(value))).collect()
+        pairs
+            .iter()
+            .map(|(name, value)| (HeaderName::from_static(name), HeaderValue::from_bytes(value.as_bytes()).unwrap()))
+            .collect()
     }
 
     #[test]
     fn hop_by_hop_headers_are_removed() {
         let mut given = headers(&[
-            ("connection", "close, x-secret, host"),
+            ("connection", "close, é, x-secret, host"),
             ("x-secret", "1"),
             ("te", "trailers, deflate"),
             ("host", "reviews"),
@@ -381,7 +377,7 @@ mod tests {
             [uuid(0), uuid(u128::MAX)].map(|id| String::from_utf8_lossy(&id).into_owned()),
             ["00000000-0000-4000-8000-000000000000", "ffffffff-ffff-4fff-bfff-ffffffffffff"]
         );
-        assert_eq!((id.len(), given[REQUEST_ID].to_str().unwrap()), (36, id.as_str()));
+        assert_eq!((id.len(), str::from_utf8(given[REQUEST_ID].as_bytes()).unwrap()), (36, id.as_str()));
     }
 
     #[test]
@@ -395,7 +391,7 @@ mod tests {
             ("/x?y=1".into(), &HeaderValue::from_static("reviews:9080"))
         );
         assert_eq!(request.headers()["cookie"], "a=1; b=2");
-        to_http2(&mut request, &authority);
+        to_http2(&mut request, Scheme::HTTP, &authority);
         assert_eq!(request.uri(), "http://reviews:9080/x?y=1");
         assert!(!request.headers().contains_key("host"));
     }

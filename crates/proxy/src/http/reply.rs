@@ -185,7 +185,8 @@ mod tests {
                 assert_eq!(response.status(), StatusCode::OK);
                 assert_eq!(response.headers()[CONTENT_TYPE], "application/grpc");
                 assert_eq!(response.headers()["grpc-status"], code, "{status}");
-                let grpc_message = response.headers().get("grpc-message").map(|value| value.to_str().unwrap());
+                let grpc_message =
+                    response.headers().get("grpc-message").map(|value| str::from_utf8(value.as_bytes()).unwrap());
                 assert_eq!(grpc_message, message);
             }
         }

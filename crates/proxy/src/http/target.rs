@@ -86,7 +86,8 @@ mod tests {
             request.headers_mut().remove(RAW_TARGET)
         };
         assert_eq!(header("/?q=%22", "/?q=\"").unwrap(), "/?q=\"");
-        assert!(!header("/?q=%22", "/?q=\"&access_token=secret").unwrap().to_str().unwrap().contains("secret"));
+        let without_token = header("/?q=%22", "/?q=\"&access_token=secret").unwrap();
+        assert!(!String::from_utf8_lossy(without_token.as_bytes()).contains("secret"));
         let long = "a".repeat(RAW_TARGET_MAX);
         assert_eq!(header(&format!("/?{long}%22"), &format!("/?{long}\"")), None);
     }

@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant};
 
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response};
+use mesh::request::parse_value;
 
 use crate::http::body::Body;
 use crate::io::stream::BoxFuture;
@@ -32,7 +33,8 @@ impl TimingRequest {
     /// that proxy reported it.
     pub(crate) fn take_answer(self, headers: &mut HeaderMap) -> Option<(Duration, Duration)> {
         let (waited, value) = (self.sent.elapsed(), headers.remove(&TIMING)?);
-        let (token, micros) = value.to_str().ok()?.split_once(';')?;
+        let text = String::from_utf8_lossy(value.as_bytes());
+        let (token, micros) = text.split_once(';')?;
         (token.parse() == Ok(self.token)).then_some((waited, Duration::from_micros(micros.parse().ok()?)))
     }
 }
@@ -42,7 +44,7 @@ pub(crate) fn report_duration(
     request: Request<Body>,
     serve: impl FnOnce(Request<Body>) -> BoxFuture<'static, Response<Body>>,
 ) -> BoxFuture<'static, Response<Body>> {
-    let token = request.headers().get(&TIMING).and_then(|value| value.to_str().ok()?.parse::<u64>().ok());
+    let token = request.headers().get(&TIMING).and_then(parse_value::<u64>);
     let Some(token) = token else { return serve(request) };
     let received = Instant::now();
     let response = serve(request);

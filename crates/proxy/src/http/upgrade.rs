@@ -9,7 +9,7 @@ use http::header::{CONNECTION, HeaderValue, UPGRADE};
 use http::uri::Authority;
 use http::{Method, Request, Response, StatusCode, Version};
 use hyper_util::rt::TokioIo;
-use mesh::request::{Failure, HeadRefusal, is_tunnel_response};
+use mesh::request::{Failure, HeadRefusal, is_tunnel_response, list_contains};
 use tokio_util::sync::CancellationToken;
 
 use crate::error::UpstreamError;
@@ -48,15 +48,16 @@ impl Switch {
 fn requested_protocol<B>(request: &Request<B>) -> Option<HeaderValue> {
     let mut protocols = request.headers().get_all(UPGRADE).iter();
     let (Some(protocol), None) = (protocols.next(), protocols.next()) else { return None };
-    let named = request.headers().get_all(CONNECTION).iter().any(|value| {
-        value.to_str().is_ok_and(|value| value.split(',').any(|name| name.trim().eq_ignore_ascii_case("upgrade")))
-    });
+    let named = list_contains(request.headers(), CONNECTION, "upgrade");
     let can_switch = request.version() == Version::HTTP_11 || request.extensions().get::<ClientTunnel>().is_some();
     (named && can_switch && !may_be_http(protocol)).then(|| protocol.clone())
 }
 
 fn may_be_http(protocol: &HeaderValue) -> bool {
-    let Ok(protocols) = protocol.to_str() else { return true };
+    let protocols = String::from_utf8_lossy(protocol.as_bytes());
+    if !protocols.is_ascii() {
+        return true;
+    }
     protocols.split(',').map(|name| name.trim().to_ascii_lowercase()).any(|name| {
         // `TLS/1.0` (RFC 2817) hides requests all the same.
         name.starts_with("h2") || name.starts_with("h3") || name.starts_with("http") || name.starts_with("tls")

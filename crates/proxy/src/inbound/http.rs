@@ -9,7 +9,7 @@ use http::uri::Authority;
 use http::{Request, Response, StatusCode, Version};
 use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
-use mesh::request::{Blame, Culprit, HeadRules};
+use mesh::request::{Blame, Culprit, HeadRules, parse_value};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{UpstreamError, flag};
@@ -45,7 +45,7 @@ impl Engine {
     ) -> BoxFuture<'static, Response<Body>> {
         let view = self.config.directory.view();
         let ends = self.ends(&view, caller);
-        let named = request.headers().get(headers::PORT).and_then(|value| value.to_str().ok()?.parse().ok());
+        let named = request.headers().get(headers::PORT).and_then(parse_value);
         target::keep_absolute_form(&mut request);
         // A proxy that sends a request itself may assert its client's identity: sidecars never forward such claims of
         // workloads. The bytes of a flow may come from the workload itself.

@@ -9,7 +9,7 @@ use http::header::CONTENT_LENGTH;
 use http::{HeaderName, Request, Response};
 use http_body::Body as _;
 use mesh::model::Denial;
-use mesh::request::RETRY_BODY_MAX;
+use mesh::request::{RETRY_BODY_MAX, parse_value};
 
 use super::{Caller, Engine};
 use crate::http::body::Body;
@@ -49,7 +49,7 @@ impl Engine {
 
 /// The port of a request whose body may be too large to be sent again.
 fn port_of_upload(request: &Request<Body>) -> Option<u16> {
-    let number = |name: HeaderName| request.headers().get(name)?.to_str().ok()?.parse::<usize>().ok();
+    let number = |name: HeaderName| parse_value::<usize>(request.headers().get(name)?);
     if request.body().is_end_stream() || number(CONTENT_LENGTH).is_some_and(|length| length <= RETRY_BODY_MAX) {
         return None;
     }

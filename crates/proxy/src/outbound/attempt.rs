@@ -290,7 +290,9 @@ impl<'a> Attempts<'a> {
             self.count(MetricEvent::RetryOverflow);
             return Err(NoRetry { why: "too many retries in flight", flag: Some(flag::UPSTREAM_OVERFLOW) });
         }
-        if !untried || !pause.is_zero() {
+        if let Some(required) = policy.required_backoff(rand::random()) {
+            tokio::time::sleep(required).await;
+        } else if !untried || !pause.is_zero() {
             // The only target gets time to recover.
             let least = if unreachable { policy.backoff / 2 } else { std::time::Duration::ZERO };
             tokio::time::sleep(least + pause.max(policy.backoff).mul_f64(rand::random::<f64>())).await;

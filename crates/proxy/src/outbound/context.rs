@@ -27,6 +27,8 @@ pub struct RequestContext {
     pub sni: Option<Arc<str>>,
     /// `http` or `https`, as the client sees it.
     pub scheme: &'static str,
+    /// The scheme of the connection to the gateway. It differs behind a load balancer that terminates TLS.
+    pub connection_scheme: &'static str,
     /// The client's authenticated identity.
     pub peer: Option<Arc<PeerIdentity>>,
     /// The verified certificate of a client outside the mesh.
@@ -88,7 +90,11 @@ impl ExplainRequest {
         HttpRequest {
             method: &self.method,
             scheme,
-            authority: self.headers.get(http::header::HOST).and_then(|value| value.to_str().ok()).unwrap_or(&self.host),
+            authority: self
+                .headers
+                .get(http::header::HOST)
+                .and_then(|value| str::from_utf8(value.as_bytes()).ok())
+                .unwrap_or(&self.host),
             path_and_query: &self.path,
             headers: &self.headers,
         }
@@ -114,7 +120,7 @@ pub struct OriginalDestination {
 impl OriginalDestination {
     fn facts<'a>(&self, sni: Option<&'a str>) -> ConnectionFacts<'a> {
         let (source_ip, destination_ip) = (self.source.map(|source| source.ip()), self.host.parse().ok());
-        ConnectionFacts { source_ip, remote_ip: None, destination_ip, sni, udp: self.udp }
+        ConnectionFacts { source_ip, remote_ip: None, destination_ip, sni, scheme: None, udp: self.udp }
     }
 }
 
@@ -255,6 +261,7 @@ impl IngressKind {
                 remote_ip: context.remote_ip.or(Some(context.source.ip())),
                 destination_ip: context.destination_ip,
                 sni: context.sni.as_deref(),
+                scheme: Some(context.connection_scheme),
                 udp: context.udp,
             },
         }

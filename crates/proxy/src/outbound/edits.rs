@@ -24,7 +24,8 @@ pub(super) struct ResponseEdits<'d> {
     /// The values for Envoy's format strings, if there are any.
     format_context: Option<Box<FormatContext>>,
     cookie: Option<HeaderValue>,
-    cors: HeaderMap,
+    /// `None` if the rule has no CORS policy.
+    cors: Option<HeaderMap>,
     /// The response to a preflight.
     preflight: Option<HeaderMap>,
     /// What the rule's authorizer adds.
@@ -96,12 +97,13 @@ impl<'d> ResponseEdits<'d> {
         authority: &Authority,
         ingress: &IngressKind,
     ) -> Self {
-        let (mut cors, mut preflight) = (HeaderMap::new(), None);
+        let mut cors = None;
+        let mut preflight = None;
         if let Some(policy) = decision.rule.as_ref().and_then(|rule| rule.cors.as_ref()) {
             match mesh::request::cors(policy, &facts(head, authority, ingress)) {
                 CorsDecision::Preflight(headers) => preflight = Some(headers),
-                CorsDecision::Headers(headers) => cors = headers,
-                CorsDecision::Nothing => {}
+                CorsDecision::Headers(headers) => cors = Some(headers),
+                CorsDecision::Nothing => cors = Some(HeaderMap::new()),
             }
         }
         let format_context = FormatContext::for_decision(decision, head, authority, ingress);
@@ -122,7 +124,7 @@ impl<'d> ResponseEdits<'d> {
     pub(super) fn preflight(&mut self) -> Option<Response<Body>> {
         let headers = self.preflight.take()?;
         let mut response = Response::new(body::empty());
-        *response.headers_mut() = headers;
+        mesh::request::apply_cors(&headers, response.headers_mut());
         Some(response)
     }
 
@@ -141,8 +143,8 @@ impl<'d> ResponseEdits<'d> {
         if let Some(cookie) = &self.cookie {
             headers.append(header::SET_COOKIE, cookie.clone());
         }
-        for (name, value) in &self.cors {
-            headers.insert(name.clone(), value.clone());
+        if let Some(cors) = &self.cors {
+            mesh::request::apply_cors(cors, headers);
         }
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use http::header::{ACCEPT, CONTENT_LENGTH, CONTENT_TYPE};
-use http::uri::Authority;
+use http::uri::{Authority, Scheme};
 use http::{HeaderMap, HeaderName, HeaderValue, Request, Response, StatusCode, request};
 use mesh::model::{Denial, Labels, Protocol, ServiceName, SpiffeId, View};
 use mesh::request::{Failure, RouteDecision, Target, propagation_time};
@@ -197,7 +197,7 @@ impl Engine {
         let mut introduces = false;
         let (sent, timing) = {
             let mut request = outgoing.request(Some(port))?;
-            headers::to_http2(&mut request, outgoing.authority);
+            headers::to_http2(&mut request, Scheme::HTTP, outgoing.authority);
             crate::http::target::write_headers(&mut request);
             if !lease.is_introduced() {
                 introduces = Self::introduce(outgoing.view, request.headers_mut());

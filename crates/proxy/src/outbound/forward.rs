@@ -11,7 +11,7 @@ use super::attempt::{Attempts, RetrySafety, SelectedTarget, refusal_error};
 use super::exchange::{Exchange, Origin, OutgoingRequest, unreached_server, upstream_protocol};
 use super::outcome::{DeferredOutcome, status_of};
 use crate::error::{UpstreamError, flag};
-use crate::http::body::{Body, Oversize};
+use crate::http::body::{Body, Oversize, TimeoutBody};
 use crate::policy::circuit_breaker::Permit;
 use crate::records::access::Party;
 use crate::records::metrics::MetricEvent;
@@ -178,12 +178,17 @@ impl Engine {
         let mut permit =
             destination.circuit_breaker.admit_request(pool, exclusive).await.map_err(UpstreamError::overflow)?;
         let timeout = decision.retry.per_try_timeout;
-        let exchange = tokio::select! {
+        let body_deadline = decision.retry.per_try_covers_body.then(|| outgoing.body.timeout(timeout));
+        let mut exchange = tokio::select! {
             biased;
             exchange = self.exchange(attempts, chosen, outgoing) => exchange?,
             // The timeout of an attempt does not run while the client is still sending.
             () = outgoing.body.timeout(timeout) => return Err(UpstreamError::per_try_timeout(timeout.unwrap_or_default())),
         };
+        if let Some(deadline) = body_deadline {
+            let body = exchange.response.body_mut();
+            *body = TimeoutBody::wrap(std::mem::take(body), deadline);
+        }
         if protocol == UpstreamProtocol::Negotiated {
             let http2 = exchange.response.version() == http::Version::HTTP_2;
             destination.set_negotiated_http2(http2);

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use http::header::CONTENT_LENGTH;
-use http::uri::Authority;
+use http::uri::{Authority, Scheme};
 use http::{Request, Version, request};
 use http_body_util::BodyExt;
 use mesh::model::Destination;
@@ -72,7 +72,7 @@ impl Outbound {
         };
         let mut copy = Request::new(());
         *copy.method_mut() = head.method.clone();
-        *copy.uri_mut() = headers::absolute_uri(authority, &head.uri);
+        *copy.uri_mut() = headers::absolute_uri(Scheme::HTTP, authority, &head.uri);
         *copy.version_mut() = version;
         *copy.headers_mut() = head.headers.clone();
         copy.headers_mut().remove(http::header::HOST);

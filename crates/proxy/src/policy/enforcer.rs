@@ -378,6 +378,7 @@ pub(crate) fn with_access_request<B, T>(
             remote_ip: downstream.remote_ip,
             destination_ip: downstream.destination_ip,
             sni: downstream.sni.as_deref(),
+            scheme: None,
             udp: false,
         },
     })

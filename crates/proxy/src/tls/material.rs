@@ -47,6 +47,38 @@ struct FileVersion {
     inode: u64,
 }
 
+impl FileVersion {
+    fn of(path: &str) -> std::io::Result<Self> {
+        let metadata = std::fs::metadata(path)?;
+        Ok(Self { modified: metadata.modified().ok(), length: metadata.len(), inode: metadata.ino() })
+    }
+}
+
+/// Differs whenever [`MaterialLoader::load`] would return something else. It copies no certificates, so every request can
+/// check it.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub(crate) struct MaterialVersion {
+    /// The Secret, and the separate Secret with its roots.
+    secrets: [Option<Arc<Secret>>; 2],
+    files: Vec<Option<FileVersion>>,
+}
+
+impl MaterialVersion {
+    pub(crate) fn of(material: &TlsMaterial, view: &View) -> Self {
+        match material {
+            TlsMaterial::System => Self::default(),
+            TlsMaterial::Secret(name) => {
+                let secrets = [name, &format!("{name}{CA_SUFFIX}")].map(|name| view.secrets.get(name).cloned());
+                Self { secrets, ..Self::default() }
+            }
+            TlsMaterial::Files { certificate, private_key, ca, crl } => {
+                let paths = [certificate, private_key, ca, crl].into_iter().flatten();
+                Self { files: paths.map(|path| FileVersion::of(path).ok()).collect(), ..Self::default() }
+            }
+        }
+    }
+}
+
 impl MaterialLoader {
     /// The current certificates and keys, none for [`TlsMaterial::System`]. The name is for error messages.
     pub(crate) fn load(&self, material: &TlsMaterial, view: &View) -> Result<Arc<Secret>, MaterialError> {
@@ -73,8 +105,7 @@ impl MaterialLoader {
     fn read(&self, path: Option<&str>) -> Result<Vec<u8>, MaterialError> {
         let Some(path) = path else { return Ok(Vec::new()) };
         let failed = |error: std::io::Error| MaterialError::new(path, error.to_string());
-        let metadata = std::fs::metadata(path).map_err(failed)?;
-        let version = FileVersion { modified: metadata.modified().ok(), length: metadata.len(), inode: metadata.ino() };
+        let version = FileVersion::of(path).map_err(failed)?;
         let mut files = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = files.get(path).filter(|known| known.version == version) {
             return Ok(known.content.to_vec());

@@ -46,7 +46,7 @@ async fn a_client_gets_a_cookie_once_and_stays_on_its_endpoint() {
     let view = ViewBuilder::cluster("east").local("reviews", Protocol::Http, &addresses);
     let client = Client::start(&world, with_policy(view, TrafficPolicy { balancer, ..TrafficPolicy::default() }));
     let first = client.http1("reviews", get("/")).await;
-    let cookie = first.headers()["set-cookie"].to_str().unwrap().to_owned();
+    let cookie = str::from_utf8(first.headers()["set-cookie"].as_bytes()).unwrap().to_owned();
     assert!(cookie.starts_with("user=\"") && cookie.ends_with("\"; Max-Age=60; Path=/; HttpOnly"), "{cookie}");
     for _ in 0..5 {
         let mut request = get("/");

@@ -58,6 +58,7 @@ fn ingress() -> RequestContext {
         destination_ip: None,
         sni: None,
         scheme: "https",
+        connection_scheme: "https",
         peer: None,
         certificate: None,
         policy_verdict: PolicyVerdict::default(),

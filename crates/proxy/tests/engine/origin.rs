@@ -25,7 +25,7 @@ const TIMEOUT: Duration = Duration::from_secs(10);
 /// The URL that the child process of a test fetches.
 const FETCH: &str = "ISTHMUS_TEST_FETCH";
 
-/// A server behind TLS that responds with the HTTP version of the request.
+/// A server behind TLS that responds with the HTTP version of the request, and its `:scheme` in a header.
 struct TlsApp {
     at: SocketAddr,
     /// The roots that signed its certificate.
@@ -75,7 +75,9 @@ impl TlsApp {
                         requests.fetch_add(1, Ordering::SeqCst);
                         async move {
                             open.acquire().await.unwrap().forget();
-                            http::Response::new(body::full(format!("{:?}", request.version())))
+                            let response = http::Response::builder()
+                                .header("scheme", request.uri().scheme_str().unwrap_or_default());
+                            response.body(body::full(format!("{:?}", request.version()))).unwrap()
                         }
                     };
                     serve(
@@ -244,4 +246,49 @@ async fn tls_to_a_wildcard_host_goes_to_the_target_port_under_the_name_in_the_re
             assert!(head.contains(status), "{host} {upgrade}: {head}");
         }
     }
+}
+
+#[tokio::test]
+async fn http2_over_tls_has_the_scheme_https() {
+    for protocol in [Protocol::Http2, Protocol::Auto] {
+        let app = TlsApp::start("secure.example", &["h2"]).await;
+        let client = Client::start(&World::new(), behind_tls(&app, protocol));
+        assert_eq!(client.http1("reviews", get("/")).await.headers()["scheme"], "https");
+    }
+}
+
+#[tokio::test]
+async fn pooled_connections_get_no_request_after_their_secret_changes() {
+    let other_roots = acceptor("secure.example", &[]).1;
+    for protocol in [Protocol::Http, Protocol::Http2, Protocol::Auto] {
+        for roots in [Some(other_roots.clone()), None] {
+            let app = TlsApp::start("secure.example", &["h2", "http/1.1"]).await;
+            let client = Client::start(&World::new(), behind_tls(&app, protocol));
+            assert_eq!(client.http1("reviews", get("/")).await.status(), 200);
+            client.view.send_modify(|view| {
+                let secret = roots.map(|ca| ("default/ca".to_owned(), Arc::new(Secret { ca, ..Secret::default() })));
+                Arc::make_mut(view).secrets = secret.into_iter().collect();
+            });
+            assert_eq!(client.http1("reviews", get("/")).await.status(), 503, "{protocol:?}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn a_connection_is_reused_until_its_file_of_roots_changes() {
+    let app = TlsApp::start("secure.example", &["h2"]).await;
+    let roots = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&roots, &app.ca).unwrap();
+    let ca = Some(roots.path().display().to_string());
+    let material = TlsMaterial::Files { certificate: None, private_key: None, ca, crl: None };
+    let tls = OriginateTls { material, sni: Some("secure.example".into()), ..OriginateTls::default() };
+    let policy = TrafficPolicy { tls: ClientTls::Originate(Box::new(tls)), ..TrafficPolicy::default() };
+    let view = ViewBuilder::cluster("east").endpoints("reviews", Protocol::Http2, &[app.at.ip()], app.at.port(), None);
+    let client = Client::start(&World::new(), with_policy(view, policy));
+    for _ in 0..2 {
+        assert_eq!(client.http1("reviews", get("/")).await.status(), 200);
+    }
+    assert_eq!(app.handshakes.load(Ordering::SeqCst), 1);
+    std::fs::write(&roots, acceptor("secure.example", &[]).1.repeat(2)).unwrap();
+    assert_eq!(client.http1("reviews", get("/")).await.status(), 503);
 }

@@ -190,12 +190,29 @@ async fn a_body_that_takes_too_long_is_reset() {
     })
     .await;
     // Ample for the head, which comes at once.
-    let rule = HttpRule { timeout: Some(Duration::from_secs(2)), ..rule() };
-    let client = Client::start(&world, routed(unmeshed(&[app]), rule));
-    let response = http1(client.capture("reviews").await, get("/")).await;
-    assert_eq!(response.status(), StatusCode::OK);
-    assert!(response.into_body().collect().await.is_err());
-    assert_eq!(crate::blame::next_record(&client.records).await.flags, "UT");
+    let timeout = Some(Duration::from_secs(2));
+    let per_try = RetryPolicy { per_try_timeout: timeout, per_try_covers_body: true, ..RetryPolicy::default() };
+    for rule in [HttpRule { timeout, ..rule() }, HttpRule { retry: Some(per_try.into()), ..rule() }] {
+        let client = Client::start(&world, routed(unmeshed(&[app]), rule));
+        let response = http1(client.capture("reviews").await, get("/")).await;
+        assert_eq!(response.status(), StatusCode::OK);
+        assert!(response.into_body().collect().await.is_err());
+        assert_eq!(crate::blame::next_record(&client.records).await.flags, "UT");
+    }
+}
+
+#[tokio::test]
+async fn no_retry_comes_before_a_minimum_backoff() {
+    let backoff = Duration::from_millis(200);
+    let policy = RetryPolicy { backoff, backoff_is_minimum: true, ..retry(&[RetryCondition::FiveXx], 1).unwrap() };
+    let (app, _) = statuses(|number| if number % 2 == 1 { 503 } else { 200 }).await;
+    let client =
+        Client::start(&World::new(), routed(unmeshed(&[app]), HttpRule { retry: Some(policy.into()), ..rule() }));
+    for _ in 0..3 {
+        let began = std::time::Instant::now();
+        assert_eq!(client.http1("reviews", get("/")).await.status(), StatusCode::OK);
+        assert!(began.elapsed() >= backoff, "retried after {:?}", began.elapsed());
+    }
 }
 
 #[tokio::test]
@@ -253,7 +270,7 @@ async fn a_mirror_gets_a_copy_with_the_body_under_another_name() {
     let shadow = app_with(move |request| {
         let sender = sender.clone();
         async move {
-            let host = request.headers()["host"].to_str().unwrap().to_owned();
+            let host = str::from_utf8(request.headers()["host"].as_bytes()).unwrap().to_owned();
             let path = request.uri().path().to_owned();
             let body = request.into_body().collect().await.unwrap().to_bytes();
             sender.send((host, path, body)).unwrap();
@@ -374,7 +391,10 @@ async fn rules_redirect_and_respond_directly() {
     );
     let response = client.http1("reviews", get("/old")).await;
     assert_eq!(response.status(), 307);
-    assert!(response.headers()["location"].to_str().unwrap().contains("elsewhere.example"), "{response:?}");
+    assert!(
+        str::from_utf8(response.headers()["location"].as_bytes()).unwrap().contains("elsewhere.example"),
+        "{response:?}"
+    );
     assert_eq!(response.headers()["x-answer"], "mine");
     let direct = HttpAction::Direct(DirectResponse { status: 418, body: b"teapot".to_vec() });
     let client = Client::start(&world, routed(unmeshed(&[app]), HttpRule { action: direct, headers, ..rule() }));

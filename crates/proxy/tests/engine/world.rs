@@ -477,8 +477,11 @@ pub(crate) fn answer(name: &str, request: Request<Body>) -> Response<Body> {
         }
         return response;
     }
-    let headers: BTreeMap<&str, &str> =
-        request.headers().iter().map(|(name, value)| (name.as_str(), value.to_str().unwrap())).collect();
+    let headers: BTreeMap<&str, &str> = request
+        .headers()
+        .iter()
+        .map(|(name, value)| (name.as_str(), str::from_utf8(value.as_bytes()).unwrap()))
+        .collect();
     let seen = serde_json::json!({
         "app": name,
         "version": format!("{:?}", request.version()),

@@ -111,14 +111,17 @@ impl HttpBody for CompressedBody {
 
 #[cfg(test)]
 mod tests {
+    use std::net::{IpAddr, Ipv4Addr};
     use std::sync::Arc;
     use std::sync::atomic::{AtomicUsize, Ordering};
     use std::task::Waker;
 
     use mesh::model::ContentEncoding;
-    use tokio::sync::Semaphore;
 
     use super::*;
+    use crate::edge::responses::slots::EncoderSlots;
+
+    const CLIENT: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
 
     /// Endless bytes that do not compress, and how many were read.
     struct Noise(Arc<AtomicUsize>);
@@ -136,8 +139,8 @@ mod tests {
     #[test]
     fn the_server_is_read_only_a_little_ahead_of_the_client() {
         for encoding in ContentEncoding::ALL {
-            let (slot, read) =
-                (Arc::new(Semaphore::new(1)).try_acquire_owned().unwrap(), Arc::<AtomicUsize>::default());
+            let slot = EncoderSlots::new(1).acquire(CLIENT).unwrap();
+            let read = Arc::<AtomicUsize>::default();
             let mut body = CompressedBody::wrap(Body::new(Noise(read.clone())), Encoder::new(encoding, slot).unwrap());
             let mut sent = 0;
             while sent < 1 << 20 {
@@ -152,15 +155,15 @@ mod tests {
     #[test]
     fn a_large_piece_is_compressed_in_turns_and_the_end_frees_the_encoder() {
         for encoding in ContentEncoding::ALL {
-            let slots = Arc::new(Semaphore::new(1));
-            let encoder = Encoder::new(encoding, slots.clone().try_acquire_owned().unwrap()).unwrap();
+            let slots = EncoderSlots::new(1);
+            let encoder = Encoder::new(encoding, slots.acquire(CLIENT).unwrap()).unwrap();
             let mut body = CompressedBody::wrap(proxy::http::body::full(vec![b'a'; 10 * TURN_BYTES]), encoder);
             let mut yields = 0;
             while !body.is_end_stream() {
                 yields +=
                     usize::from(Pin::new(&mut body).poll_frame(&mut Context::from_waker(Waker::noop())).is_pending());
             }
-            assert_eq!((yields, slots.available_permits()), (9, 1), "{encoding:?}");
+            assert_eq!((yields, slots.acquire(CLIENT).is_some()), (9, true), "{encoding:?}");
         }
     }
 }

@@ -5,8 +5,9 @@ use std::io::{self, Write};
 use bytes::Bytes;
 use flate2::write::GzEncoder;
 use mesh::model::ContentEncoding;
-use tokio::sync::OwnedSemaphorePermit;
 use zstd::stream::raw::CParameter;
+
+use super::slots::EncoderSlot;
 
 /// Log2 of the window of Brotli and zstd, whose defaults are megabytes for each response.
 const WINDOW_LOG: u32 = 16;
@@ -20,7 +21,7 @@ const BROTLI_BUFFER: usize = 4096;
 /// Compresses one body. Dropping it discards its output, so only [`Encoder::finish`] yields a complete stream.
 pub(super) struct Encoder {
     codec: Codec,
-    _slot: OwnedSemaphorePermit,
+    _slot: EncoderSlot,
 }
 
 enum Codec {
@@ -31,7 +32,7 @@ enum Codec {
 
 impl Encoder {
     /// `slot` is released when the encoder is finished or dropped.
-    pub(super) fn new(encoding: ContentEncoding, slot: OwnedSemaphorePermit) -> io::Result<Self> {
+    pub(super) fn new(encoding: ContentEncoding, slot: EncoderSlot) -> io::Result<Self> {
         let output = Vec::new();
         let codec = match encoding {
             ContentEncoding::Gzip => {

@@ -21,7 +21,10 @@ fn with_rules(view: View) -> View {
         compression: Some(Compression::default()),
         ..ResponseRules::default()
     };
-    configured(view, |config| config.responses = Some(Arc::new(rules)))
+    configured(view, |config| {
+        config.responses = Some(Arc::new(rules));
+        config.inbound.trusted_hops = 1;
+    })
 }
 
 /// A gateway with the rules, the server behind it, and an HTTP/2 client.
@@ -47,8 +50,11 @@ impl Site {
 
     /// The response to a request that the server answers with `answer`, and the server's connection.
     async fn get(&mut self, accepted: &str, answer: &str) -> (Response<RecvStream>, TcpStream) {
-        let request = http::Request::get("http://a.example/").header("accept-encoding", accepted);
-        let request = request.header("te", "trailers").body(()).unwrap();
+        self.send(http::Request::builder().header("accept-encoding", accepted), answer).await
+    }
+
+    async fn send(&mut self, request: http::request::Builder, answer: &str) -> (Response<RecvStream>, TcpStream) {
+        let request = request.uri("http://a.example/").header("te", "trailers").body(()).unwrap();
         let mut requests = self.requests.clone().ready().await.unwrap();
         let (response, _) = requests.send_request(request, true).unwrap();
         let (mut server, _) = accept_request(&self.app).await;
@@ -99,7 +105,7 @@ async fn a_page_arrives_in_the_encoding_that_the_client_accepts() {
             receive_all(&mut body, &mut received).await.map_err(|error| error.to_string())
         })
         .unwrap();
-        let header = |name: &str| head.headers.get(name).map_or("", |value| value.to_str().unwrap());
+        let header = |name: &str| head.headers.get(name).map_or("", |value| str::from_utf8(value.as_bytes()).unwrap());
         assert_eq!(["vary", "x-frame-options", "x-powered-by"].map(header), ["accept-encoding", "DENY", ""]);
         let Some(encoding) = encoding else {
             assert_eq!((header("content-encoding"), header("etag"), received.len()), ("", "\"1\"", page.len()));
@@ -150,18 +156,35 @@ async fn an_event_stream_passes_unchanged() {
 }
 
 #[tokio::test]
-async fn responses_are_sent_uncompressed_while_all_encoders_are_in_use() {
+async fn a_client_with_many_slow_responses_leaves_encoders_to_others() {
     let mut site = Site::start().await;
     let is_compressed = |response: &Response<RecvStream>| response.headers().contains_key("content-encoding");
     let mut open = Vec::new();
-    for index in 0..=ENCODERS_MAX {
+    for index in 0..=ENCODERS_MAX / 2 {
         open.push(site.get("zstd", CHUNKED).await);
-        assert_eq!(is_compressed(&open[index].0), index < ENCODERS_MAX, "{index}");
+        assert_eq!(is_compressed(&open[index].0), index < ENCODERS_MAX / 2, "{index}");
     }
     assert!(site.world.registry.encode().contains(r#"encoding="zstd",outcome="skipped"} 1"#));
     drop(open.swap_remove(0));
     site.world.record(0).await;
-    assert!(is_compressed(&site.get("zstd", CHUNKED).await.0));
+    let again = site.get("zstd", CHUNKED).await;
+    assert!(is_compressed(&again.0));
+    let of_other = http::Request::builder().header("accept-encoding", "zstd").header("x-forwarded-for", "192.0.2.7");
+    assert!(is_compressed(&site.send(of_other, CHUNKED).await.0));
+}
+
+#[tokio::test]
+async fn responses_without_a_body_describe_the_compressed_one() {
+    let mut site = Site::start().await;
+    let request = || http::Request::builder().header("accept-encoding", "gzip");
+    let (response, _server) = site.send(request().method("HEAD"), CHUNKED).await;
+    assert_eq!(response.headers()["vary"], "accept-encoding");
+    for cached in ["W/\"1\"", "\"1\""] {
+        let answer = "HTTP/1.1 304 Not Modified\r\nconnection: close\r\netag: \"1\"\r\n\r\n";
+        let (response, _server) = site.send(request().header("if-none-match", cached), answer).await;
+        assert_eq!(response.headers()["vary"], "accept-encoding");
+        assert_eq!(response.headers()["etag"], cached);
+    }
 }
 
 #[tokio::test]

@@ -66,7 +66,7 @@ fn because(explained: &Explanation) -> String {
 
 /// Judges the response to `GET /`. A 404 of the application proves the hop; a denial shows only that the probe is not allowed.
 pub(super) fn response(status: u16, headers: &HeaderMap, body: &str) -> (Verdict, String) {
-    let denial = headers.get(DENIAL).and_then(|value| value.to_str().ok());
+    let denial = headers.get(DENIAL).and_then(|value| str::from_utf8(value.as_bytes()).ok());
     let is_policy = |denial| matches!(denial, Denial::Policy | Denial::TokenInvalid | Denial::RateLimited);
     let is_broken = denial.is_some_and(|denial| !Denial::from_wire(denial).is_some_and(is_policy));
     let seen = format!("HTTP {status}: {}", body.lines().next().or(denial).unwrap_or_default().trim());

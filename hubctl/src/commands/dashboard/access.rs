@@ -4,8 +4,9 @@
 use std::cell::Cell;
 
 use anyhow::Result;
-use http::header::{AUTHORIZATION, COOKIE, HOST, ORIGIN};
+use http::header::{AUTHORIZATION, HOST, ORIGIN};
 use http::{HeaderMap, Method, Uri};
+use mesh::request::cookie_values;
 use url::form_urlencoded;
 
 /// The names of loopback. Any other name may have been rebound to it by a web page.
@@ -68,10 +69,8 @@ impl Access {
     }
 
     fn presented<'a>(&self, headers: &'a HeaderMap) -> impl Iterator<Item = &'a str> {
-        let values = |name| headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
-        let cookies = values(COOKIE).flat_map(|line| line.split(';')).filter_map(|it| it.trim().split_once('='));
-        let own = cookies.filter(|(name, _)| *name == self.cookie_name).map(|(_, value)| value);
-        own.chain(values(AUTHORIZATION).filter_map(|value| value.strip_prefix("Bearer ")))
+        let bearer = headers.get_all(AUTHORIZATION).into_iter().filter_map(|it| it.as_bytes().strip_prefix(b"Bearer "));
+        cookie_values(headers, &self.cookie_name).chain(bearer).filter_map(|token| str::from_utf8(token).ok())
     }
 
     fn redeem(&self, presented: &str) -> bool {
@@ -85,7 +84,7 @@ impl Access {
 /// Whether the request names loopback and comes from the console's page, the address bar, or a link to the page. The
 /// port is not compared, so that `ssh -L` may use another one.
 fn is_own(uri: &Uri, headers: &HeaderMap) -> bool {
-    let Some(host) = headers.get(HOST).and_then(|host| host.to_str().ok()) else { return false };
+    let Some(host) = headers.get(HOST).and_then(|host| str::from_utf8(host.as_bytes()).ok()) else { return false };
     let has_port = |rest: &str| rest.strip_prefix(':').is_some_and(|port| port.parse::<u16>().is_ok());
     let is_loopback = HOSTS.iter().filter_map(|name| host.strip_prefix(name)).any(|it| it.is_empty() || has_port(it));
     let is_link = uri.path() == "/" && headers.get("sec-fetch-dest").is_some_and(|it| it == "document");

@@ -38,7 +38,11 @@ async fn the_console_shows_what_the_commands_show_also_without_the_hub() {
     step("access");
     let bearer = format!("Bearer {}", console.token);
     let signed_in = console.send("GET", &format!("/?token={}", console.token), &[]).await;
-    let cookie = signed_in.headers()["set-cookie"].to_str().expect("text").split(';').next().expect("a cookie");
+    let cookie = str::from_utf8(signed_in.headers()["set-cookie"].as_bytes())
+        .expect("text")
+        .split(';')
+        .next()
+        .expect("a cookie");
     for (method, target, headers, status) in [
         ("GET", "/", &[("cookie", cookie)][..], 200),
         ("GET", "/", &[], 401),

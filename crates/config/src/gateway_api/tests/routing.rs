@@ -99,6 +99,9 @@ fn rewrites_and_redirects_join_segments_and_ignore_the_port_of_the_host() {
         ("urlRewrite", prefix("/x/"), "/strip/three", "a /x/three"),
         ("urlRewrite", prefix("/x"), "/strip/", "a /x/"),
         ("urlRewrite", format!("hostname: b.test, {full}"), "/strip/three?q", "a b.test /one?q"),
+        ("requestRedirect", full.replace("/one", "'/login?next=home'"), "/strip?q", "302 http://x/login?next=home"),
+        ("requestRedirect", full.replace("/one", "'/app#top'"), "/strip", "302 http://x/app#top"),
+        ("requestRedirect", full.replace("/one", "'/login?a b'"), "/strip", "500"),
         ("requestRedirect", prefix("/"), "/strip/three", "302 http://x/three"),
         (
             "requestRedirect",
@@ -216,11 +219,13 @@ fn values_of_headers_are_text_and_origins_have_wildcards() {
 #[test]
 fn a_backend_timeout_is_retried_only_with_retry() {
     assert_eq!(only_rule("{timeouts: {request: 0s}}").retry, None);
-    for (retry, is_retried) in [("", false), (", retry: {codes: [503], attempts: 3}", true)] {
+    for (retry, is_retried) in [("", false), (", retry: {codes: [503], attempts: 3, backoff: 1s}", true)] {
         let rule = only_rule(&format!("{{timeouts: {{request: 1m30s, backendRequest: 500ms}}{retry}}}"));
         let policy = rule.retry.as_ref().unwrap();
         assert_eq!([rule.timeout, policy.per_try_timeout].map(|it| it.unwrap().as_millis()), [90_000, 500]);
         assert_eq!((policy.configured, policy.on.contains(&RetryCondition::Reset)), (true, is_retried));
+        assert!(policy.per_try_covers_body);
+        assert_eq!(policy.required_backoff(0.0).map(|it| it.as_millis()), is_retried.then_some(1000));
     }
 }
 

@@ -18,6 +18,9 @@ pub struct RetryPolicy {
     /// Timeout of each attempt; `None` = only the request's.
     #[serde(default, with = "optional_millis")]
     pub per_try_timeout: Option<Duration>,
+    /// The timeout of an attempt also covers the body of its response, as the Gateway API's `backendRequest` does.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub per_try_covers_body: bool,
     /// What is retried.
     pub on: BTreeSet<RetryCondition>,
     /// Further statuses to retry.
@@ -26,6 +29,9 @@ pub struct RetryPolicy {
     /// Base of the jittered exponential backoff (Envoy's default).
     #[serde(with = "millis")]
     pub backoff: Duration,
+    /// No retry comes sooner than `backoff`, as the Gateway API demands.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub backoff_is_minimum: bool,
     /// Prefer endpoints that were not tried (`retryIgnorePreviousHosts`); for the default see
     /// [`avoids_previous`](Self::avoids_previous).
     #[serde(default)]
@@ -41,9 +47,11 @@ impl Default for RetryPolicy {
             configured: false,
             attempts: 2,
             per_try_timeout: None,
+            per_try_covers_body: false,
             on: BTreeSet::from([ConnectFailure, RefusedStream, Unavailable, Cancelled]),
             statuses: BTreeSet::new(),
             backoff: Duration::from_millis(25),
+            backoff_is_minimum: false,
             avoid_previous: None,
             remote_localities: true,
         }

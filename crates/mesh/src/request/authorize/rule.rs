@@ -9,36 +9,38 @@ use crate::model::{
     AnyNot, AuthorizationRule, AuthorizationRules, Condition, ConditionKey, ConditionValue, OperationMatch, Origin,
     PathMatch, SourceMatch, StringMatch,
 };
+use crate::request::forwarded::UNKNOWN_CLIENT;
 
 use super::attributes::RequestAttributes;
 use super::path::template_matches;
 use super::principal::request_principal_matches;
 
-/// How to treat fields that need HTTP on a connection without HTTP.
+/// How to treat a field that cannot be decided, so that nothing is allowed by accident: it needs HTTP on a connection
+/// without HTTP, the client's address is unknown, or the fields of a repeated header disagree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum MissingHttp {
-    /// ALLOW: a rule with such a field matches nothing, so that nothing is allowed by accident.
-    NeverMatch,
-    /// The others: such a field is ignored, so that nothing is allowed by accident.
-    IgnoreField,
+pub(super) enum InDoubt {
+    /// For ALLOW rules.
+    NoMatch,
+    /// For all other rules.
+    Match,
 }
 
 /// The first rule that matches.
 pub(super) fn matching_rule<'a>(
     rules: &'a AuthorizationRules,
     attributes: &RequestAttributes<'_>,
-    missing_http: MissingHttp,
+    in_doubt: InDoubt,
 ) -> Option<&'a Origin> {
-    rules.rules.iter().find(|rule| matches(rule, attributes, missing_http)).map(|rule| &rule.origin)
+    rules.rules.iter().find(|rule| matches(rule, attributes, in_doubt)).map(|rule| &rule.origin)
 }
 
-fn matches(rule: &AuthorizationRule, attributes: &RequestAttributes<'_>, missing_http: MissingHttp) -> bool {
-    if attributes.http.is_none() && missing_http == MissingHttp::NeverMatch && needs_http(rule) {
+fn matches(rule: &AuthorizationRule, attributes: &RequestAttributes<'_>, in_doubt: InDoubt) -> bool {
+    if attributes.http.is_none() && in_doubt == InDoubt::NoMatch && needs_http(rule) {
         return false;
     }
-    (rule.from.is_empty() || rule.from.iter().any(|source| source_matches(source, attributes)))
+    (rule.from.is_empty() || rule.from.iter().any(|source| source_matches(source, attributes, in_doubt)))
         && (rule.to.is_empty() || rule.to.iter().any(|operation| operation_matches(operation, attributes)))
-        && rule.when.iter().all(|condition| condition_matches(condition, attributes))
+        && rule.when.iter().all(|condition| condition_matches(condition, attributes, in_doubt))
 }
 
 /// Whether any alternative of the rule needs HTTP. Istio then drops the whole rule.
@@ -67,14 +69,14 @@ fn is_http(key: &ConditionKey) -> bool {
     }
 }
 
-fn source_matches(source: &SourceMatch, attributes: &RequestAttributes<'_>) -> bool {
+fn source_matches(source: &SourceMatch, attributes: &RequestAttributes<'_>, in_doubt: InDoubt) -> bool {
     let identity = attributes.identity.as_ref();
     text_fits(&source.principals, identity.map(|identity| identity.principal.as_str()))
         && text_fits(&source.namespaces, identity.map(|identity| identity.namespace))
         && text_fits(&source.service_accounts, identity.map(|identity| identity.service_account.as_str()))
         && text_fits(&source.trust_domains, identity.map(|identity| identity.trust_domain))
         && source.ip_blocks.fits(|block| within(*block, attributes.source_ip))
-        && source.remote_ip_blocks.fits(|block| within(*block, attributes.remote_ip))
+        && client_fits(&source.remote_ip_blocks, attributes, in_doubt, |block, client| within(*block, client))
         && (attributes.http.is_none() || source.request_principals.fits(|wanted| request_principal(wanted, attributes)))
 }
 
@@ -91,16 +93,16 @@ fn operation_matches(operation: &OperationMatch, attributes: &RequestAttributes<
         })
 }
 
-fn condition_matches(condition: &Condition, attributes: &RequestAttributes<'_>) -> bool {
+fn condition_matches(condition: &Condition, attributes: &RequestAttributes<'_>, in_doubt: InDoubt) -> bool {
     if attributes.http.is_none() && is_http(&condition.key) {
         return true;
     }
     let values = &condition.values;
     let identity = attributes.identity.as_ref();
     match &condition.key {
-        ConditionKey::Header(name) => header_fits(values, attributes.header(name).as_deref()),
+        ConditionKey::Header(name) => header_matches(values, name, attributes, in_doubt),
         ConditionKey::SourceIp => values.fits(|value| address_is(value, attributes.source_ip)),
-        ConditionKey::RemoteIp => values.fits(|value| address_is(value, attributes.remote_ip)),
+        ConditionKey::RemoteIp => client_fits(values, attributes, in_doubt, address_is),
         ConditionKey::DestinationIp => values.fits(|value| address_is(value, attributes.destination_ip)),
         ConditionKey::SourceNamespace => values.fits(|value| text_is(value, identity.map(|it| it.namespace))),
         ConditionKey::SourcePrincipal => values.fits(|value| text_is(value, identity.map(|it| it.principal.as_str()))),
@@ -128,12 +130,42 @@ fn text_is(value: &ConditionValue, text: Option<&str>) -> bool {
     matches!(value, ConditionValue::Text(pattern) if text.is_some_and(|text| pattern.matches(text)))
 }
 
+/// An application may read a repeated header as one list, or read any one of its fields.
+fn header_matches(
+    values: &AnyNot<ConditionValue>,
+    name: &str,
+    attributes: &RequestAttributes<'_>,
+    in_doubt: InDoubt,
+) -> bool {
+    let joined = attributes.header(name);
+    let joined_fits = header_fits(values, joined.as_deref());
+    let fields = || attributes.http.iter().flat_map(|http| http.request.header_fields(name));
+    // A rule that spells out the whole list says how it is to be read.
+    let is_whole_list = |value: &ConditionValue| matches!(value, ConditionValue::Text(StringMatch::Exact(text)) if Some(text) == joined.as_ref());
+    let is_clear = fields().nth(1).is_none()
+        || values.any.iter().chain(&values.not).any(is_whole_list)
+        || fields().all(|field| header_fits(values, Some(&field)) == joined_fits);
+    if is_clear { joined_fits } else { in_doubt == InDoubt::Match }
+}
+
 /// `*` requires that the header is present; it may be empty.
 fn header_fits(values: &AnyNot<ConditionValue>, header: Option<&str>) -> bool {
     values.fits(|value| match value {
         ConditionValue::Text(StringMatch::Present) => header.is_some(),
         value => text_is(value, header),
     })
+}
+
+fn client_fits<T>(
+    blocks: &AnyNot<T>,
+    attributes: &RequestAttributes<'_>,
+    in_doubt: InDoubt,
+    contains: impl Fn(&T, Option<IpAddr>) -> bool,
+) -> bool {
+    if attributes.remote_ip == Some(UNKNOWN_CLIENT) && !blocks.is_empty() {
+        return in_doubt == InDoubt::Match;
+    }
+    blocks.fits(|block| contains(block, attributes.remote_ip))
 }
 
 fn within(block: IpNet, address: Option<IpAddr>) -> bool {

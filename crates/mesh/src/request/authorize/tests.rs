@@ -285,6 +285,7 @@ impl Request {
             remote_ip: self.remote_ip,
             destination_ip: self.destination_ip,
             sni: self.sni.as_deref(),
+            scheme: None,
             udp: false,
         };
         decide(&AccessRequest {

@@ -168,3 +168,32 @@ proptest! {
         prop_assert!(f64::from(allowed) <= most + 1e-6, "{} of {}", allowed, most);
     }
 }
+
+#[test]
+fn encoding_or_repeating_a_value_evades_no_limit() {
+    let is_ann = BTreeMap::from([("user".to_owned(), StringMatch::Exact("ann".into()))]);
+    let limited = |condition, descriptor| {
+        Arc::new(RateLimit {
+            matches: vec![condition],
+            descriptors: vec![descriptor],
+            ..limit(1, Duration::from_secs(1), 1)
+        })
+    };
+    let by_query = limited(
+        HttpMatch { query_params: is_ann.clone(), ..HttpMatch::default() },
+        Descriptor::QueryParameter("user".into()),
+    );
+    let by_header = limited(HttpMatch { headers: is_ann, ..HttpMatch::default() }, Descriptor::Header("user".into()));
+    let policy = InboundPolicy { rate_limits: vec![by_query, by_header], ..InboundPolicy::default() };
+    let keys = |path_and_query, fields: &[&'static str]| -> Vec<String> {
+        let headers =
+            &fields.iter().map(|it| (HeaderName::from_static("user"), HeaderValue::from_static(it))).collect();
+        let http = HttpRequest { method: "GET", scheme: "http", authority: "a", path_and_query, headers };
+        let request = AccessRequest { http: Some(&http), ..AccessRequest::default() };
+        applicable_rate_limits(&policy, &request).into_iter().map(|applied| applied.key).collect()
+    };
+    assert_eq!(keys("/?%75ser=%61nn", &[]), ["3:ann"]);
+    assert_eq!(keys("/?user=x&user=ann", &[]), ["1:x", "3:ann"]);
+    assert_eq!(keys("/", &["ann", "x"]), ["3:ann", "1:x"]);
+    assert_eq!(keys("/", &["ann", "ann"]), ["3:ann"]);
+}

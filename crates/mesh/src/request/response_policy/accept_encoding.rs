@@ -4,6 +4,7 @@ use http::HeaderMap;
 use http::header::ACCEPT_ENCODING;
 
 use crate::model::ContentEncoding;
+use crate::request::header_values::list_elements;
 
 /// The offered encoding with the highest weight, and among equal weights the first. `None` if the client accepts none of
 /// them or prefers `identity`, and also without the header: such clients rarely decode anything.
@@ -11,9 +12,11 @@ pub(super) fn negotiate(offered: &[ContentEncoding], request: &HeaderMap) -> Opt
     let weight = |name: &str| {
         let mut wildcard = 0;
         for (coding, weight) in codings(request) {
-            if coding.eq_ignore_ascii_case(name) || (name == "gzip" && coding.eq_ignore_ascii_case("x-gzip")) {
+            if coding.eq_ignore_ascii_case(name.as_bytes())
+                || (name == "gzip" && coding.eq_ignore_ascii_case(b"x-gzip"))
+            {
                 return weight;
-            } else if coding == "*" {
+            } else if coding == b"*" {
                 wildcard = weight;
             }
         }
@@ -26,11 +29,12 @@ pub(super) fn negotiate(offered: &[ContentEncoding], request: &HeaderMap) -> Opt
 }
 
 /// The listed codings with their weights in thousandths. A malformed weight counts as 0.
-fn codings(request: &HeaderMap) -> impl Iterator<Item = (&str, u16)> {
-    let lists = request.get_all(ACCEPT_ENCODING).into_iter().filter_map(|list| list.to_str().ok());
-    lists.flat_map(|list| list.split(',')).map(|element| match element.split_once(';') {
-        Some((coding, parameter)) => (coding.trim(), thousandths(parameter.trim()).unwrap_or(0)),
-        None => (element.trim(), 1000),
+fn codings(request: &HeaderMap) -> impl Iterator<Item = (&[u8], u16)> {
+    list_elements(request, ACCEPT_ENCODING).map(|element| {
+        let mut parts = element.splitn(2, |byte| *byte == b';').map(<[u8]>::trim_ascii);
+        let coding = parts.next().unwrap_or_default();
+        let weight = parts.next().map_or(1000, |it| thousandths(&String::from_utf8_lossy(it)).unwrap_or(0));
+        (coding, weight)
     })
 }
 

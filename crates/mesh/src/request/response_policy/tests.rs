@@ -10,7 +10,7 @@ fn compressing() -> ResponseRules {
 /// Fields in the form `a: 1 | b: 2`.
 fn fields(text: &str) -> HeaderMap {
     let pairs = text.split(" | ").filter_map(|field| field.split_once(": "));
-    pairs.map(|(name, value)| (name.parse().unwrap(), value.parse().unwrap())).collect()
+    pairs.map(|(name, value)| (name.parse().unwrap(), HeaderValue::from_bytes(value.as_bytes()).unwrap())).collect()
 }
 
 #[test]
@@ -19,6 +19,7 @@ fn the_encoding_is_the_clients_best_and_then_the_policys_first() {
         ("gzip, deflate, br, zstd", "zstd"),
         ("gzip, br", "br"),
         ("GZIP", "gzip"),
+        ("é, zstd;q=0 | accept-encoding: *", "br"),
         ("x-gzip", "gzip"),
         ("deflate | accept-encoding: gzip", "gzip"),
         ("zstd;q=0.5, gzip ; Q=0.501", "gzip"),
@@ -71,7 +72,7 @@ fn only_whole_unencoded_bodies_of_listed_types_are_compressible() {
     check(200, "content-type: text/html | content-length: 30", Some(0), true);
     check(200, "content-type: image/png", None, false);
     check(200, "", None, false);
-    for status in [101, 204, 205, 206, 304] {
+    for status in [101, 204, 205] {
         check(status, HTML, None, false);
     }
     for media_type in streams {
@@ -79,6 +80,21 @@ fn only_whole_unencoded_bodies_of_listed_types_are_compressible() {
     }
     for more in ["content-encoding: br", "content-range: bytes */9", "cache-control: public, No-Transform"] {
         check(200, &format!("{HTML} | {more}"), None, false);
+    }
+}
+
+#[test]
+fn parts_and_revalidations_vary_like_the_whole_response() {
+    for (status, head, varies) in [
+        (206, "content-type: text/html | content-range: bytes 0-1/99 | content-length: 2", true),
+        (206, "content-type: multipart/byteranges; boundary=a", true),
+        (206, "content-type: video/mp4", false),
+        (304, "", true),
+        (304, "cache-control: no-transform", false),
+    ] {
+        let mut headers = fields(head);
+        assert!(!edit_response(&compressing(), status.try_into().unwrap(), &mut headers, Some(0)));
+        assert_eq!(headers.contains_key(VARY), varies, "{status} {head}");
     }
 }
 

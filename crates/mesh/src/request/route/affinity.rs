@@ -2,14 +2,12 @@
 
 use std::net::IpAddr;
 
-use http::header::COOKIE;
-
 use super::context::Context;
 use super::decision::{Affinity, SetCookie};
 use super::draw::{DrawPurpose, draw};
 use super::matching::{header, parameter};
 use crate::model::{Balancer, HashKey};
-use crate::request::HttpRequest;
+use crate::request::{HttpRequest, cookie_values};
 
 /// `None` when the policy has no consistent hashing, or the request has nothing to hash: then any endpoint is used.
 pub(super) fn of(context: &Context<'_>, balancer: &Balancer) -> Option<Affinity> {
@@ -23,7 +21,7 @@ pub(super) fn of(context: &Context<'_>, balancer: &Balancer) -> Option<Affinity>
             IpAddr::V6(address) => hash(&address.octets()),
         },
         HashKey::Cookie { name, .. } => match cookie(http?, name) {
-            Some(value) => hash(value.as_bytes()),
+            Some(value) => hash(value),
             None => return new_cookie(key, draw(context.request.entropy, DrawPurpose::Cookie)),
         },
     };
@@ -54,11 +52,9 @@ fn new_cookie(key: &HashKey, random: u64) -> Option<Affinity> {
     Some(Affinity { hash: hash(value.as_bytes()), set_cookie: Some(SetCookie { value: cookie }) })
 }
 
-fn cookie<'a>(http: &HttpRequest<'a>, name: &str) -> Option<&'a str> {
-    let fields = http.headers.get_all(COOKIE).iter().filter_map(|field| field.to_str().ok());
-    let mut pairs = fields.flat_map(|field| field.split(';')).filter_map(|pair| pair.trim().split_once('='));
-    let (_, value) = pairs.find(|(key, _)| *key == name)?;
-    Some(value.strip_prefix('"').and_then(|value| value.strip_suffix('"')).unwrap_or(value))
+fn cookie<'a>(http: &HttpRequest<'a>, name: &str) -> Option<&'a [u8]> {
+    let value = cookie_values(http.headers, name).next()?;
+    Some(value.strip_prefix(b"\"").and_then(|value| value.strip_suffix(b"\"")).unwrap_or(value))
 }
 
 /// FNV-1a, 64 bits, the same on every machine, with a final mix so that short texts differ in every bit.

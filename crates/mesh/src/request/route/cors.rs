@@ -1,14 +1,17 @@
 //! `cors()`: cross-origin rules, as Envoy's filter applies them.
 
+use std::collections::BTreeSet;
+
 use http::header::{
     ACCESS_CONTROL_ALLOW_CREDENTIALS, ACCESS_CONTROL_ALLOW_HEADERS, ACCESS_CONTROL_ALLOW_METHODS,
     ACCESS_CONTROL_ALLOW_ORIGIN, ACCESS_CONTROL_EXPOSE_HEADERS, ACCESS_CONTROL_MAX_AGE, ACCESS_CONTROL_REQUEST_HEADERS,
-    ACCESS_CONTROL_REQUEST_METHOD, ORIGIN,
+    ACCESS_CONTROL_REQUEST_METHOD, ORIGIN, SET_COOKIE,
 };
 use http::{HeaderMap, HeaderName, HeaderValue};
 
 use crate::model::{CorsPolicy, StringMatch};
 use crate::request::HttpRequest;
+use crate::request::header_values::{add_vary, list_contains, list_elements};
 
 /// What cross-origin rules do with a request.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -37,11 +40,39 @@ pub fn cors(policy: &CorsPolicy, request: &HttpRequest<'_>) -> CorsDecision {
     }
 }
 
-/// A matcher that accepts `*` accepts every origin.
+/// Adds the headers of a [`CorsDecision`] to a response. Call it for every response of a rule with a policy: a cache must
+/// not give an allowed origin the response to a request without `Origin`.
+pub fn apply_cors(decided: &HeaderMap, response: &mut HeaderMap) {
+    for (name, value) in decided {
+        response.insert(name, value.clone());
+    }
+    // With credentials, browsers take `*` for the name of a header.
+    if decided.contains_key(ACCESS_CONTROL_ALLOW_CREDENTIALS)
+        && list_contains(decided, ACCESS_CONTROL_EXPOSE_HEADERS, "*")
+    {
+        expose_by_name(response);
+    }
+    add_vary(response, "Origin");
+}
+
+/// Replaces the wildcard among the exposed headers with the names that the response has.
+fn expose_by_name(response: &mut HeaderMap) {
+    let is_hidden = |name: &HeaderName| {
+        name == SET_COOKIE || ["access-control-", "x-isthmus-"].iter().any(|prefix| name.as_str().starts_with(prefix))
+    };
+    let present = response.keys().filter(|name| !is_hidden(name)).map(ToString::to_string);
+    let listed = list_elements(response, ACCESS_CONTROL_EXPOSE_HEADERS)
+        .map(|name| String::from_utf8_lossy(name).to_ascii_lowercase());
+    let names: BTreeSet<String> = present.chain(listed).filter(|name| name != "*").collect();
+    response.remove(ACCESS_CONTROL_EXPOSE_HEADERS);
+    list(response, ACCESS_CONTROL_EXPOSE_HEADERS, &Vec::from_iter(names));
+}
+
+/// A matcher that accepts `*` accepts every origin. Browsers send origins in ASCII.
 fn is_allowed(policy: &CorsPolicy, origin: &HeaderValue) -> bool {
-    let Ok(origin) = origin.to_str() else { return false };
-    let allows = |matcher: &StringMatch| matcher.matches("*") || matcher.matches(origin);
-    policy.allow_origins.iter().any(allows)
+    let text = String::from_utf8_lossy(origin.as_bytes());
+    let allows = |matcher: &StringMatch| matcher.matches("*") || matcher.matches(&text);
+    text.is_ascii() && policy.allow_origins.iter().any(allows)
 }
 
 fn preflight_headers(policy: &CorsPolicy, origin: &HeaderValue, request: &HeaderMap) -> HeaderMap {

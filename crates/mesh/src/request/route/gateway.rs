@@ -98,7 +98,7 @@ fn http_servers<'a>(
     (http, host): (&HttpRequest<'_>, &str),
 ) -> Vec<&'a Server> {
     let sni = context.request.connection.sni;
-    if sni.is_some() || http.scheme == "https" {
+    if sni.is_some() || context.request.connection.scheme.unwrap_or(http.scheme) == "https" {
         let encrypted = most_specific(listener, sni, |server| server.protocol.is_http() && server.tls.is_some());
         if !encrypted.is_empty() {
             return encrypted;

@@ -1,11 +1,12 @@
 //! The location of a redirect, as Envoy writes it.
 
+use super::context::Context;
 use super::edits::{replace_matched, split_path};
 use super::rules::SelectedRule;
 use crate::model::{Redirect, RedirectPort};
 use crate::request::HttpRequest;
 
-/// The value of `Location`. `dialled` is the port that the request arrived on.
+/// The value of `Location`. `dialled` is the port that the client connected to.
 pub(super) fn location(
     redirect: &Redirect,
     selected: &SelectedRule<'_>,
@@ -32,6 +33,16 @@ pub(super) fn location(
     let path = path(redirect, selected, http);
     let slash = if path.starts_with('/') { "" } else { "/" };
     format!("{scheme}://{host}{port}{slash}{path}")
+}
+
+/// The port that the client connected to. A load balancer that changed the scheme has another port than the listener, and
+/// the default port of the client's scheme is assumed.
+pub(super) fn port_of_client(context: &Context<'_>, http: &HttpRequest<'_>) -> u16 {
+    match (http.scheme, context.request.connection.scheme) {
+        ("https", Some("http")) => 443,
+        ("http", Some("https")) => 80,
+        _ => context.dialled_port(),
+    }
 }
 
 /// The authority of the request, without its port if the redirect sets another one, or if it is the default port of the

@@ -13,7 +13,7 @@ use super::EntryPoint;
 use super::decision::{RouteDecision, RouteOutcome};
 use crate::model::Reason;
 use crate::model::{RetryCondition, RetryPolicy};
-use crate::request::HttpRequest;
+use crate::request::{HttpRequest, list_elements, parse_value};
 
 const TIMEOUT: &str = "x-envoy-upstream-rq-timeout-ms";
 const TRY_TIMEOUT: &str = "x-envoy-upstream-rq-per-try-timeout-ms";
@@ -104,25 +104,21 @@ fn note(header: &str, decision: &mut RouteDecision) {
     decision.reasons.push(Reason::Note { text: format!("the request sets {header}") });
 }
 
-fn text<'a>(http: &HttpRequest<'a>, name: &str) -> Option<&'a str> {
-    http.headers.get(name)?.to_str().ok()
-}
-
 /// Invalid numbers are ignored.
 fn number(http: &HttpRequest<'_>, name: &str) -> Option<u32> {
-    text(http, name)?.trim().parse().ok()
+    parse_value(http.headers.get(name)?.as_bytes().trim_ascii())
 }
 
 fn words<'a>(http: &HttpRequest<'a>, name: &str) -> Vec<&'a str> {
-    text(http, name).into_iter().flat_map(|text| text.split(',')).map(str::trim).collect()
+    list_elements(http.headers, name).filter_map(|word| str::from_utf8(word).ok()).collect()
 }
 
 /// gRPC over HTTP/2, "Timeout": at most eight digits and a unit. Parts of a millisecond count as a whole one.
 fn grpc_timeout(http: &HttpRequest<'_>) -> Option<Duration> {
-    if !text(http, "content-type")?.starts_with("application/grpc") {
+    if !http.headers.get("content-type")?.as_bytes().starts_with(b"application/grpc") {
         return None;
     }
-    let text = text(http, "grpc-timeout")?;
+    let text = String::from_utf8_lossy(http.headers.get("grpc-timeout")?.as_bytes());
     let (digits, unit) = text.split_at_checked(text.len().checked_sub(1)?)?;
     if digits.len() > 8 || !digits.bytes().all(|byte| byte.is_ascii_digit()) {
         return None;

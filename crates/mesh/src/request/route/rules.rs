@@ -129,7 +129,7 @@ pub(super) fn apply(
             decision.outcome = match context.request.http {
                 Some(http) => RouteOutcome::Redirect {
                     status: to.status,
-                    location: redirect::location(to, selected, http, context.dialled_port()),
+                    location: redirect::location(to, selected, http, redirect::port_of_client(context, http)),
                 },
                 None => RouteOutcome::Refuse,
             };

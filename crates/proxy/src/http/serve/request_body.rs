@@ -13,6 +13,7 @@ use http::header::{CONNECTION, CONTENT_LENGTH, HeaderValue, TRANSFER_ENCODING};
 use http::{HeaderMap, Request, Version};
 use http_body::{Body as HttpBody, Frame, SizeHint};
 use http_body_util::BodyExt;
+use mesh::request::parse_value;
 use tokio::runtime::Handle;
 use tokio::time::timeout;
 
@@ -54,7 +55,7 @@ impl RequestBody {
             return None;
         }
         let keeps_alive = request.version() == Version::HTTP_11 && !says_close(request.headers());
-        let length = request.headers().get(CONTENT_LENGTH).and_then(|length| length.to_str().ok()?.parse().ok());
+        let length = request.headers().get(CONTENT_LENGTH).and_then(parse_value);
         let outstanding = length.filter(|_| !request.headers().contains_key(TRANSFER_ENCODING));
         let body = std::mem::take(request.body_mut());
         let state =

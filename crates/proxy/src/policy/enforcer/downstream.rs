@@ -36,8 +36,7 @@ impl DownstreamInfo {
     pub(super) fn with_remote_ip(&self, policy: &InboundPolicy, headers: &HeaderMap) -> Self {
         let mut downstream = self.clone();
         if let (None, Some(source)) = (downstream.remote_ip, downstream.source) {
-            let values = headers.get_all("x-forwarded-for").iter().filter_map(|value| value.to_str().ok());
-            downstream.remote_ip = Some(mesh::request::remote_ip(values, source.ip(), policy.trusted_hops));
+            downstream.remote_ip = Some(mesh::request::remote_ip(headers, source.ip(), policy.trusted_hops));
         }
         downstream
     }

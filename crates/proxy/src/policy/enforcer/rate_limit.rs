@@ -155,7 +155,7 @@ mod tests {
     }
 
     fn header_text(limited: &RateLimitDecision, name: &str) -> String {
-        limited.headers.get(name).map(|value| value.to_str().unwrap().to_owned()).unwrap_or_default()
+        limited.headers.get(name).map(|value| str::from_utf8(value.as_bytes()).unwrap().to_owned()).unwrap_or_default()
     }
 
     #[tokio::test(start_paused = true)]

@@ -45,7 +45,10 @@ impl WorkloadMetadata {
 
     /// What a peer claims in its header. Unknown keys and invalid values are ignored.
     pub(crate) fn claimed(header: &HeaderValue) -> Self {
-        let text = header.to_str().ok().filter(|text| text.len() <= HEADER_MAX).unwrap_or_default();
+        if header.len() > HEADER_MAX {
+            return Self::default();
+        }
+        let text = String::from_utf8_lossy(header.as_bytes());
         let mut claimed = Self::default();
         for (key, longest, field) in fields(&mut claimed) {
             let value = text.split(',').find_map(|pair| pair.strip_prefix(key)?.strip_prefix('='));

@@ -106,7 +106,7 @@ fn retry_after(headers: &HeaderMap, now: SystemTime) -> Option<Duration> {
 }
 
 fn text<'a>(headers: &'a HeaderMap, name: &HeaderName) -> Option<&'a str> {
-    headers.get(name)?.to_str().ok()
+    str::from_utf8(headers.get(name)?.as_bytes()).ok()
 }
 
 fn interpret_grpc(reply: &Reply) -> Result<Accepted, Failure> {
@@ -133,7 +133,7 @@ fn interpret_grpc(reply: &Reply) -> Result<Accepted, Failure> {
 
 /// gRPC's binary headers are base64, with or without padding.
 fn decode_details(value: &HeaderValue) -> Option<Status> {
-    let bytes = STANDARD_NO_PAD.decode(value.to_str().ok()?.trim_end_matches('=')).ok()?;
+    let bytes = STANDARD_NO_PAD.decode(String::from_utf8_lossy(value.as_bytes()).trim_end_matches('=')).ok()?;
     Status::decode(&bytes[..]).ok()
 }
 

@@ -78,7 +78,8 @@ impl Pings {
 
     /// What a client asks for with [`KEEP_ALIVE`].
     pub(crate) fn of_headers(headers: &HeaderMap) -> Option<Self> {
-        let (interval, dead_after) = headers.get(KEEP_ALIVE)?.to_str().ok()?.split_once(',')?;
+        let text = String::from_utf8_lossy(headers.get(KEEP_ALIVE)?.as_bytes());
+        let (interval, dead_after) = text.split_once(',')?;
         let duration = |millis: &str| millis.parse().ok().map(Duration::from_millis);
         Some(Self::shorter(duration(interval)?, duration(dead_after)?))
     }

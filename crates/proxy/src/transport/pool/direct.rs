@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
-use http::uri::Authority;
+use http::uri::{Authority, Scheme};
 use http::{Request, Response};
 use identity::Credentials;
 use mesh::model::{ClientTls, TrafficPolicy, View};
@@ -22,6 +22,7 @@ use crate::error::UpstreamError;
 use crate::http::body::{self, Body};
 use crate::http::headers;
 use crate::http::unpooled;
+use crate::tls::MaterialVersion;
 use crate::transport::http2::Pings;
 
 /// The negotiated protocol of a server is cached for this time: the server may have been replaced.
@@ -49,11 +50,28 @@ struct TlsKey {
     host: String,
     /// Only its TLS settings count.
     policy: Arc<TrafficPolicy>,
+    /// The roots and the client certificate before the handshake.
+    material: MaterialVersion,
+}
+
+impl DirectKey {
+    /// Whether its roots or its client certificate have changed, so that no new request has this key.
+    fn is_outdated(&self, view: &View) -> bool {
+        self.tls.as_ref().is_some_and(|tls| material_of(&tls.policy, view).as_ref() != Some(&tls.material))
+    }
+}
+
+/// The key for a request, and a connection that was already opened under that key.
+struct Checkout {
+    key: DirectKey,
+    ready: Option<OriginIo>,
 }
 
 impl PartialEq for TlsKey {
     fn eq(&self, other: &Self) -> bool {
-        self.host == other.host && (Arc::ptr_eq(&self.policy, &other.policy) || self.policy.tls == other.policy.tls)
+        self.host == other.host
+            && self.material == other.material
+            && (Arc::ptr_eq(&self.policy, &other.policy) || self.policy.tls == other.policy.tls)
     }
 }
 
@@ -100,12 +118,13 @@ impl DirectPool {
         target: &DialTarget<'_>,
         view: &View,
     ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
+        let checkout = || Checkout { key: key_of(target, view), ready: None };
         match protocol {
             UpstreamProtocol::Http1 => {
-                self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, None).await
+                self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, checkout()).await
             }
             UpstreamProtocol::Http2 => {
-                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, None).await
+                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout()).await
             }
             UpstreamProtocol::Negotiated => self.send_negotiated(request, authority, target, view).await,
         }
@@ -119,7 +138,7 @@ impl DirectPool {
         target: &DialTarget<'_>,
         view: &View,
     ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
-        let key = key_of(target);
+        let key = key_of(target, view);
         let known = lock(&self.negotiated).get(&key).copied();
         let known = known.filter(|(_, since)| since.elapsed() < NEGOTIATED_FRESH);
         let (protocol, ready) = match known {
@@ -132,11 +151,12 @@ impl DirectPool {
                 (protocol, Some(io))
             }
         };
+        let checkout = Checkout { key: key.clone(), ready };
         let sent = match protocol {
             UpstreamProtocol::Http2 => {
-                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, ready).await
+                self.send_http2(request, authority, &DialTarget { alpn: HTTP2, ..*target }, view, checkout).await
             }
-            _ => self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, ready).await,
+            _ => self.send_http1(request, authority, &DialTarget { alpn: HTTP1, ..*target }, view, checkout).await,
         };
         sent.inspect_err(|_| {
             lock(&self.negotiated).remove(&key);
@@ -150,9 +170,11 @@ impl DirectPool {
         authority: &Authority,
         target: &DialTarget<'_>,
         view: &View,
-        ready: Option<OriginIo>,
+        Checkout { key, ready }: Checkout,
     ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
-        headers::to_http2(&mut request, authority);
+        // Some servers reset a request whose scheme differs from that of its connection.
+        let scheme = if key.tls.is_some() { Scheme::HTTPS } else { Scheme::HTTP };
+        headers::to_http2(&mut request, scheme, authority);
         let dial = || async move {
             let io = match ready {
                 Some(io) => io,
@@ -162,7 +184,7 @@ impl DirectPool {
             let parts = ConnectionParts { pings, ..ConnectionParts::from(io) };
             HttpConnection::handshake(parts, &self.credentials).await
         };
-        let key = DirectKey { large_heads: crate::http::head_size::is_large(&request), ..key_of(target) };
+        let key = DirectKey { large_heads: crate::http::head_size::is_large(&request), ..key };
         let lease = self.http2.get_with_policy(&key, Policy::SHARED.within(&target.policy.pool), dial).await?;
         let response = lease.send(request, &target.address).await?;
         Ok((response, ConnectionLease::Http2(lease)))
@@ -175,7 +197,7 @@ impl DirectPool {
         authority: &Authority,
         target: &DialTarget<'_>,
         view: &View,
-        ready: Option<OriginIo>,
+        Checkout { key, ready }: Checkout,
     ) -> Result<(Response<Body>, ConnectionLease), UpstreamError> {
         headers::to_http1(&mut request, authority);
         let dial = || async move {
@@ -188,8 +210,7 @@ impl DirectPool {
             let send = async { unpooled::send(Box::new(dial().await?), request, &target.address.to_string()).await };
             return Ok((Box::pin(send).await?.map(body::incoming), ConnectionLease::Unpooled));
         }
-        let (response, lease) =
-            self.http1.send(request, (key_of(target), &target.address), &target.policy.pool, dial).await?;
+        let (response, lease) = self.http1.send(request, (key, &target.address), &target.policy.pool, dial).await?;
         Ok((response, ConnectionLease::Http1(lease)))
     }
 
@@ -198,19 +219,30 @@ impl DirectPool {
         self.http2.for_each(|key, _, active| visit(key.address, active));
     }
 
-    /// Closes unused connections; called every few seconds.
-    pub fn sweep(&self) {
+    /// Closes unused connections, and outdated ones once their requests have ended; called every few seconds.
+    pub fn sweep(&self, view: &View) {
+        self.http1.evict(|key| key.is_outdated(view));
+        self.http2.evict(|key| key.is_outdated(view), |_| true);
         self.http2.sweep();
         lock(&self.negotiated).retain(|_, (_, since)| since.elapsed() < NEGOTIATED_FRESH);
         self.http1.sweep();
     }
 }
 
-fn key_of(target: &DialTarget<'_>) -> DirectKey {
-    let is_originated = matches!(target.policy.tls, ClientTls::Originate(_));
+/// `None` if the policy originates no TLS.
+fn material_of(policy: &TrafficPolicy, view: &View) -> Option<MaterialVersion> {
+    let ClientTls::Originate(tls) = &policy.tls else { return None };
+    Some(MaterialVersion::of(&tls.material, view))
+}
+
+fn key_of(target: &DialTarget<'_>, view: &View) -> DirectKey {
     DirectKey {
         address: target.address,
-        tls: is_originated.then(|| TlsKey { host: target.host.to_owned(), policy: Arc::clone(target.policy) }),
+        tls: material_of(target.policy, view).map(|material| TlsKey {
+            host: target.host.to_owned(),
+            policy: Arc::clone(target.policy),
+            material,
+        }),
         proxy_protocol: target.policy.proxy_protocol.map(|version| (version, [target.source, target.dialled])),
         large_heads: false,
     }
@@ -229,7 +261,10 @@ mod tests {
             }
             let policy = &Arc::new(TrafficPolicy { tls, proxy_protocol, ..TrafficPolicy::default() });
             let (address, timeout) = (([192, 0, 2, 1], 443).into(), Duration::ZERO);
-            key_of(&DialTarget { address, host, policy, source: None, dialled: None, timeout, alpn: &[] })
+            key_of(
+                &DialTarget { address, host, policy, source: None, dialled: None, timeout, alpn: &[] },
+                &View::default(),
+            )
         };
         assert_eq!(key("a", "a", None), key("a", "a", None));
         for other in [key("b", "a", None), key("a", "b", None), key("a", "a", Some(1))] {

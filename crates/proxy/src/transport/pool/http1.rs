@@ -111,6 +111,11 @@ impl<K: Eq + Hash> Http1Pool<K> {
         }
     }
 
+    /// Gives no more requests to the connections of some keys. Those in flight continue.
+    pub(super) fn evict(&self, selected: impl Fn(&K) -> bool) {
+        lock(&self.0).retain(|(_, key), _| !selected(key));
+    }
+
     /// Closes unused connections; called every few seconds.
     pub(super) fn sweep(&self) {
         let now = Instant::now();

@@ -5,7 +5,7 @@ use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 use dial::{Dialer, Source};
-use http::uri::Authority;
+use http::uri::{Authority, Scheme};
 use http::{Request, Response};
 use identity::Credentials;
 use mesh::model::ConnectionPool;
@@ -102,7 +102,7 @@ impl PlainPool {
                 Ok((response, ConnectionLease::Http1(lease)))
             }
             UpstreamProtocol::Http2 => {
-                headers::to_http2(&mut request, authority);
+                headers::to_http2(&mut request, Scheme::HTTP, authority);
                 let lease = self.http2.get(&(address, head_size::is_large(&request)), || self.dial(address)).await?;
                 let response = lease.send(request, &address).await?;
                 if !head_size::may_enter(response.headers()) {

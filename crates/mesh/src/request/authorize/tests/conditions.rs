@@ -15,7 +15,7 @@ fn headers() {
         ("ALLOW when header:x-role=*", "h:x-role=", "allow"),
         ("ALLOW when header:x-role=*", "", "deny"),
         ("ALLOW when header:x-role=a,b", "h:x-role=a h:x-role=b", "deny"),
-        ("ALLOW when header:x-role=a*", "h:x-role=a h:x-role=b", "allow"),
+        ("ALLOW when header:x-role=a*", "h:x-role=a h:x-role=ab", "allow"),
         ("DENY when header:x-role!=admin", "", "deny"),
         ("DENY when header:x-role!=admin", "h:x-role=admin", "allow"),
         ("DENY when header:x-role!=*", "", "deny"),
@@ -121,5 +121,32 @@ fn sources_operations_and_conditions_must_all_match() {
         (policy, &with("peer=default/web path=/data"), "deny"),
         (policy, &with("peer=default/web path=/info method=POST"), "deny"),
         (policy, "peer=default/web path=/info", "deny"),
+    ]);
+}
+
+#[test]
+fn repeating_a_header_evades_no_rule() {
+    check_all(&[
+        ("DENY when header:x-role=admin", "h:x-role=admin h:x-role=admin", "deny"),
+        ("DENY when header:x-role=admin", "h:x-role= h:x-role=admin", "deny"),
+        ("DENY when header:x-role=admin", "h:x-role=a h:x-role=b", "allow"),
+        ("DENY when header:x-role!=a*", "h:x-role=a h:x-role=b", "deny"),
+        ("ALLOW when header:x-role=a*", "h:x-role=a h:x-role=b", "deny"),
+        ("ALLOW when header:x-role!=admin", "h:x-role=admin h:x-role=b", "deny"),
+        ("CUSTOM:login when header:x-role=admin", "h:x-role=admin h:x-role=b", "allow ask login"),
+    ]);
+}
+
+#[test]
+fn an_unknown_client_passes_no_rule_about_its_address() {
+    let unknown = "ip=10.0.0.1 remote=0.0.0.0";
+    check_all(&[
+        ("ALLOW from remoteIpBlocks=10.0.0.0/8", unknown, "deny"),
+        ("ALLOW from remoteIpBlocks!=6.6.6.6", unknown, "deny"),
+        ("ALLOW when remote.ip!=6.6.6.6", unknown, "deny"),
+        ("DENY from remoteIpBlocks=6.6.6.6", unknown, "deny"),
+        ("DENY when remote.ip=6.6.6.6", unknown, "deny"),
+        ("DENY from remoteIpBlocks=6.6.6.6 to paths=/admin", unknown, "allow"),
+        ("ALLOW from ipBlocks=10.0.0.0/8", unknown, "allow"),
     ]);
 }

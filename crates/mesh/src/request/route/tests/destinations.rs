@@ -106,7 +106,7 @@ fn equal_keys_have_equal_hashes_whatever_the_entropy() {
         ("header:user", "GET reviews/ user=a", "GET reviews/x user=a #7", "GET reviews/ user=b"),
         ("query:u", "GET reviews/?u=a", "GET reviews/x?v=1&u=a #7", "GET reviews/?u=b"),
         ("ip", "GET reviews/ ip=10.0.0.1", "GET reviews/x ip=10.0.0.1 #7", "GET reviews/ ip=10.0.0.2"),
-        ("cookie:u", "GET reviews/ cookie=u=a", "GET reviews/ cookie=x=1;_u=\"a\" #7", "GET reviews/ cookie=u=b"),
+        ("cookie:u", "GET reviews/ cookie=u=a", "GET reviews/ cookie=x=é;_u=\"a\" #7", "GET reviews/ cookie=u=b"),
     ];
     for (lb, one, same, other) in keyed {
         assert!(hash(lb, one).is_some(), "{lb}");

@@ -4,7 +4,7 @@ use http::{HeaderMap, HeaderName, HeaderValue};
 
 use super::table;
 use crate::model::{CorsPolicy, HeaderEdits, Pattern, StringMatch};
-use crate::request::{CorsDecision, HttpRequest, apply_headers, cors};
+use crate::request::{CorsDecision, HttpRequest, apply_cors, apply_headers, cors};
 
 #[track_caller]
 fn rewrites(condition: &str, options: &str, cases: &[(&str, &str)]) {
@@ -135,6 +135,21 @@ fn responses_to_allowed_origins_have_cors_headers() {
     let answer = decide(&plain, "GET", &[("origin", "https://a.example")]);
     let expected = headers(&[("access-control-allow-origin", "https://a.example")]);
     assert_eq!(answer, CorsDecision::Headers(expected));
+}
+
+#[test]
+fn with_credentials_a_wildcard_exposes_headers_by_name() {
+    for (credentials, expected) in [(true, "vary,x-later,x-total"), (false, "*,X-Later")] {
+        let expose_headers = vec!["*".into(), "X-Later".into()];
+        let policy = CorsPolicy { allow_credentials: Some(credentials), expose_headers, ..policy() };
+        let CorsDecision::Headers(decided) = decide(&policy, "GET", &[("origin", "https://a.example")]) else {
+            panic!("the origin is allowed")
+        };
+        let mut response = headers(&[("x-total", "1"), ("set-cookie", "a=1"), ("vary", "cookie")]);
+        apply_cors(&decided, &mut response);
+        assert_eq!(response["access-control-expose-headers"], expected);
+        assert_eq!(Vec::from_iter(response.get_all("vary")), ["cookie", "Origin"]);
+    }
 }
 
 #[test]

@@ -93,6 +93,7 @@ impl TestRequest {
             remote_ip: self.source,
             destination_ip: self.dialled,
             sni: self.sni.as_deref(),
+            scheme: None,
             udp: self.method == "udp",
         };
         use_it(&RouteRequest {

@@ -39,10 +39,12 @@ pub(super) async fn check(
     match super::read(body).await {
         Err(error) => Verdict::Failed(error),
         Ok((bytes, trailers)) => {
-            let status = trailers.as_ref().and_then(body::grpc_status).or_else(|| body::grpc_status(&head.headers));
-            match status.as_deref() {
-                None | Some("0") => decode_response(bytes),
-                Some(code) => Verdict::Failed(format!("the authorizer responded with gRPC status {code}")),
+            let status = trailers.iter().chain([&head.headers]).find_map(|fields| fields.get("grpc-status"));
+            match status.map(HeaderValue::as_bytes) {
+                None | Some(b"0") => decode_response(bytes),
+                Some(code) => {
+                    Verdict::Failed(format!("the authorizer responded with gRPC status {}", code.escape_ascii()))
+                }
             }
         }
     }

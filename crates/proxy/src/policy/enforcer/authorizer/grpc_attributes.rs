@@ -9,6 +9,7 @@ use api::ext_authz::{
 };
 use http::{HeaderMap, Request};
 use mesh::model::ExternalAuthorizer;
+use mesh::request::parse_value;
 
 use super::body_prefix::{BodyPrefix, PARTIAL_BODY};
 use crate::http::headers;
@@ -62,8 +63,7 @@ fn http_request(downstream: &DownstreamInfo, request: &Request<()>, body_prefix:
     if body_prefix.requested {
         fields.insert(PARTIAL_BODY.into(), body_prefix.partial.to_string());
     }
-    let length =
-        request.headers().get(http::header::CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
+    let length = request.headers().get(http::header::CONTENT_LENGTH).and_then(parse_value);
     HttpRequest {
         id: fields.get("x-request-id").cloned().unwrap_or_default(),
         method,

@@ -71,8 +71,8 @@ fn included_headers(
         fields.insert(PARTIAL_BODY, HeaderValue::from_static(if body_prefix.partial { "true" } else { "false" }));
     }
     fields.entry("x-forwarded-proto").or_insert(HeaderValue::from_static(downstream.scheme));
-    if let Some(source) = downstream.source
-        && let Ok(value) = HeaderValue::from_str(&source.ip().to_canonical().to_string())
+    if let Some(client) = downstream.remote_ip.or(downstream.source.map(|source| source.ip()))
+        && let Ok(value) = HeaderValue::from_str(&client.to_canonical().to_string())
     {
         fields.entry("x-forwarded-for").or_insert(value);
     }

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use http::header::{AUTHORIZATION, COOKIE};
+use http::header::AUTHORIZATION;
 use http::{HeaderMap, Request};
 use mesh::model::TokenRule;
-use mesh::request::{query_parameter, query_parameter_name};
+use mesh::request::{cookie_values, query_parameter, query_parameter_name};
 
 use crate::http::headers::set_path_and_query;
 
@@ -81,7 +81,9 @@ fn tokens_for_rule<B>(rule: &TokenRule, request: &Request<B>) -> Vec<(TokenLocat
 /// All the text after the prefix: the application must not find more in the value than was verified.
 /// A value without the prefix holds no token.
 fn after_prefix(value: &str, prefix: &str) -> Option<String> {
-    let token = match value.to_ascii_lowercase().find(&prefix.to_ascii_lowercase())? {
+    // Applications that split at any white space also find a token after `Bearer` and a tab.
+    let folded = |text: &str| text.to_ascii_lowercase().replace('\t', " ");
+    let token = match folded(value).find(&folded(prefix))? {
         0 => value.get(prefix.len()..)?.trim(),
         // An application may find a token after other text, or another one in that text. The whole value is no valid token.
         _ => value,
@@ -91,10 +93,7 @@ fn after_prefix(value: &str, prefix: &str) -> Option<String> {
 
 /// The cookies of this name. Other cookies may have any bytes.
 fn cookies<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = String> {
-    let crumbs = headers.get_all(COOKIE).iter().flat_map(|value| value.as_bytes().split(|byte| *byte == b';'));
-    let values = crumbs
-        .filter_map(|crumb| crumb.trim_ascii().strip_prefix(name.as_bytes())?.trim_ascii_start().strip_prefix(b"="));
-    values.map(|value| String::from_utf8_lossy(value.trim_ascii_start()).trim_matches('"').to_owned())
+    cookie_values(headers, name).map(|value| String::from_utf8_lossy(value).trim_matches('"').to_owned())
 }
 
 /// Removes a token from the request. A cookie stays, as in Envoy: it is often the application's session as well.

@@ -173,7 +173,8 @@ async fn tokens_are_extracted_removed_and_forwarded() {
         let mut request = request.header("x-sub", "forged").header("x-none", "forged").body(()).unwrap();
         let claims = check(vec![locations.clone()], &mut request).await.unwrap().unwrap();
         assert_eq!(claims.texts(&["scope"]), ["read", "write"]);
-        let header = |name: &str| request.headers().get(name).map(|value| value.to_str().unwrap().to_owned());
+        let header =
+            |name: &str| request.headers().get(name).map(|value| str::from_utf8(value.as_bytes()).unwrap().to_owned());
         assert_eq!(
             [header("x-sub"), header("x-n"), header("x-ok"), header("x-b")],
             ["ann", "7", "true", "c"].map(|text| Some(text.into()))
