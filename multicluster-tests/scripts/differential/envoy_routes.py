@@ -99,9 +99,9 @@ def cors(spec):
 
 
 def route_match(match):
-    only(match, "uri", "headers")
+    only(match, "uri", "headers", "scheme")
     [(kind, path)] = match.get("uri", {"prefix": "/"}).items()
-    headers = match.get("headers", {}).items()
+    headers = (match.get("headers", {}) | renamed(match, {"scheme": ":scheme"})).items()
     return {
         {"prefix": "prefix", "exact": "path"}[kind]: path,
         "headers": [{"name": name, "string_match": value} for name, value in headers if not name.startswith(CLAIM)],

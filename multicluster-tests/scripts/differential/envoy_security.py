@@ -52,6 +52,9 @@ def value_match(key, value):
     claim = lambda path, value: {"metadata": claim_match(path, string_match(value))}
     if key == "paths":
         return {"url_path": {"path": string_match(value)}}
+    if kind := {"ipBlocks": "direct_remote_ip", "remoteIpBlocks": "remote_ip"}.get(key):
+        address, length = value.split("/")
+        return {kind: {"address_prefix": address, "prefix_len": int(length)}}
     if key == "requestPrincipals":
         issuer, subject = ("*", "*") if value == "*" else value.rsplit("/", 1)
         return {"and_ids": {"ids": [claim(["iss"], issuer), claim(["sub"], subject)]}}

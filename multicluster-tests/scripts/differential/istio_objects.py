@@ -2,7 +2,7 @@
 
 import json
 
-from services import FRAGILE, GRPC, PORTS
+from services import FRAGILE, GRPC, HTTP2, PORTS, TLS
 
 GATEWAY = {"istio": "ingressgateway"}
 NETWORKING, SECURITY = "networking.istio.io/v1", "security.istio.io/v1"
@@ -20,16 +20,27 @@ def text(manifests):
     return "\n---\n".join(json.dumps(manifest) for manifest in manifests)
 
 
-def shared(address):
-    """The Gateway, a ServiceEntry for each server, and one DestinationRule."""
-    tls = {"mode": "MUTUAL", "credentialName": "shop"}
+def gateway(scenario):
+    redirect = {"httpsRedirect": True} if scenario["httpsRedirect"] else {}
+    tls = {"mode": "MUTUAL", "credentialName": "shop"} | redirect
+    plain = {"port": {"number": 80, "name": "http", "protocol": "HTTP"}, "hosts": ["*"]}
     servers = [
-        {"port": {"number": 80, "name": "http", "protocol": "HTTP"}, "hosts": ["*"]},
+        plain | ({"tls": redirect} if redirect else {}),
         {"port": {"number": 443, "name": "https", "protocol": "HTTPS"}, "hosts": ["*"], "tls": tls},
     ]
-    manifests = [manifest(NETWORKING, "Gateway", "shop", spec={"selector": GATEWAY, "servers": servers})]
+    return manifest(NETWORKING, "Gateway", "shop", spec={"selector": GATEWAY, "servers": servers})
+
+
+def shared(address):
+    """A ServiceEntry for each server, and the DestinationRules."""
+    manifests = []
+    for name, expected in TLS.items():
+        tls = {"mode": "SIMPLE", "credentialName": "shop", "sni": expected, "subjectAltNames": [expected]}
+        spec = {"host": f"{name}.test", "trafficPolicy": {"tls": tls}}
+        manifests.append(manifest(NETWORKING, "DestinationRule", name, spec=spec))
     for name, number in PORTS.items():
-        port = {"number": number, "name": "port", "protocol": "GRPC" if name in GRPC else "HTTP"}
+        protocol = "GRPC" if name in GRPC else "HTTP2" if name in HTTP2 else "HTTP"
+        port = {"number": number, "name": "port", "protocol": protocol}
         spec = {"hosts": [f"{name}.test"], "ports": [port], "resolution": "STATIC", "endpoints": [{"address": address}]}
         manifests.append(manifest(NETWORKING, "ServiceEntry", name, spec=spec))
     outliers = {"consecutive5xxErrors": 1, "maxEjectionPercent": 100}
@@ -41,9 +52,11 @@ def of_scenario(scenario):
     selector = {"selector": {"matchLabels": GATEWAY}}
     providers = [{"name": "login"} | scenario["provider"]] if "provider" in scenario else []
     topology = {"numTrustedProxies": scenario["numTrustedProxies"]}
+    topology |= {"proxyProtocol": {}} if scenario["proxyProtocol"] else {}
     mesh = {"extensionProviders": providers, "defaultConfig": {"gatewayTopology": topology}}
     routes = {"hosts": ["*"], "gateways": ["shop"], "http": scenario["http"]}
     manifests = [
+        gateway(scenario),
         manifest("v1", "ConfigMap", "istio", data={"mesh": json.dumps(mesh)}),
         manifest(NETWORKING, "VirtualService", "shop", spec=routes),
         manifest(SECURITY, "RequestAuthentication", "tokens", spec=selector | {"jwtRules": scenario["jwtRules"]}),

@@ -1,4 +1,4 @@
-"""The servers behind both proxies of the differential test: peers.py <address> <directory>.
+"""The servers behind both proxies of the differential test: peers.py <address> <directory> <directory of certificates>.
 
 Each server appends what it receives to <directory>/seen.jsonl before it responds, and takes its response from
 <directory>/responses.json. The key server serves the files in <directory>/keys.
@@ -8,17 +8,23 @@ import http.server
 import json
 import pathlib
 import socket
+import socketserver
+import ssl
 import sys
 import threading
 import time
 from concurrent import futures
 
 import grpc
+import h2.config
+import h2.connection
+import h2.events
 from envoy.service.auth.v3 import external_auth_pb2, external_auth_pb2_grpc
 from google.protobuf import json_format
-from services import FRAGILE, PORTS
+from services import FRAGILE, HTTP2, PORTS, TLS
 
 address, directory = sys.argv[1], pathlib.Path(sys.argv[2])
+certificates = pathlib.Path(sys.argv[3])
 
 
 def record(role, seen):
@@ -30,6 +36,10 @@ def response_of(role, attempt=1):
     """A list has the response to each attempt."""
     response = json.loads((directory / "responses.json").read_text()).get(role) or {}
     return response[int(attempt) - 1] if isinstance(response, list) else response
+
+
+def sni_of(connection):
+    return {"sni": str(connection.sni)} if isinstance(connection, ssl.SSLSocket) else {}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -60,7 +70,7 @@ class Recorder(Handler):
         path = self.requestline.split()[1]
         seen = {"service": self.server.name, "method": self.command, "path": path, "body": body.decode("latin-1")}
         seen |= {f"header.{name.lower()}": " | ".join(self.headers.get_all(name)) for name in self.headers}
-        record(self.server.role, seen)
+        record(self.server.role, seen | sni_of(self.request))
         response = response_of(self.server.role, self.headers.get("x-envoy-attempt-count", 1))
         if "raw" in response:
             return self.write_and_close(response["raw"])
@@ -73,6 +83,22 @@ class Recorder(Handler):
             self.wfile.write(part.encode())
 
     do_GET = do_HEAD = do_POST = do_PUT = do_DELETE = do_OPTIONS = serve
+
+
+class Http2Recorder(socketserver.BaseRequestHandler):
+    """Records the head of each request, pseudo-headers included, and responds with 200."""
+
+    def handle(self):
+        connection = h2.connection.H2Connection(h2.config.H2Configuration(client_side=False, header_encoding="latin-1"))
+        connection.initiate_connection()
+        while data := self.request.recv(65536):
+            for event in connection.receive_data(data):
+                if isinstance(event, h2.events.RequestReceived):
+                    record(self.server.role, {"service": self.server.name} | sni_of(self.request))
+                    for name, value in event.headers:
+                        record(self.server.role, {f"header.{name}": value})
+                    connection.send_headers(event.stream_id, [(":status", "200")], end_stream=True)
+            self.request.sendall(connection.data_to_send())
 
 
 class KeyServer(Handler):
@@ -108,6 +134,12 @@ def grpc_application(request, context):
 def http_server(name, handler, role=None):
     server = http.server.ThreadingHTTPServer((address, PORTS[name]), handler)
     server.name, server.role = name, role
+    if name in TLS:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        context.load_cert_chain(certificates / "shop.crt", certificates / "shop.key")
+        context.set_alpn_protocols(["h2" if name in HTTP2 else "http/1.1"])
+        context.sni_callback = lambda connection, sni, _: setattr(connection, "sni", sni)
+        server.socket = context.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
 
 
@@ -124,6 +156,9 @@ http_server("keys", KeyServer)
 http_server("http-authorizer", Recorder, "authorizer")
 http_server("other", Recorder, "application")
 http_server(FRAGILE, Recorder, "application")
+http_server("tls", Recorder, "application")
+for service in HTTP2:
+    http_server(service, Http2Recorder, "application")
 # The test waits for this port, so it opens last.
 http_server("app", Recorder, "application")
 grpc_server.wait_for_termination()

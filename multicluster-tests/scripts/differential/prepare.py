@@ -18,9 +18,9 @@ from services import PORTS
 
 address, directory, certificates = sys.argv[1], pathlib.Path(sys.argv[2]), sys.argv[3]
 KEY_SERVER = f"http://keys.test:{PORTS['keys']}"
-DEFAULTS = {"jwtRules": [], "policies": [], "numTrustedProxies": 0}
+DEFAULTS = {"jwtRules": [], "policies": [], "numTrustedProxies": 0, "proxyProtocol": False, "httpsRedirect": False}
 DEFAULTS |= {"http": [{"route": [{"destination": {"host": "app.test"}}]}]}
-REQUEST = ["method", "path", "headers", "body", "http2", "tls", "connection", "pauseMs"]
+REQUEST = ["method", "path", "headers", "body", "http2", "tls", "connection", "pauseMs", "preamble"]
 CONNECTIONS = ["slow", "aborted", "reused"]
 
 
@@ -79,6 +79,8 @@ for index, scenario in enumerate(json.loads((directory / "table.json").read_text
     objects = istio_objects.of_scenario(scenario)
     scenarios.append({"name": scenario["name"], "envoy": envoy, "objects": objects, "requests": requests})
 
-resources = {"listeners": listeners, "clusters": envoy_gateway.clusters(address)}
+resources = {"listeners": listeners, "clusters": envoy_gateway.clusters(address, certificates)}
 (directory / "envoy.json").write_text(json.dumps({"static_resources": resources}))
-(directory / "plan.json").write_text(json.dumps({"objects": istio_objects.shared(address), "scenarios": scenarios}))
+# With the Gateway among the first objects, its ports are open before the first scenario.
+shared = "\n---\n".join([istio_objects.shared(address), json.dumps(istio_objects.gateway(DEFAULTS))])
+(directory / "plan.json").write_text(json.dumps({"objects": shared, "scenarios": scenarios}))

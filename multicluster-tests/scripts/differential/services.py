@@ -14,7 +14,14 @@ PORTS = {
     "closed-grpc": 8007,
     "grpc-app": 8008,
     "fragile": 8009,
+    "http2": 8010,
+    "tls": 8011,
+    "tls-http2": 8012,
+    "tls-other-name": 8011,
 }
 GRPC = ["grpc-authorizer", "silent-grpc", "closed-grpc", "grpc-app"]
+HTTP2 = ["http2", "tls-http2"]
+# The proxies originate TLS to these services, and expect these names. The servers' certificate is for shop.test.
+TLS = {"tls": "shop.test", "tls-http2": "shop.test", "tls-other-name": "other.test"}
 # Outlier detection ejects this service at its first failure.
 FRAGILE = "fragile"

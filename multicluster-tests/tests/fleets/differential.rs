@@ -10,8 +10,9 @@
 //! | `policies` | The specs of AuthorizationPolicies |
 //! | `provider` | The entry of `extensionProviders` that CUSTOM policies use, without its name and port |
 //! | `numTrustedProxies` | The number of proxies in front of the gateway |
+//! | `proxyProtocol`, `httpsRedirect` | The gateway requires the PROXY protocol, or redirects to HTTPS |
 //!
-//! A request has a `name`, the `status` that Isthmus must give the client, and any of:
+//! A request has a `name`, the `status` that Isthmus must give the client (`null` to close the connection), and any of:
 //!
 //! | Key | Contents |
 //! |---|---|
@@ -19,6 +20,7 @@
 //! | `http2`, `tls` | Use HTTP/2, or TLS with a client certificate |
 //! | `grpc` | Make a unary gRPC call |
 //! | `connection`, `pauseMs` | `slow`, `aborted` or `reused` (see `connections.rs`), or `all` for a POST in each way |
+//! | `preamble` | Bytes to send before the request, possibly none. Each character of it and of the headers is one byte |
 //! | `token`, `otherToken` | The arguments of `token` in `credentials.py`, for `${token}` and `${otherToken}` |
 //! | `authorizer`, `application` | Their responses: `status`, `headers` and `body`, a gRPC `error`, a CheckResponse, or `raw` parts before a close. A list has a response for each attempt |
 //! | `differs` | An intended difference: `{<topic>: {<observation>: [<Envoy's value>, <Isthmus's value>]}}` |

@@ -10,7 +10,8 @@ use serde_json::Value;
 use super::table;
 
 const SCRIPTS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/scripts/differential");
-const PACKAGES: [&str; 4] = ["PyJWT==2.15.1", "cryptography==50.0.2", "grpcio==1.85.1", "xds-protos==1.85.0"];
+const PACKAGES: [&str; 5] =
+    ["PyJWT==2.15.1", "cryptography==50.0.2", "grpcio==1.85.1", "h2==4.4.1", "xds-protos==1.85.0"];
 const FLEET: &str = "{name: differential, hub: {nodes: 1}, clusters: [{name: east, ingress: [{}]}]}";
 
 pub(super) struct Bench {
@@ -44,7 +45,7 @@ impl Bench {
         let plan: Value = serde_json::from_slice(&std::fs::read(files.join("plan.json")).unwrap()).unwrap();
         let scenarios = table::list(&plan, "scenarios").to_vec();
 
-        let peers = [&python, "-B", &format!("{SCRIPTS}/peers.py"), &address, &directory];
+        let peers = [&python, "-B", &format!("{SCRIPTS}/peers.py"), &address, &directory, &certificates.file("")];
         let peers = ExternalServer::start(&fleet, "peers", &peers, app).await;
         let config = format!("{directory}/envoy.json");
         let envoy = [&envoy, "--use-dynamic-base-id", "--concurrency", "1", "--log-level", "error", "-c", &config];

@@ -20,6 +20,9 @@ type Connection = BufReader<TcpStream>;
 
 /// Returns the last response.
 pub(super) async fn send(proxy: SocketAddr, request: &Value) -> io::Result<String> {
+    if request["preamble"].is_string() {
+        return send_bytes(proxy, request).await;
+    }
     let connect = async || TcpStream::connect(proxy).await.map(BufReader::new);
     let (text, mut connection) = (text_of(request), connect().await?);
     let (start, rest) = text.as_bytes().split_at(text.len() - table::text(request, "body").len() / 2);
@@ -42,8 +45,18 @@ pub(super) async fn send(proxy: SocketAddr, request: &Value) -> io::Result<Strin
     finish(&mut connection, text.as_bytes()).await
 }
 
+/// Sends the `preamble` and the request, with one byte for each character.
+async fn send_bytes(proxy: SocketAddr, request: &Value) -> io::Result<String> {
+    let text = format!("{}{}", table::text(request, "preamble"), text_of(request));
+    let bytes: Vec<u8> = text.chars().map(|character| character.try_into().expect("at most U+00FF")).collect();
+    let mut connection = BufReader::new(TcpStream::connect(proxy).await?);
+    // Whether a close arrives as a reset depends on what the proxy had read.
+    finish(&mut connection, &bytes).await.map_err(|_| io::Error::other("closed without a response"))
+}
+
 fn text_of(request: &Value) -> String {
-    let (method, body) = (table::text(request, "method"), table::text(request, "body"));
+    let method = request["method"].as_str().unwrap_or("GET");
+    let body = request["body"].as_str().unwrap_or_default();
     let path = request["path"].as_str().unwrap_or("/");
     let headers =
         table::list(request, "headers").iter().flat_map(|header| [header.as_str().expect("a header"), "\r\n"]);

@@ -11,7 +11,8 @@ use super::table;
 
 const MANUAL: &str = include_str!("../../../../docs/migrate/differences.md");
 /// The sections of the manual whose tables list the intended differences.
-const SECTIONS: [&str; 2] = ["\n## Tokens and external authorizers\n", "\n## Routing\n"];
+const SECTIONS: [&str; 3] =
+    ["\n## Tokens and external authorizers\n", "\n## Routing\n", "\n## Load balancers and backends\n"];
 
 /// How far an observation is compared.
 #[derive(Clone, Copy)]
@@ -27,7 +28,8 @@ enum Tolerance {
 }
 
 /// The differences that most requests show: the topic, a pattern of observations, and how they are compared.
-const GENERAL: [(&str, &str, Tolerance); 8] = [
+const GENERAL: [(&str, &str, Tolerance); 9] = [
+    ("CORS and caches", r"^client\.header\.vary$", Tolerance::OnlyIsthmus),
     ("Texts of errors", r"^client\.(body|header\.grpc-message)$", Tolerance::ShorterError),
     ("Headers that the proxy adds", r"^client\.header\.(server|date|connection|content-length)$", Tolerance::Ignored),
     (

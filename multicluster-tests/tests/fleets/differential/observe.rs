@@ -33,7 +33,7 @@ pub(super) async fn send(proxy: Ipv4Addr, request: &Value, files: &Path, certifi
 }
 
 async fn exchange(proxy: Ipv4Addr, request: &Value, certificates: &Certificates) -> Result<String, String> {
-    if request["connection"].is_string() {
+    if request["connection"].is_string() || request["preamble"].is_string() {
         let sent = tokio::time::timeout(Duration::from_secs(60), connections::send((proxy, 8080).into(), request));
         return sent.await.unwrap_or_else(|late| Err(late.into())).map_err(|error| error.to_string());
     }

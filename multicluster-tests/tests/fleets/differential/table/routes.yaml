@@ -73,6 +73,9 @@
     - match: [{uri: {prefix: /any}}]
       corsPolicy: {allowOrigins: [{exact: '*'}], allowMethods: ['*'], allowHeaders: ['*']}
       route: *app
+    - match: [{uri: {prefix: /exposed}}]
+      corsPolicy: {allowOrigins: [{exact: 'https://a.test'}], exposeHeaders: ['*'], allowCredentials: true}
+      route: *app
     - match: [{uri: {prefix: /ignore}}]
       corsPolicy: &simple {allowOrigins: [{prefix: 'https://a.'}], unmatchedPreflights: IGNORE}
       route: *app
@@ -96,6 +99,17 @@
       status: 200
     - {name: a request, headers: &origin ['origin: https://a.test'], connection: all, status: 200}
     - {name: headers of the application, headers: *origin, application: {headers: ['access-control-allow-origin: *']}, status: 200}
+    - name: no origin
+      application: {headers: ['vary: cookie']}
+      status: 200
+      differs: {CORS and caches: {client.header.vary: [cookie, cookie | Origin]}}
+    - name: every header is exposed with credentials
+      path: /exposed
+      headers: *origin
+      application: {headers: ['x-total: 1']}
+      status: 200
+      differs:
+        Exposing all headers: {client.header.access-control-expose-headers: ['*', 'content-length,x-envoy-upstream-service-time,x-total']}
     - {name: OPTIONS that is no preflight, method: OPTIONS, headers: *origin, status: 200}
     - {name: another origin, headers: ['origin: https://b.test'], status: 200}
     - {name: a preflight of another origin, method: OPTIONS, headers: &other ['origin: https://b.test', 'access-control-request-method: PUT'], status: 200}

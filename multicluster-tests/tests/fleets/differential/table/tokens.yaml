@@ -26,6 +26,10 @@
       headers: ['authorization: bearer abc']
       status: 401
       differs: {Tokens that only Istio accepts: {client.status: ['200', '401']}}
+    - name: a tab after the scheme
+      headers: ["authorization: Bearer\tabc"]
+      status: 401
+      differs: {Tokens that only Istio accepts: {client.status: ['200', '401']}}
     - {name: an invalid token after another scheme, headers: ['authorization: Basic x, Bearer a.b.c'], status: 401}
     - name: a valid token after another scheme
       headers: ['authorization: Basic x, Bearer ${token}']
