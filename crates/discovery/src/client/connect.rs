@@ -1,5 +1,6 @@
 //! How a client reaches its agent: gRPC over TLS that `identity` verifies.
 
+use std::error::Error as _;
 use std::io;
 use std::sync::Arc;
 use std::time::Duration;
@@ -7,7 +8,7 @@ use std::time::Duration;
 use backoff::Backoff;
 use dial::Dialer;
 use hyper_util::rt::TokioIo;
-use identity::{Credentials, ExpiringStream};
+use identity::{Credentials, ExpiringStream, PeerError};
 use tokio::net::TcpStream;
 use tokio::sync::Notify;
 use tokio_rustls::client::TlsStream;
@@ -30,6 +31,22 @@ pub(crate) enum ConnectError {
     Address { address: String, source: tonic::transport::Error },
     #[error("the agent at {address} cannot be reached")]
     Transport { address: String, source: tonic::transport::Error },
+    #[error("the agent at {address} was rejected: {why}; hint: check the clocks of this machine and of the agent")]
+    Clock { address: String, why: String },
+}
+
+impl ConnectError {
+    /// An agent renews its certificate long before it expires, so one outside its validity points to a wrong clock.
+    fn of_transport(address: String, source: tonic::transport::Error) -> Self {
+        let rejection =
+            std::iter::successors(source.source(), |&cause| cause.source()).find_map(|cause| cause.downcast_ref());
+        match rejection {
+            Some(why @ (PeerError::Expired { .. } | PeerError::NotYetValid { .. })) => {
+                Self::Clock { address, why: why.to_string() }
+            }
+            _ => Self::Transport { address, source },
+        }
+    }
 }
 
 /// Connects to `ip:port` and verifies the peer by `config`, which was made of `credentials`. The channel breaks when
@@ -55,7 +72,7 @@ pub(crate) async fn connect(
     endpoint
         .connect_with_connector(connector)
         .await
-        .map_err(|source| ConnectError::Transport { address: address.to_owned(), source })
+        .map_err(|source| ConnectError::of_transport(address.to_owned(), source))
 }
 
 async fn dial(
@@ -112,5 +129,28 @@ mod tests {
         let mut connection = dial(Dialer::unmarked(), address, config, proxy, None).await.unwrap().into_inner();
         let read = tokio::time::timeout(Duration::from_secs(11), connection.read_u8()).await;
         assert_eq!(read.expect("it ends in time").unwrap_err().kind(), io::ErrorKind::ConnectionAborted);
+    }
+
+    #[tokio::test]
+    async fn a_certificate_from_another_time_points_to_the_clocks() {
+        let directory = tempfile::tempdir().unwrap();
+        let trust_domain = TrustDomain::new("east.demo").unwrap();
+        let ca = ClusterCa::create(&directory.path().join("ca"), &trust_domain).unwrap();
+        let id = SpiffeId::system(trust_domain, "agent").unwrap();
+        let hour = Duration::from_secs(3600);
+        let now = SystemTime::now();
+        for (from, why) in [(now + hour, "is not valid yet"), (now - 2 * hour, "has expired")] {
+            let svid = ca.issue_with_validity(&id, from, from + hour).unwrap();
+            let credentials = Credentials::fixed(svid, TrustBundles::from(ca.bundle(1).unwrap()));
+            let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let address = listener.local_addr().unwrap().to_string();
+            let serving = credentials.server_config(PeerPolicy::AnyKnown, ALPN).unwrap();
+            tokio::spawn(
+                async move { identity::accept_tls(serving, listener.accept().await.unwrap().0, TIMEOUT).await },
+            );
+            let config = credentials.client_config(PeerPolicy::AnyKnown, ALPN).unwrap();
+            let error = connect(Dialer::unmarked(), &address, config, &credentials, None).await.unwrap_err();
+            assert!(error.to_string().contains(&format!("{why}; hint: check the clocks")), "{error:?}");
+        }
     }
 }
