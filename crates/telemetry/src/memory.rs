@@ -18,7 +18,7 @@ pub struct MemoryLimit {
     pub bytes: u64,
     /// Where it comes from, for the log.
     pub origin: &'static str,
-    /// The `memory.stat` of a version 2 cgroup with a limit, against which the kernel also counts socket buffers.
+    /// The `memory.stat` of the process's version 2 cgroup under a limit, against which the kernel also counts socket buffers.
     statistics: Option<PathBuf>,
 }
 
@@ -28,7 +28,7 @@ impl MemoryLimit {
     pub fn of_process() -> Self {
         let setting = std::env::var(MEMORY_LIMIT_VARIABLE).ok().filter(|text| !text.is_empty()).and_then(|text| {
             parse_quantity(&text).filter(|bytes| *bytes >= LIMIT_MIN).or_else(|| {
-                let hint = "expected at least 16Mi, as a whole number with a unit, such as 512Mi or 2Gi";
+                let hint = "expected at least 16Mi, as a number with a unit, such as 512Mi or 1.5Gi";
                 tracing::warn!(value = text, hint, "{MEMORY_LIMIT_VARIABLE} is not valid and has no effect");
                 None
             })
@@ -36,25 +36,46 @@ impl MemoryLimit {
         Self::read(Path::new("/"), setting)
     }
 
+    /// Reads the cgroup again. Returns the new limit if it differs.
+    pub fn changed(&self) -> Option<Self> {
+        self.changed_in(Path::new("/"))
+    }
+
+    fn changed_in(&self, root: &Path) -> Option<Self> {
+        let read = || Self::read(root, (self.origin == MEMORY_LIMIT_VARIABLE).then_some(self.bytes));
+        // A process without free descriptors reads no file, which must not look like a limit that was lifted.
+        Some(read()).filter(|limit| limit != self && machine_memory(root).is_some() && *limit == read())
+    }
+
     fn read(root: &Path, setting: Option<u64>) -> Self {
-        let machine = field(&root.join("proc/meminfo"), &["MemTotal:"]).map(|kibibytes| kibibytes << 10);
-        // Version 1 reports a huge number if there is no limit.
-        let cgroup = cgroup_limit(root).filter(|(bytes, _)| machine.is_none_or(|machine| *bytes < machine));
-        let (bytes, origin) = match (setting, &cgroup) {
+        let machine = machine_memory(root);
+        let own_statistics = crate::cgroup::files(root, "memory", ("memory.stat", "memory.stat"))
+            .into_iter()
+            .find(|file| field(file, &["sock"]).is_some());
+        let cgroup = cgroup_limits(root)
+            // Version 1 reports a huge number if there is no limit.
+            .filter(|(bytes, _)| machine.is_none_or(|machine| *bytes < machine))
+            .map(|(bytes, statistics)| left_by_others(bytes, &statistics, own_statistics.as_deref()))
+            .min();
+        let (bytes, origin) = match (setting, cgroup) {
             (Some(bytes), _) => (bytes, MEMORY_LIMIT_VARIABLE),
-            (None, Some((bytes, _))) => (*bytes, "cgroup"),
+            (None, Some(bytes)) => (bytes, "cgroup"),
             (None, None) => (machine.map_or(LIMIT_UNKNOWN, |bytes| bytes / 2), "half of the machine"),
         };
         // A cgroup that allows more than the setting may hold the sockets of other processes.
-        let own = cgroup.filter(|(allowed, file)| *allowed / 2 < bytes && file.ends_with("memory.max"));
-        Self { bytes, origin, statistics: own.map(|(_, file)| file.with_file_name("memory.stat")) }
+        let statistics = own_statistics.filter(|_| cgroup.is_some_and(|allowed| allowed / 2 < bytes));
+        Self { bytes, origin, statistics }
+    }
+
+    /// Whether the kernel's socket buffers count against the limit.
+    pub fn counts_sockets(&self) -> bool {
+        self.statistics.is_some()
     }
 
     /// The bytes that count against the limit now. Pages of files are left out, because the kernel can take them back.
     pub fn used(&self) -> u64 {
-        let own = field(Path::new("/proc/self/status"), &["RssAnon:"]).unwrap_or(0) << 10;
         let of_kernel = self.statistics.as_ref().and_then(|file| field(file, &["sock", "slab_unreclaimable"]));
-        own + of_kernel.unwrap_or(0)
+        resident(Path::new("/proc/self/status")) + of_kernel.unwrap_or(0)
     }
 }
 
@@ -77,17 +98,38 @@ fn field(file: &Path, names: &[&str]) -> Option<u64> {
     fs::read_to_string(file).ok()?.lines().filter_map(value).reduce(u64::saturating_add)
 }
 
-/// The lowest limit of the process's cgroup and its ancestors, with the file that has it.
-fn cgroup_limit(root: &Path) -> Option<(u64, PathBuf)> {
-    let files = crate::cgroup::files(root, "memory", ("memory.limit_in_bytes", "memory.max"));
-    let limit_in = |file: PathBuf| Some((fs::read_to_string(&file).ok()?.trim().parse().ok()?, file));
-    files.into_iter().filter_map(limit_in).min_by_key(|(bytes, _)| *bytes)
+fn machine_memory(root: &Path) -> Option<u64> {
+    field(&root.join("proc/meminfo"), &["MemTotal:"]).map(|kibibytes| kibibytes << 10)
 }
 
-/// A whole number of bytes with one of Kubernetes' suffixes, or with none.
+/// The anonymous memory of a process, in bytes. gVisor reports only the sum with the pages of files.
+fn resident(status: &Path) -> u64 {
+    field(status, &["RssAnon:"]).or_else(|| field(status, &["VmRSS:"])).unwrap_or(0) << 10
+}
+
+/// The limits of the process's cgroup and its ancestors, each with the cgroup's `memory.stat`. Above `memory.high` the
+/// kernel stalls a process instead of killing it.
+fn cgroup_limits(root: &Path) -> impl Iterator<Item = (u64, PathBuf)> {
+    let files = |name| crate::cgroup::files(root, "memory", ("memory.limit_in_bytes", name));
+    let limit_in = |file: PathBuf| {
+        Some((fs::read_to_string(&file).ok()?.trim().parse().ok()?, file.with_file_name("memory.stat")))
+    };
+    [files("memory.max"), files("memory.high")].into_iter().flatten().filter_map(limit_in)
+}
+
+/// What the other cgroups below a version 2 ancestor leave of its limit. The result changes in steps of a sixteenth, and
+/// is at least an eighth: the proxy cannot make room for a neighbour that takes everything.
+fn left_by_others(limit: u64, statistics: &Path, own_statistics: Option<&Path>) -> u64 {
+    let Some(own) = own_statistics.filter(|own| *own != statistics) else { return limit };
+    let used = |file| field(file, &["anon", "shmem", "sock", "slab_unreclaimable"]).unwrap_or(0);
+    let of_others = used(statistics).saturating_sub(used(own));
+    limit.saturating_sub(of_others - of_others % (limit / 16).max(1)).max(limit / 8)
+}
+
+/// A decimal number of bytes with one of Kubernetes' suffixes, or with none.
 fn parse_quantity(text: &str) -> Option<u64> {
-    let (number, suffix) = text.split_at(text.find(|it: char| !it.is_ascii_digit()).unwrap_or(text.len()));
-    let unit: u64 = match suffix {
+    let (number, suffix) = text.split_at(text.find(|it: char| !it.is_ascii_digit() && it != '.').unwrap_or(text.len()));
+    let unit: u128 = match suffix {
         "" => 1,
         "k" => 1000,
         "M" => 1_000_000,
@@ -97,7 +139,9 @@ fn parse_quantity(text: &str) -> Option<u64> {
         "Gi" => 1 << 30,
         _ => return None,
     };
-    number.parse::<u64>().ok()?.checked_mul(unit)
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let scaled = [whole, fraction].concat().parse::<u128>().ok()?.checked_mul(unit)?;
+    u64::try_from(scaled / 10_u128.checked_pow(u32::try_from(fraction.len()).ok()?)?).ok()
 }
 
 #[cfg(test)]
@@ -111,6 +155,11 @@ mod tests {
         let content = |mebibytes| if mebibytes == 0 { "max\n".to_owned() } else { format!("{}\n", mebibytes * MIB) };
         let root = crate::cgroup::fake_root(membership, files.iter().map(|(file, limit)| (*file, content(*limit))));
         fs::write(root.path().join("proc/meminfo"), "MemTotal:        8388608 kB\nMemFree: 1 kB\n").unwrap();
+        if let Some(own) = membership.strip_prefix("0::") {
+            let own = root.path().join(format!("sys/fs/cgroup{}", own.trim()));
+            fs::create_dir_all(&own).unwrap();
+            fs::write(own.join("memory.stat"), "sock 0\n").unwrap();
+        }
         let limit = MemoryLimit::read(root.path(), setting.map(|mebibytes| mebibytes * MIB));
         (limit.bytes / MIB, limit.statistics.is_some())
     }
@@ -120,6 +169,7 @@ mod tests {
         let (v1, v2) = ("5:cpu:/\n4:memory:/pod/proxy\n0::/\n", "0::/pod/proxy\n");
         assert_eq!(limit("0::/\n", &[("memory.max", 256)], None), (256, true));
         assert_eq!(limit(v2, &[("pod/proxy/memory.max", 0), ("pod/memory.max", 512)], None), (512, true));
+        assert_eq!(limit("0::/\n", &[("memory.max", 256), ("memory.high", 200)], None), (200, true));
         assert_eq!(limit(v2, &[("pod/proxy/memory.max", 0)], None), (4096, false));
         assert_eq!(limit(v2, &[("pod/proxy/memory.max", 1024)], Some(900)), (900, true));
         assert_eq!(limit(v2, &[("pod/memory.max", 6000)], Some(1024)), (1024, false));
@@ -128,11 +178,13 @@ mod tests {
     }
 
     #[test]
-    fn a_quantity_is_a_whole_number_with_a_unit() {
-        for (text, bytes) in [("512Mi", 512 * MIB), ("2G", 2_000_000_000), ("268435456", 256 * MIB)] {
+    fn a_quantity_is_a_number_with_a_unit() {
+        for (text, bytes) in
+            [("1.5Gi", 1536 * MIB), ("512Mi", 512 * MIB), ("2G", 2_000_000_000), ("268435456", 256 * MIB)]
+        {
             assert_eq!(parse_quantity(text), Some(bytes));
         }
-        for text in ["", "Mi", "1.5Gi", "512MB", "512m", "-1", "99999999999999Gi"] {
+        for text in ["", "Mi", ".Gi", "1.5.0Gi", "512MB", "512m", "-1", "99999999999999Gi"] {
             assert_eq!(parse_quantity(text), None, "{text}");
         }
     }
@@ -142,5 +194,33 @@ mod tests {
         let limit = MemoryLimit::of_process();
         let held = std::hint::black_box(vec![1_u8; 64 << 20]);
         assert!(limit.used() >= held.len() as u64);
+    }
+
+    #[test]
+    fn the_limit_follows_a_resize_and_what_others_take_of_a_shared_limit() {
+        let own = ("pod/proxy/memory.stat", format!("anon {}\nsock 0\n", 100 * MIB));
+        let root = crate::cgroup::fake_root("0::/pod/proxy\n", [own]);
+        fs::write(root.path().join("proc/meminfo"), "MemTotal: 8388608 kB\n").unwrap();
+        let pod = root.path().join("sys/fs/cgroup/pod");
+        let mut limit = MemoryLimit::read(root.path(), None);
+        for (allowed, of_others, expected) in [(1024, 10, 1024), (1024, 520, 512), (2048, 520, 1536), (2048, 1940, 256)]
+        {
+            fs::write(pod.join("memory.max"), (allowed * MIB).to_string()).unwrap();
+            fs::write(pod.join("memory.stat"), format!("anon {}\nsock {}\n", 100 * MIB, of_others * MIB)).unwrap();
+            limit = limit.changed_in(root.path()).unwrap();
+            assert_eq!(limit.bytes / MIB, expected);
+            assert_eq!(limit.statistics, Some(pod.join("proxy/memory.stat")));
+            assert_eq!(limit.changed_in(root.path()), None);
+        }
+        assert_eq!(limit.changed_in(&root.path().join("unreadable")), None);
+    }
+
+    #[test]
+    fn all_resident_memory_counts_if_the_kernel_does_not_report_the_anonymous_part() {
+        let status = tempfile::NamedTempFile::new().unwrap();
+        for (content, kibibytes) in [("VmRSS:\t9 kB\nRssAnon:\t5 kB\n", 5), ("VmRSS:\t9 kB\n", 9)] {
+            fs::write(&status, content).unwrap();
+            assert_eq!(resident(status.path()), kibibytes << 10);
+        }
     }
 }
