@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use admin_api::gateway::ListenerRow;
 use mesh::model::{Denial, ServiceName, View};
-use proxy::io::charged::charged;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, ListenerLimits, accept};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::policy::open_flow::UntilDenied;
@@ -138,7 +137,7 @@ impl UnmeshedClientListeners {
     }
 
     async fn forward_connection(&self, accepted: AcceptedConnection, key: &Key, denied: UntilDenied) {
-        let AcceptedConnection { stream, share, peer } = accepted;
+        let AcceptedConnection { stream, peer, .. } = accepted;
         let context = &self.context;
         let view = context.views.borrow().clone();
         let gateway = view.cluster().map_or_else(|| context.name.clone(), |own| format!("{own}/{}", context.name));
@@ -149,7 +148,7 @@ impl UnmeshedClientListeners {
             transparent: false,
             udp: false,
         };
-        context.outbound.unmeshed_stream(charged(stream, share), destination, &gateway, denied).await;
+        context.outbound.unmeshed_stream(Box::new(stream), destination, &gateway, denied).await;
     }
 
     /// Every listener with its service.

@@ -10,10 +10,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use dial::Dialer;
 use proxy::io::listen::Lifecycle;
+use proxy::io::socket::Socket;
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::udp::flow_table::{FlowTable, enlarge_receive_buffer};
-use tokio::io::AsyncReadExt;
-use tokio::net::{TcpStream, UdpSocket};
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
+use tokio::net::UdpSocket;
 
 use crate::socks::{self, Destination};
 
@@ -37,7 +38,7 @@ struct AssociationSocket {
 
 impl Association {
     /// Responds to the request on `stream` and relays datagrams until the client ends it.
-    pub(crate) async fn run(&self, mut stream: TcpStream) -> io::Result<()> {
+    pub(crate) async fn run(&self, mut stream: Socket) -> io::Result<()> {
         // The client reached this address, so it can reach a socket there too, and responses are not captured.
         let (own, peer) = (stream.local_addr()?, stream.peer_addr()?);
         let socket = Dialer::unmarked().bind_udp(SocketAddr::new(own.ip(), 0)).await?;
@@ -61,7 +62,7 @@ impl Association {
             }
         }
         flows.end().await;
-        Ok(())
+        stream.shutdown().await
     }
 
     fn send(&self, datagram: &[u8], shared: &Arc<AssociationSocket>, flows: &mut FlowTable<Destination>) {

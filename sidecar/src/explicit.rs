@@ -8,12 +8,13 @@ use http::{Method, Request, Response, StatusCode, Version};
 use proxy::http::body::{self, Body};
 use proxy::http::reply;
 use proxy::http::serve::{Handler, serve, upgraded_stream};
-use proxy::io::charged::charged;
 use proxy::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
+use proxy::io::socket::Socket;
 use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{OriginalDestination, Outbound};
 use proxy::overload::Share;
-use tokio::net::{TcpListener, TcpStream};
+use tokio::io::AsyncWriteExt;
+use tokio::net::TcpListener;
 
 use crate::association::Association;
 use crate::socks::{self, Destination, SocksRequest};
@@ -49,18 +50,18 @@ impl ExplicitProxy {
     }
 
     async fn connection(self, accepted: AcceptedConnection) {
-        let AcceptedConnection { stream, share, peer } = accepted;
+        let AcceptedConnection { mut stream, peer, .. } = accepted;
         let source = self.source(peer);
         let mut first = [0];
         match tokio::time::timeout(self.limits.header_timeout, stream.peek(&mut first)).await {
             Ok(Ok(1)) if first[0] == socks::VERSION => self.socks(stream, source).await,
-            Ok(Ok(1)) => self.http(charged(stream, share), source).await,
+            Ok(Ok(1)) => self.http(Box::new(stream), source).await,
             // The client closed, or sent nothing.
-            _ => {}
+            _ => _ = stream.shutdown().await,
         }
     }
 
-    async fn socks(self, mut stream: TcpStream, source: SocketAddr) {
+    async fn socks(self, mut stream: Socket, source: SocketAddr) {
         match tokio::time::timeout(self.limits.header_timeout, socks::accept(&mut stream)).await {
             Ok(Ok(SocksRequest::Connect(Destination { host, port }))) => {
                 let original_destination =
@@ -73,7 +74,10 @@ impl ExplicitProxy {
                     tracing::debug!(%error, "a SOCKS5 association failed");
                 }
             }
-            Ok(Err(error)) => tracing::debug!(%error, "rejected a SOCKS5 client"),
+            Ok(Err(error)) => {
+                tracing::debug!(%error, "rejected a SOCKS5 client");
+                let _ = stream.shutdown().await;
+            }
             Err(_) => tracing::debug!("a SOCKS5 client timed out"),
         }
     }

@@ -4,7 +4,6 @@ use std::io;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 
 use proxy::inbound::Inbound;
-use proxy::io::charged::charged;
 use proxy::io::listen::{self, AcceptedConnection, Lifecycle, ListenerLimits};
 use proxy::io::stream::AbortableStream as _;
 use proxy::outbound::{OriginalDestination, Outbound};
@@ -35,11 +34,11 @@ impl TransparentProxy {
             let outbound = self.outbound.clone();
             async move {
                 let Some(original) = original_destination_or_reset(&accepted.stream) else { return };
-                let AcceptedConnection { stream, share, peer } = accepted;
+                let AcceptedConnection { stream, peer, .. } = accepted;
                 let (host, port) = (original.ip().to_string(), original.port());
                 outbound
                     .stream(
-                        charged(stream, share),
+                        Box::new(stream),
                         OriginalDestination { host, port, source: Some(peer), transparent: true, udp: false },
                     )
                     .await;

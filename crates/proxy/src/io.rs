@@ -2,12 +2,12 @@
 
 pub(crate) mod abort;
 pub mod batch;
-pub mod charged;
 pub mod copy;
 pub(crate) mod delegate;
 pub mod detect;
 pub mod listen;
 pub mod proxy_protocol;
+pub mod socket;
 pub mod stream;
 pub mod when_woken;
 pub mod workers;

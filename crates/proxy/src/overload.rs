@@ -9,6 +9,7 @@ mod ledger;
 mod memory_guard;
 pub(crate) mod pressure;
 mod report;
+pub(crate) mod send_queue;
 mod share;
 
 pub use memory_guard::shares_of_process;

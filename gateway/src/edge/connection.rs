@@ -6,7 +6,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use identity::peer_identity;
 use mesh::model::{Server, ServerProtocol, ServerTlsMode, View};
-use proxy::io::charged::charged;
 use proxy::io::detect::Rewind;
 use proxy::io::listen::{AcceptedConnection, Lifecycle, run_in_cpu_slot};
 use proxy::io::proxy_protocol::{self, HeaderError, ReportedAddresses};
@@ -15,6 +14,7 @@ use proxy::outbound::PolicyVerdict;
 use proxy::overload::{Cost, Source};
 use proxy::policy::enforcer::{ConnectionAdmission, FlowContent, OpenFlow};
 use proxy::tls::{ClientHelloInfo, TlsClose, client_cert_header, client_certificate, read_client_hello};
+use tokio::io::AsyncWriteExt;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
@@ -35,7 +35,7 @@ impl Edge {
         let AcceptedConnection { stream, peer: source, share } = accepted;
         let destination_ip = stream.local_addr().ok().map(|address| address.ip().to_canonical());
         let mut connection = ConnectionInfo::new(port, source, destination_ip);
-        let mut io = charged(stream, share.clone());
+        let mut io: BoxedStream = Box::new(stream);
         if expects_proxy_protocol(&self.view()) {
             let Some((reported, rest)) = self.read_proxy_header(&mut io, &connection).await else { return };
             io = Box::new(Rewind::new(rest, io));
@@ -60,7 +60,11 @@ impl Edge {
         // Some load balancers send it only with the client's first bytes.
         let error = match tokio::time::timeout(self.limits.header_timeout, proxy_protocol::read(io)).await {
             Ok(Ok(read)) => return Some(read),
-            Ok(Err(HeaderError::Unused)) => return None,
+            Ok(Err(HeaderError::Unused)) => {
+                // The health check of a load balancer.
+                let _ = io.shutdown().await;
+                return None;
+            }
             Ok(Err(error)) => error.to_string(),
             Err(_) => "timed out reading the PROXY protocol header".to_owned(),
         };
@@ -151,12 +155,16 @@ impl Edge {
         mut connection: ConnectionInfo,
     ) -> Option<(TlsStream<Rewind<BoxedStream>>, ConnectionInfo)> {
         let tls = server.tls.as_ref()?;
-        let handshake = tokio::time::timeout(self.limits.handshake_timeout, acceptor.accept(io));
+        let handshake = tokio::time::timeout(self.limits.handshake_timeout, acceptor.accept(io).into_fallible());
         let stream = match run_in_cpu_slot(&self.handshakes, handshake).await? {
             Ok(Ok(stream)) => stream,
             outcome => {
                 let error = match outcome {
-                    Ok(Err(error)) => error.to_string(),
+                    Ok(Err((error, mut io))) => {
+                        // A reset could discard the alert that tells the client why.
+                        let _ = io.shutdown().await;
+                        error.to_string()
+                    }
                     _ => "the TLS handshake timed out".to_owned(),
                 };
                 let (port, client, gateway) = (connection.port, connection.source, &server.gateway);

@@ -1,5 +1,6 @@
 //! Edge gateways over real sockets, with certificates made here and a configuration as the agent sends it.
 
+mod endings;
 mod load_balancer;
 mod proof;
 mod proxy_protocol;

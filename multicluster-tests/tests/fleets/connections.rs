@@ -2,5 +2,6 @@
 
 mod balancing;
 mod byte_streams;
+mod endings;
 mod lanes;
 mod silence;

@@ -7,6 +7,8 @@ use std::time::Duration;
 const INITIAL_RANGE: (u32, u32) = (256 << 10, 4 << 20);
 /// Bytes per second for which that window is chosen: twice 1 Gbit/s.
 const INITIAL_RATE: u64 = 250_000_000;
+/// So many of those windows fit into the memory limit.
+const INITIAL_WINDOWS_IN_MEMORY: u64 = 256;
 /// The largest window of an HTTP/2 stream, in bytes.
 const WINDOW_MAX: u32 = 32 << 20;
 /// A window grows only while the windows of all streams of its connection stay below this many bytes.
@@ -31,9 +33,11 @@ pub struct WindowDemand {
     pub shares_with_bulk: bool,
 }
 
-/// The stream window with which a connection between sidecars in two clusters begins.
-pub fn initial_window_across_clusters(round_trip: Duration) -> u32 {
-    in_flight(INITIAL_RATE, round_trip).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
+/// The stream window with which a connection between sidecars in two clusters begins. A window that was granted cannot
+/// be taken back, so a proxy with a low `memory_limit` (in bytes) grants more only to flows that are read quickly.
+pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64) -> u32 {
+    let affordable = u32::try_from(memory_limit / INITIAL_WINDOWS_IN_MEMORY).unwrap_or(u32::MAX);
+    in_flight(INITIAL_RATE, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
 }
 
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
@@ -117,7 +121,13 @@ mod tests {
 
     #[test]
     fn short_paths_begin_with_small_windows() {
-        let kib = |ms| initial_window_across_clusters(Duration::from_millis(ms)) >> 10;
+        let kib = |ms| initial_window_across_clusters(Duration::from_millis(ms), u64::MAX) >> 10;
         assert_eq!([0, 1, 4, 16, 80, u64::MAX].map(kib), [256, 256, 1024, 4096, 4096, 4096]);
+    }
+
+    #[test]
+    fn a_proxy_with_little_memory_begins_with_a_small_window() {
+        let kib = |mebibytes: u64| initial_window_across_clusters(Duration::from_millis(80), mebibytes << 20) >> 10;
+        assert_eq!([16, 64, 256, 1024, 8192].map(kib), [256, 256, 1024, 4096, 4096]);
     }
 }

@@ -11,9 +11,11 @@ mod parse_error;
 mod request_body;
 
 use std::io;
-use std::pin::pin;
+use std::pin::{Pin, pin};
+use std::task::{Context, Waker};
 
 use telemetry::record_shed_connection;
+use tokio::io::AsyncWrite;
 
 use crate::http::body::chain;
 use crate::io::listen::{Lifecycle, ListenerLimits};
@@ -68,10 +70,14 @@ async fn serve_connection(
     let mut drain = pin!(when_woken(life.draining.run_until_cancelled(idle)));
     let detected = tokio::select! {
         biased;
-        detected = io.detect_http2() => detected,
-        _ = &mut drain => return None,
+        detected = io.detect_http2() => Some(detected),
+        _ = &mut drain => None,
     };
-    let error = match detected {
+    if !matches!(detected, Some(Ok(_))) {
+        // No request has begun, so nothing is cut off. Browsers and pools open such connections ahead of time.
+        let _ = Pin::new(&mut io).poll_shutdown(&mut Context::from_waker(Waker::noop()));
+    }
+    let error = match detected? {
         Err(error) => ConnectionError::Detection(error),
         Ok(false) => ConnectionError::Http1(Box::pin(http1::serve(io, activity.clone(), handle, drain)).await.err()?),
         Ok(true) => tokio::select! {
@@ -310,5 +316,25 @@ mod tests {
         let (_, responses) = served(&pieces, false).await;
         let bodies: Vec<_> = responses.split("HTTP/1.1 ").filter_map(|response| response.lines().last()).collect();
         assert_eq!(bodies, ["/?%22", "/?\"", "/<>"]);
+    }
+
+    #[tokio::test]
+    async fn a_drain_closes_unused_and_idle_connections_without_a_reset() {
+        for request in ["", "GET / HTTP/1.1\r\n\r\n"] {
+            let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+            let mut client = dial::Dialer::unmarked().connect(listener.local_addr().unwrap()).await.unwrap();
+            let io =
+                Box::new(crate::io::socket::Socket::accepted(listener.accept().await.unwrap().0, Default::default()));
+            let life = Lifecycle::default();
+            let draining = life.draining.clone();
+            let handle = handler(|_| async { Response::new(body::empty()) });
+            tokio::spawn(async move { serve(io, &ListenerLimits::default(), &life, handle).await });
+            if !request.is_empty() {
+                client.write_all(request.as_bytes()).await.unwrap();
+                client.read_u8().await.unwrap();
+            }
+            draining.cancel();
+            client.read_to_end(&mut Vec::new()).await.unwrap();
+        }
     }
 }

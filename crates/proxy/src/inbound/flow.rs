@@ -8,17 +8,16 @@ use bytes::BytesMut;
 use http::{HeaderValue, StatusCode};
 use mesh::model::{Denial, Protocol, Reason, View};
 use mesh::request::InboundDecision;
-use tokio::io::AsyncReadExt;
-use tokio::net::TcpStream;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::flag;
 use crate::http::headers::DENIAL;
 use crate::http::serve;
-use crate::io::charged::charged;
 use crate::io::copy::copy_reporting;
 use crate::io::detect::{DetectedProtocol, PROTOCOL_DETECTION_TIMEOUT, Rewind, sniff};
 use crate::io::listen::AcceptedConnection;
+use crate::io::socket::Socket;
 use crate::io::stream::{AbortableStream, BoxedStream};
 use crate::io::when_woken::when_woken;
 use crate::outbound::note_copy;
@@ -99,7 +98,7 @@ impl Engine {
         local: Option<SocketAddr>,
         number: u16,
     ) {
-        let AcceptedConnection { stream, share: of_socket, peer: source } = accepted;
+        let AcceptedConnection { stream, peer: source, .. } = accepted;
         let view = self.config.directory.view();
         let caller = Caller::new(CallerIdentity::Plain, source, local.map(|address| address.ip()));
         let (decision, admitted) = self.authorize_port(&view, &caller, number, false);
@@ -111,7 +110,7 @@ impl Engine {
                 let (share, source) = (Share::default(), Source::Address(source.ip()));
                 let connection = InboundConnection { caller, admitted, record, view, share: share.clone(), source };
                 let Some(connection) = self.admit_flow(connection) else { return stream.abort() };
-                let serving = Arc::clone(&self).serve_connection(charged(stream, of_socket), connection);
+                let serving = Arc::clone(&self).serve_connection(Box::new(stream), connection);
                 share.unless_shed(Box::pin(serving)).await;
             }
             Err(denial) => {
@@ -213,6 +212,7 @@ impl Engine {
                 match sniff(&mut io, PROTOCOL_DETECTION_TIMEOUT).await {
                     Ok(sniffed) if sniffed.protocol != DetectedProtocol::Opaque => {
                         // Requests use pooled connections; this one is closed unused.
+                        let _ = app.shutdown().await;
                         drop((app, permit));
                         self.serve_http(Rewind::boxed(sniffed.first, io), connection).await;
                     }
@@ -336,7 +336,7 @@ impl Engine {
         permit.map_err(|_| (Denial::Overloaded, flag::UPSTREAM_OVERFLOW))
     }
 
-    pub(super) async fn dial(&self, admitted: &AdmittedPort) -> std::io::Result<TcpStream> {
+    pub(super) async fn dial(&self, admitted: &AdmittedPort) -> std::io::Result<Socket> {
         self.plain.connect(admitted.app).await
     }
 

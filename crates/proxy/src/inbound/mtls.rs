@@ -36,7 +36,7 @@ impl Engine {
     pub(super) async fn serve_mtls_connection(self: Arc<Self>, accepted: AcceptedConnection) {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
-        let stream = Box::new(ReadAhead::new(accepted.stream));
+        let stream = Box::new(ReadAhead::new(accepted.stream.between_proxies()));
         Box::pin(self.serve_mtls_stream(stream, source, destination_ip, Some(accepted.share))).await;
     }
 

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
 use crate::io::copy::abort_tcp;
+use crate::io::socket::Socket;
 use crate::io::when_woken::when_woken;
 use crate::io::workers::{WorkerHandles, Workers};
 use crate::overload::{Cost, Share, Shares, Source};
@@ -163,17 +164,18 @@ impl Lifecycle {
 #[derive(Debug)]
 pub struct AcceptedConnection {
     /// The accepted socket.
-    pub stream: TcpStream,
+    pub stream: Socket,
     /// The address of the client.
     pub peer: SocketAddr,
-    /// Charged to the client's address. It lasts as long as the connection's task, which ends when it is shed.
+    /// Charged to the client's address. It lasts as long as the socket. The connection's task ends when it is shed.
     pub share: Share,
 }
 
 impl AcceptedConnection {
     /// Moves the socket to the runtime of the current context.
-    fn register_here(self) -> io::Result<Self> {
-        Ok(Self { stream: TcpStream::from_std(self.stream.into_std()?)?, ..self })
+    fn register_here(stream: TcpStream, peer: SocketAddr, share: Share) -> io::Result<Self> {
+        let stream = Socket::accepted(TcpStream::from_std(stream.into_std()?)?, share.clone());
+        Ok(Self { stream, peer, share })
     }
 }
 
@@ -214,14 +216,14 @@ where
             }
             // Fails if the client has closed already, which is no reason to pause.
             let _ = stream.set_nodelay(true);
-            Ok::<_, io::Error>(Some(AcceptedConnection { stream, peer, share }))
+            Ok::<_, io::Error>(Some(move || AcceptedConnection::register_here(stream, peer, share)))
         };
         tokio::select! {
             () = life.draining.cancelled() => return,
             () = life.ended.cancelled() => return,
             accepted = next => match accepted {
-                Ok(Some(accepted)) => {
-                    if let Err(error) = life.spawn_connection(|| accepted.register_here().map(|it| until_shed(it.share.clone(), handle(it)))) {
+                Ok(Some(register)) => {
+                    if let Err(error) = life.spawn_connection(|| register().map(|it| until_shed(it.share.clone(), handle(it)))) {
                         tracing::warn!(%error, "cannot hand a connection to a worker thread");
                     }
                 }

@@ -12,7 +12,7 @@ use mesh::request::{MemoryLevel, flows_to_shed, memory_for_flows};
 use prometheus_client::metrics::gauge::Gauge;
 use telemetry::{MemoryLimit, Registry};
 
-use super::pressure::{ReadPause, set_tight};
+use super::pressure::{ReadPause, set_memory_limit, set_tight};
 use super::report::{OverloadReport, Resource};
 use super::share::{Account, Cost, Shares};
 
@@ -24,6 +24,8 @@ const INTERVAL: (Duration, Duration) = (Duration::from_millis(2), Duration::from
 const PAUSE_MAX: Duration = Duration::from_millis(250);
 /// How often freed memory is returned to the kernel, and shedding is tried again, while the memory does not grow.
 const RETRY_INTERVAL: Duration = Duration::from_secs(5);
+/// How often the limit is read again.
+const LIMIT_INTERVAL: Duration = Duration::from_secs(2);
 /// File descriptors for listeners, the agent, logs and idle pooled connections, besides a 32nd of the limit.
 const RESERVED_DESCRIPTORS: u64 = 128;
 
@@ -41,24 +43,28 @@ pub fn shares_of_process(registry: &Registry) -> io::Result<Shares> {
     let help = "The part of the proxy's capacity for flows that is in use, from 0 to 1";
     let utilization: Gauge<f64, AtomicU64> = registry.make("isthmus_flows_utilization_ratio", help);
     let account = shares.0.as_ref().map(Arc::downgrade).unwrap_or_default();
-    let guard = MemoryGuard { limit, account, open, utilization };
+    let guard = MemoryGuard { limit, limit_read_at: Instant::now(), limit_bytes, account, open, utilization };
     std::thread::Builder::new().name("memory-guard".to_owned()).spawn(move || guard.run())?;
     Ok(shares)
 }
 
 struct MemoryGuard {
     limit: MemoryLimit,
+    limit_read_at: Instant,
+    limit_bytes: Gauge,
     account: Weak<Account>,
     open: Gauge,
     utilization: Gauge<f64, AtomicU64>,
 }
 
 impl MemoryGuard {
-    fn run(self) {
-        let limit = self.limit.bytes;
+    fn run(mut self) {
         // The memory after the last attempt to free some. Trying again at once would only pause the proxy.
         let (mut settled, mut settled_at) = (0, Instant::now());
         while let Some(account) = self.account.upgrade() {
+            self.follow_limit(&account);
+            let limit = self.limit.bytes;
+            set_memory_limit(limit);
             let mut used = self.limit.used();
             let level = MemoryLevel::of(limit, used);
             let has_grown = level >= MemoryLevel::Scarce && used > settled + limit / 64;
@@ -78,6 +84,19 @@ impl MemoryGuard {
         }
     }
 
+    /// A pod can be resized while it runs, and other processes can take more of a shared limit.
+    fn follow_limit(&mut self, account: &Account) {
+        if self.limit_read_at.elapsed() < LIMIT_INTERVAL {
+            return;
+        }
+        self.limit_read_at = Instant::now();
+        let Some(limit) = self.limit.changed() else { return };
+        tracing::info!(memory_bytes = limit.bytes, memory_from = limit.origin, "the memory limit changed");
+        account.set_memory(memory_for_flows(limit.bytes));
+        self.limit_bytes.set(i64::try_from(limit.bytes).unwrap_or(i64::MAX));
+        self.limit = limit;
+    }
+
     /// Sheds flows until memory is no longer scarce or no flow qualifies. Returns the memory that is then in use.
     fn free_memory(&self, account: &Account, mut pause: Option<ReadPause>) -> u64 {
         let began = Instant::now();
@@ -87,7 +106,12 @@ impl MemoryGuard {
             if MemoryLevel::of(self.limit.bytes, used) < MemoryLevel::Scarce {
                 return used;
             }
-            let (estimates, flows) = account.estimates();
+            let (mut estimates, flows) = account.estimates();
+            if self.limit.counts_sockets() {
+                for (estimate, flow) in estimates.iter_mut().zip(&flows) {
+                    flow.upgrade().inspect(|flow| flow.add_send_queue(estimate));
+                }
+            }
             let selected = flows_to_shed(self.limit.bytes, used, &estimates);
             if selected.is_empty() {
                 return used;

@@ -1,14 +1,24 @@
 //! What the memory guard tells all connections of the process.
 
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
 use std::task::{Context, Poll, Waker};
 
 use tokio::sync::watch;
 
 static IS_TIGHT: LazyLock<watch::Sender<bool>> = LazyLock::new(watch::Sender::default);
+static MEMORY_LIMIT: AtomicU64 = AtomicU64::new(u64::MAX);
 static IS_PAUSED: AtomicBool = AtomicBool::new(false);
 static PAUSED_READERS: Mutex<Vec<Waker>> = Mutex::new(Vec::new());
+
+/// The memory limit of the process, in bytes.
+pub(crate) fn memory_limit() -> u64 {
+    MEMORY_LIMIT.load(Ordering::Relaxed)
+}
+
+pub(super) fn set_memory_limit(bytes: u64) {
+    MEMORY_LIMIT.store(bytes, Ordering::Relaxed);
+}
 
 /// Whether connections should have only the windows that their readers need.
 pub(crate) fn is_tight() -> watch::Receiver<bool> {

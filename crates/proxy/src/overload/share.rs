@@ -2,6 +2,7 @@
 
 use std::fmt;
 use std::future::poll_fn;
+use std::os::fd::RawFd;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, AtomicU32, AtomicU64, Ordering};
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
@@ -13,6 +14,7 @@ use mesh::request::{FlowMemory, Source};
 
 use super::ledger::{Entry, Ledger, WHOLE};
 use super::report::{OverShare, OverloadReport, Resource};
+use super::send_queue;
 
 /// The error in the record of a flow that was shed.
 pub const SHED: &str = "the proxy is overloaded, and the client is over its share";
@@ -71,6 +73,8 @@ pub(super) struct Flow {
     blocked_since: [AtomicU64; 2],
     /// By [`Direction`]: bytes of a flow-control window that is larger than usual.
     windows: [AtomicU32; 2],
+    /// The socket of a client's connection. It stays open while this is locked.
+    socket: Mutex<Option<RawFd>>,
 }
 
 /// Milliseconds of the process's life, from 1.
@@ -130,6 +134,11 @@ impl Share {
         self.0.windows[direction as usize].store(bytes, Ordering::Relaxed);
     }
 
+    /// Names the socket whose send queue counts as unread data. Its owner must take it back before closing it.
+    pub(crate) fn set_socket(&self, socket: Option<RawFd>) {
+        *self.0.socket() = socket;
+    }
+
     /// Corrects the cost of an admitted flow.
     pub(crate) fn set_cost(&self, cost: Cost) {
         let Some((account, index)) = self.0.place.get() else { return };
@@ -137,6 +146,21 @@ impl Share {
         if ledger.release(*index).map(|entry| entry.value.bytes = cost.bytes).is_some() {
             ledger.charge(*index, account.parts(cost));
         }
+    }
+}
+
+impl Flow {
+    fn socket(&self) -> MutexGuard<'_, Option<RawFd>> {
+        self.socket.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Adds what the kernel holds for the client. A whole response can wait there while its connection looks idle.
+    pub(super) fn add_send_queue(&self, estimate: &mut FlowMemory) {
+        let open = self.socket();
+        let Some(socket) = *open else { return };
+        let bytes @ 1.. = send_queue::unacknowledged(socket) else { return };
+        estimate.buffered += bytes;
+        estimate.blocked_for = estimate.blocked_for.max(send_queue::stalled_for(socket));
     }
 }
 
@@ -153,8 +177,10 @@ impl Drop for Flow {
 pub struct Shares(pub(super) Option<Arc<Account>>);
 
 pub(super) struct Account {
-    /// The parts of [`WHOLE`] that one byte and one handle take.
-    unit: Cost,
+    /// The parts of [`WHOLE`] that one byte takes.
+    parts_per_byte: AtomicU64,
+    /// The parts of [`WHOLE`] that one handle takes.
+    parts_per_handle: u64,
     resource: Resource,
     report: OverloadReport,
     /// A [`Flow`] locks it when it is dropped, so no strong reference to one may be dropped under this lock.
@@ -175,8 +201,9 @@ impl fmt::Debug for Shares {
 impl Shares {
     /// A capacity that is reported as `resource`.
     pub fn new(capacity: Cost, resource: Resource, report: OverloadReport) -> Self {
-        let unit = Cost { bytes: WHOLE / capacity.bytes.max(1), handles: WHOLE / capacity.handles.max(1) };
-        Self(Some(Arc::new(Account { unit, resource, report, ledger: Mutex::default() })))
+        let parts_per_byte = AtomicU64::new(WHOLE / capacity.bytes.max(1));
+        let parts_per_handle = WHOLE / capacity.handles.max(1);
+        Self(Some(Arc::new(Account { parts_per_byte, parts_per_handle, resource, report, ledger: Mutex::default() })))
     }
 
     /// A separate capacity for the streams of one link, with the same report.
@@ -230,8 +257,13 @@ impl Account {
 
     /// A flow counts with the resource of which it takes the larger part, so one sum keeps both within their limits.
     fn parts(&self, cost: Cost) -> u64 {
-        let parts = cost.bytes.saturating_mul(self.unit.bytes).max(cost.handles.saturating_mul(self.unit.handles));
-        parts.clamp(1, WHOLE)
+        let of_memory = cost.bytes.saturating_mul(self.parts_per_byte.load(Ordering::Relaxed));
+        of_memory.max(cost.handles.saturating_mul(self.parts_per_handle)).clamp(1, WHOLE)
+    }
+
+    /// Changes the memory of the capacity. Open flows keep the parts that they were charged.
+    pub(super) fn set_memory(&self, bytes: u64) {
+        self.parts_per_byte.store(WHOLE / bytes.max(1), Ordering::Relaxed);
     }
 
     /// The estimated memory of each open flow, and the flows in the same order.
@@ -303,5 +335,29 @@ mod tests {
         assert!(!first[0].is_shed() && shares.open(address(1), Cost::FLOW).is_err());
         first.iter().take(500).for_each(|share| shares.admit(share, Source::Own, Cost::FLOW).unwrap());
         assert!(shares.open(address(1), Cost::FLOW).is_ok());
+    }
+
+    #[test]
+    fn more_memory_admits_more_flows() {
+        let shares = shares(Cost { bytes: 160 * Cost::FLOW.bytes, handles: u64::MAX });
+        shares.0.as_ref().unwrap().set_memory(1600 * Cost::FLOW.bytes);
+        assert_eq!(flood(&shares, &Source::Own, Cost::FLOW).len(), 1500);
+    }
+
+    #[tokio::test]
+    async fn bytes_that_wait_in_the_kernel_are_unread_data_of_their_connection() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let socket = dial::Dialer::unmarked().connect(listener.local_addr().unwrap()).await.unwrap();
+        let shares = shares(Cost { bytes: u64::MAX, handles: 100 });
+        let share = shares.open(Source::Own, Cost::CONNECTION).unwrap();
+        share.set_socket(Some(std::os::fd::AsRawFd::as_raw_fd(&socket)));
+        let unread = || {
+            let mut estimate = shares.0.as_ref().unwrap().estimates().0.remove(0);
+            share.0.add_send_queue(&mut estimate);
+            estimate.buffered
+        };
+        assert_eq!(unread(), 0);
+        while socket.try_write(&[0; 16 << 10]).is_ok() {}
+        assert!(unread() > 16 << 10);
     }
 }

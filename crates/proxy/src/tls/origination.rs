@@ -9,7 +9,7 @@ use mesh::model::{CONNECT_TIMEOUT, OriginateTls, Secret, View};
 use rustls::ClientConfig;
 use rustls::pki_types::ServerName;
 use rustls::sign::SingleCertAndKey;
-use tokio::net::TcpStream;
+use tokio::io::{AsyncRead, AsyncWrite};
 use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 
@@ -45,14 +45,14 @@ impl TlsOriginator {
 
     /// Does the handshake on a connected stream, offering the protocols of `alpn`. `host` is the destination's: the
     /// server's name unless `tls` sets another one. Nothing of a request was sent when this fails.
-    pub async fn connect(
+    pub async fn connect<T: AsyncRead + AsyncWrite + Unpin>(
         &self,
-        stream: TcpStream,
+        stream: T,
         tls: &OriginateTls,
         host: &str,
         view: &View,
         alpn: &[&[u8]],
-    ) -> Result<TlsStream<TcpStream>, UpstreamError> {
+    ) -> Result<TlsStream<T>, UpstreamError> {
         let name = tls.sni.as_deref().unwrap_or(host).trim_start_matches('[').trim_end_matches(']');
         let server = ServerName::try_from(name.to_owned())
             .map_err(|_| UpstreamError::connect(format!("TLS with {host}: invalid server name {name:?}")))?;

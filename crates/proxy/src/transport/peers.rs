@@ -45,6 +45,7 @@ pub async fn serve<P: PeerHandler>(
     life: &Lifecycle,
     handler: Arc<P>,
 ) {
+    let stream = stream.between_proxies();
     let handshake = async {
         let config = credentials.server_config(PeerPolicy::AnyKnown, &[b"h2"]);
         let config = config.inspect_err(|error| tracing::error!(error = chain(error), "no TLS config")).ok()?;

@@ -339,7 +339,8 @@ fn stream_error(error: h2::Error) -> io::Error {
     let kind = if error.is_reset() || error.is_go_away() {
         io::ErrorKind::ConnectionReset
     } else if let Some(error) = error.get_io() {
-        error.kind()
+        // TLS inside the flow may accept an unexpected end as its own (`TlsClose::lenient`).
+        if error.kind() == io::ErrorKind::UnexpectedEof { io::ErrorKind::ConnectionReset } else { error.kind() }
     } else {
         io::ErrorKind::BrokenPipe
     };

@@ -92,7 +92,7 @@ impl Settings {
     #[must_use]
     pub fn across_clusters(self) -> Self {
         Self {
-            stream_window: initial_window_across_clusters(self.round_trip),
+            stream_window: initial_window_across_clusters(self.round_trip, crate::overload::pressure::memory_limit()),
             keeps_queue_short: self.round_trip < SHORT_PATH,
             pings: Some(Pings::ACROSS_CLUSTERS),
             follows_keep_alive: true,

@@ -15,8 +15,9 @@ use tokio::net::TcpStream;
 use tokio_rustls::client::TlsStream;
 
 use crate::error::UpstreamError;
-use crate::io::copy::{ChunkStream, abort_tcp};
+use crate::io::copy::ChunkStream;
 use crate::io::proxy_protocol;
+use crate::io::socket::Socket;
 use crate::io::stream::AbortableStream;
 use crate::tls::{TlsClose, TlsOriginator};
 
@@ -46,13 +47,13 @@ pub struct DialTarget<'a> {
 #[derive(Debug)]
 pub enum OriginIo {
     /// Plain text.
-    Plain(TcpStream),
+    Plain(Socket),
     /// TLS.
-    Tls(Box<TlsClose<TlsStream<TcpStream>>>),
+    Tls(Box<TlsClose<TlsStream<Socket>>>),
 }
 
 impl OriginIo {
-    fn socket(&self) -> &TcpStream {
+    fn socket(&self) -> &Socket {
         match self {
             Self::Plain(stream) => stream,
             Self::Tls(stream) => stream.get_ref().get_ref().0,
@@ -62,7 +63,7 @@ impl OriginIo {
     /// If the kernel forgot this connection, the capture rules would take its next packet for a new inbound connection.
     fn note_half_close(&self) {
         // Fails only on a socket that is gone.
-        let _ = dial::keep_tracked(self.socket());
+        let _ = dial::keep_tracked(&**self.socket());
     }
 
     /// The protocol that the server chose of those that were offered.
@@ -78,7 +79,7 @@ impl ChunkStream for OriginIo {}
 
 impl AbortableStream for OriginIo {
     fn abort(&self) {
-        abort_tcp(self.socket());
+        self.socket().abort();
     }
 }
 
@@ -104,7 +105,7 @@ pub async fn connect(
     let dial = async {
         let upstream = target.address;
         let failed = |error: io::Error| UpstreamError::connect(format!("{upstream}: {error}"));
-        let mut stream = connector.dialer.connect(target.address).await.map_err(failed)?;
+        let mut stream = Socket::dialled(connector.dialer.connect(target.address).await.map_err(failed)?);
         let _ = stream.set_nodelay(true);
         if let Some(keep_alive) = &target.policy.pool.keep_alive {
             set_keep_alive(&stream, keep_alive).map_err(failed)?;

@@ -10,7 +10,6 @@ use http::{Request, Response};
 use identity::Credentials;
 use mesh::model::ConnectionPool;
 use mesh::request::in_other_family;
-use tokio::net::TcpStream;
 
 use super::http::{ConnectionParts, HttpConnection};
 use super::http1::{Http1Lease, Http1Pool};
@@ -21,6 +20,7 @@ use crate::http::head_size;
 use crate::http::headers;
 use crate::http::target;
 use crate::http::unpooled;
+use crate::io::socket::Socket;
 
 /// The HTTP version for a server without a sidecar.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -117,12 +117,12 @@ impl PlainPool {
         HttpConnection::handshake(ConnectionParts::from(self.open(address).await?), &self.credentials).await
     }
 
-    async fn open(&self, address: AppTarget) -> Result<TcpStream, UpstreamError> {
+    async fn open(&self, address: AppTarget) -> Result<Socket, UpstreamError> {
         self.connect(address).await.map_err(|error| UpstreamError::connect(format!("{address}: {error}")))
     }
 
     /// A connection outside the pool.
-    pub async fn connect(&self, AppTarget { address, source }: AppTarget) -> io::Result<TcpStream> {
+    pub async fn connect(&self, AppTarget { address, source }: AppTarget) -> io::Result<Socket> {
         let connect = async |address| {
             tokio::time::timeout(self.connect_timeout, self.dialer.connect_from(source, address)).await?
         };
@@ -131,7 +131,7 @@ impl PlainPool {
             (connected, _) => connected?,
         };
         let _ = stream.set_nodelay(true);
-        Ok(stream)
+        Ok(Socket::dialled(stream))
     }
 
     /// Closes unused connections; called every few seconds.

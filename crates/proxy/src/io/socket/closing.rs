@@ -1,0 +1,85 @@
+//! Keeps a finished connection charged until its send queue is empty.
+//!
+//! The kernel would deliver the queue of a closed socket too. But that memory would count against the proxy's cgroup and
+//! for no source, and the proxy could not free it.
+
+use std::mem::MaybeUninit;
+use std::os::fd::AsRawFd;
+use std::pin::pin;
+use std::time::Duration;
+
+use socket2::SockRef;
+use tokio::net::TcpStream;
+use tokio::runtime::Handle;
+use tokio::time::{Instant, sleep};
+
+use crate::overload::Share;
+use crate::overload::send_queue::unacknowledged;
+
+/// How long a client may take none of the last bytes.
+pub(super) const PATIENCE: Duration = Duration::from_secs(300);
+/// The same after a failure, and for a client that still sends. That client may never read before its write has failed.
+pub(super) const SHORT_PATIENCE: Duration = Duration::from_secs(1);
+/// The kernel signals no empty queue. The time between two checks doubles from this value.
+const INTERVAL_MIN: Duration = Duration::from_millis(5);
+const INTERVAL_MAX: Duration = Duration::from_secs(1);
+
+/// Keeps the connection of a stream that was shut down open, if it has bytes to deliver. If the process exits meanwhile or
+/// has no descriptor left, the kernel delivers them.
+pub(super) fn keep_until_delivered(stream: &TcpStream, share: Share, patience: Duration) {
+    let socket = SockRef::from(stream);
+    if undelivered(&socket).is_some()
+        && let Ok(runtime) = Handle::try_current()
+        && let Ok(socket) = socket.try_clone()
+    {
+        share.set_socket(Some(socket.as_raw_fd()));
+        runtime.spawn(Closing { socket, share }.run(patience));
+    }
+}
+
+/// The bytes before the FIN that the peer can still get, if there are any.
+fn undelivered(socket: &socket2::Socket) -> Option<u64> {
+    let bytes = unacknowledged(socket.as_raw_fd()).saturating_sub(1);
+    // A connection that was reset keeps its count, but has no peer.
+    (bytes > 0 && socket.peer_addr().is_ok()).then_some(bytes)
+}
+
+struct Closing {
+    socket: socket2::Socket,
+    share: Share,
+}
+
+impl Closing {
+    async fn run(self, patience: Duration) {
+        let delivery = pin!(self.is_delivered(patience));
+        if self.share.unless_shed(delivery).await != Some(true) {
+            let _ = self.socket.set_linger(Some(Duration::ZERO));
+        }
+    }
+
+    /// Waits until nothing is left to deliver; false if the peer stalls before that.
+    async fn is_delivered(&self, patience: Duration) -> bool {
+        let mut interval = INTERVAL_MIN;
+        let mut least = u64::MAX;
+        let mut moved_at = Instant::now();
+        while let Some(left) = undelivered(&self.socket) {
+            if left < least {
+                least = left;
+                moved_at = Instant::now();
+            }
+            let is_sending = matches!(self.socket.peek(&mut [MaybeUninit::uninit()]), Ok(1..));
+            if moved_at.elapsed() >= if is_sending { SHORT_PATIENCE } else { patience } {
+                return false;
+            }
+            sleep(interval).await;
+            interval = (interval * 2).min(INTERVAL_MAX);
+        }
+        true
+    }
+}
+
+impl Drop for Closing {
+    fn drop(&mut self) {
+        self.share.set_socket(None);
+    }
+}
