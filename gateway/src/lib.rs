@@ -35,6 +35,7 @@ mod quota;
 mod record;
 
 mod source;
+mod splice_names;
 
 mod destination;
 mod endpoints;

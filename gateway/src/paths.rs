@@ -10,6 +10,7 @@ mod connection_slot;
 mod dial;
 mod drain;
 mod happy_eyeballs;
+mod outcomes;
 mod peer;
 mod probe;
 mod tcp;
@@ -22,13 +23,13 @@ use std::time::{Duration, Instant};
 use admin_api::gateway::PathRow;
 use identity::Credentials;
 use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, TrustDomain, View};
-use mesh::transport::{FlowClass, pick_connection};
+use mesh::transport::{FlowClass, Reachability, RemotePods, pick_connection};
 use quinn::Endpoint;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::metrics::Metrics;
-use crate::transport::{LaneSettings, SharedMinRtt, TunnelSettings, Windows};
+use crate::transport::{Exiting, LaneSettings, SharedMinRtt, TunnelSettings, Windows};
 use crate::unready_pods::PodInUse;
 pub(crate) use connection::{Connection, FlowGuard};
 use peer::Peer;
@@ -39,6 +40,8 @@ const TICK: Duration = Duration::from_millis(100);
 const FIRST_WAIT: Duration = Duration::from_secs(1);
 /// How long a flow waits in total: for an unresponsive connection to be ejected, and for TCP to replace UDP.
 const FLOW_WAIT: Duration = Duration::from_millis(2_900);
+/// A denied flow of this age skips gateways that have just failed for the same pods. Its client may have another cluster.
+const QUICK_DENIAL: Duration = Duration::from_secs(1);
 
 /// The health of one connection as it is reported to sidecars.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -80,6 +83,8 @@ pub(crate) struct PathsContext {
     pub(crate) lanes: LaneSettings,
     /// The minimum RTT of all connections.
     pub(crate) min_rtt: SharedMinRtt,
+    /// Set when the gateway closes its connections.
+    pub(crate) exiting: Exiting,
 }
 
 impl PathsContext {
@@ -92,10 +97,12 @@ impl PathsContext {
 /// What a flow requires.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct FlowRequirements<'a> {
-    pub(crate) cluster: &'a ClusterName,
+    pub(crate) pods: &'a RemotePods,
     pub(crate) class: FlowClass,
     /// When the flow began.
     pub(crate) since: Instant,
+    /// The remote gateways that could not connect this flow to a pod.
+    pub(crate) denied_by: &'a [String],
 }
 
 /// All tunnels.
@@ -106,12 +113,20 @@ pub(crate) struct Paths {
     peers: Mutex<BTreeMap<Target, (Arc<Peer>, DropGuard)>>,
     states: watch::Sender<Arc<PathStates>>,
     unready_pods: broadcast::Sender<Arc<PodInUse>>,
+    /// No other lock is taken while this is held.
+    reachability: Mutex<Reachability>,
 }
 
 impl Paths {
     pub(crate) fn new(context: PathsContext) -> Arc<Self> {
         let (states, _) = watch::channel(Arc::new(PathStates::new()));
-        Arc::new(Self { context, peers: Mutex::default(), states, unready_pods: broadcast::Sender::new(REPORTS_MAX) })
+        Arc::new(Self {
+            context,
+            peers: Mutex::default(),
+            states,
+            unready_pods: broadcast::Sender::new(REPORTS_MAX),
+            reachability: Mutex::default(),
+        })
     }
 
     /// The pods that the gateways of other clusters report as no longer ready.
@@ -171,14 +186,18 @@ impl Paths {
             states.borrow_and_update();
             let now = Instant::now();
             let age = now.saturating_duration_since(requirements.since);
-            let found = self.best_connection(requirements, tried, now);
+            let preferred = self.connection_by_outcomes(requirements, tried, now);
+            if preferred.is_some() || !requirements.denied_by.is_empty() {
+                return preferred;
+            }
+            let found = self.best_connection(requirements, tried, now, |_| true);
             if let Some((connection, suspect)) = found
                 && (!suspect || tried.is_empty())
             {
                 return Some(connection);
             }
             let may_recover = self.peers().iter().any(|(target, (peer, _))| {
-                target.cluster == *requirements.cluster && (peer.is_recovering(now) || peer.is_suspect(now))
+                target.cluster == requirements.pods.cluster && (peer.is_recovering(now) || peer.is_suspect(now))
             });
             let limit = match (may_recover, tried.is_empty()) {
                 (true, _) => FLOW_WAIT,
@@ -193,17 +212,40 @@ impl Paths {
         }
     }
 
-    /// The best connection, and whether it is suspect.
+    /// A responsive connection that avoids as many as possible of the gateways that have failed for the flow's pods.
+    fn connection_by_outcomes(
+        &self,
+        requirements: FlowRequirements<'_>,
+        tried: &[Arc<Connection>],
+        now: Instant,
+    ) -> Option<Arc<Connection>> {
+        let mut avoided = self.reachability().avoided(requirements.pods, now);
+        let may_try_avoided = requirements.denied_by.is_empty() || now < requirements.since + QUICK_DENIAL;
+        loop {
+            let is_allowed = |name: &str| avoided.iter().chain(requirements.denied_by).all(|other| other != name);
+            let found = self.best_connection(requirements, tried, now, is_allowed);
+            if let Some((connection, false)) = found {
+                return Some(connection);
+            }
+            if !may_try_avoided || avoided.pop().is_none() {
+                // A denied flow would fail otherwise, so it also takes a suspect connection.
+                return found.filter(|_| !requirements.denied_by.is_empty()).map(|(connection, _)| connection);
+            }
+        }
+    }
+
+    /// The best connection to a gateway whose name `is_allowed`, and whether it is suspect.
     fn best_connection(
         &self,
         requirements: FlowRequirements<'_>,
         tried: &[Arc<Connection>],
         now: Instant,
+        is_allowed: impl Fn(&str) -> bool,
     ) -> Option<(Arc<Connection>, bool)> {
         let (mut loads, mut connections) = (Vec::new(), Vec::new());
         let peers = self.peers();
-        let to_cluster = peers.iter().filter(|(target, _)| target.cluster == *requirements.cluster);
-        for (gateway, (_, (peer, _))) in to_cluster.enumerate() {
+        let to_cluster = peers.iter().filter(|(target, _)| target.cluster == requirements.pods.cluster);
+        for (gateway, (_, (peer, _))) in to_cluster.filter(|(target, _)| is_allowed(&target.gateway.name)).enumerate() {
             for (mut load, connection) in peer.loads(gateway, now) {
                 if tried.iter().any(|it| Arc::ptr_eq(it, &connection)) {
                     continue;
@@ -237,7 +279,10 @@ impl Paths {
     /// What `/debug/paths` shows.
     pub(crate) fn rows(&self) -> Vec<PathRow> {
         let now = Instant::now();
-        self.peers().values().map(|(peer, _)| peer.row(now)).collect()
+        let unreachable = |Target { cluster, gateway, .. }: &Target| {
+            self.reachability().unreachable_services(cluster, &gateway.name).iter().map(ToString::to_string).collect()
+        };
+        self.peers().iter().map(|(target, (peer, _))| peer.row(unreachable(target), now)).collect()
     }
 
     /// Publishes the health of one connection.
@@ -253,6 +298,10 @@ impl Paths {
             }
             true
         });
+    }
+
+    fn reachability(&self) -> MutexGuard<'_, Reachability> {
+        self.reachability.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn peers(&self) -> MutexGuard<'_, BTreeMap<Target, (Arc<Peer>, DropGuard)>> {

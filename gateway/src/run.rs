@@ -35,7 +35,7 @@ use crate::path_traffic::PathTraffic;
 use crate::paths::{Paths, PathsContext};
 use crate::quota::{PeerQuotas, Quota};
 use crate::run_error::{RunError, bind};
-use crate::transport::{LaneSettings, SharedMinRtt, TransportOptions, TunnelSettings};
+use crate::transport::{Exiting, LaneSettings, SharedMinRtt, TransportOptions, TunnelSettings};
 use crate::unmeshed_clients::UnmeshedClientListeners;
 use crate::unmeshed_servers::{IdentityProvider, UnmeshedServers};
 use crate::{clusters, destination, edge, source, transport, unmeshed_clients, unmeshed_servers};
@@ -103,6 +103,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         tunnel: parts.tunnel,
         state_dir: parts.state_dir.clone(),
         min_rtt: min_rtt.clone(),
+        exiting: Exiting::default(),
     };
     let (endpoint, buffers) = transport::endpoint(&options, &parts.credentials)?;
     let mut endpoints = vec![endpoint.clone()];
@@ -123,10 +124,12 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         tunnel: parts.tunnel,
         lanes: parts.lanes.clone(),
         min_rtt,
+        exiting: options.exiting,
     });
     let ended = parts.shutdown.ended();
     let states = clusters::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());
     tokio::spawn(states);
+    tokio::spawn(crate::splice_names::warn_of_unknown(parts.lanes.splice_with.clone(), parts.view.clone()));
     let (unmeshed_servers, listeners, live) = start_unmeshed_engines(&parts, hbone.ip());
     // What the connections to one remote gateway carry, so that the shares hold when only one is left.
     let link_streams =
@@ -224,6 +227,7 @@ impl RunningGateway {
     pub async fn finish(self, drain: Duration) -> bool {
         let idle = self.context.shutdown.finish(drain).await;
         let endpoints = &self.context.paths.context().endpoints;
+        self.context.paths.context().exiting.begin();
         endpoints.iter().for_each(|endpoint| endpoint.close(VarInt::from_u32(0), b"drained"));
         let closing = async {
             for endpoint in endpoints {

@@ -11,7 +11,7 @@ use api::tunnel::{Accepted, Header, Reply};
 use http::{HeaderName, HeaderValue, Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::{Denial, SpiffeId};
-use mesh::transport::{Handover, TunnelMode};
+use mesh::transport::{Handover, RemotePods, TunnelMode};
 use proxy::io::copy::{Side, copy_flow};
 use proxy::overload::SHED;
 use proxy::transport::hbone::{self, H2Io, H2Reader, Incoming, Responder};
@@ -131,19 +131,26 @@ async fn tunnel_flow(
         Err((responder, message)) => return deny(context, responder, Denial::BadHeader, message, record),
     };
     let key = (parsed.request.service.clone(), parsed.request.port);
-    let requirements = FlowRequirements {
-        cluster: &parsed.request.cluster,
-        class: context.expected_flow_class(&key),
-        since: Instant::now(),
-    };
+    let remote_pods = RemotePods::from(&parsed.request);
+    let class = context.expected_flow_class(&key);
+    let since = Instant::now();
+    let mut denied_by = Vec::new();
     let mut tried: Vec<Arc<Connection>> = Vec::new();
     let mut last = (Denial::ClusterUnreachable, format!("no usable path to {}", parsed.request.cluster), String::new());
-    while record.replays < ATTEMPTS {
+    for _ in 0..ATTEMPTS {
+        let requirements = FlowRequirements { pods: &remote_pods, class, since, denied_by: &denied_by };
         let Some(connection) = context.paths.select_connection(requirements, &tried).await else { break };
+        if let Some(failed) = tried.last() {
+            record.replays += 1;
+            context.metrics.replays.get_or_create(failed.labels()).inc();
+        }
         connection.id().clone_into(&mut record.path);
         record.transport = connection.transport().as_str();
-        match attempt.open(&connection).await {
+        match context.paths.await_answer(&remote_pods, &connection, Box::pin(attempt.open(&connection))).await {
             Ok(opened) => {
+                if parsed.request.mode != TunnelMode::Probe {
+                    context.paths.record_success(&remote_pods, &connection, &parsed.header);
+                }
                 let (cluster, name) = (parsed.request.cluster.clone(), opened.accepted.endpoint.clone());
                 let _in_use = pods.try_acquire(&PodInUse { cluster, service: key.0.clone(), name });
                 forward(context, (parsed, share), attempt, opened, &connection, record).await;
@@ -162,6 +169,10 @@ async fn tunnel_flow(
             Err(AttemptError::Denied { denial, message, by }) => {
                 if denial == Denial::Draining {
                     connection.set_draining();
+                } else if denial == Denial::EndpointUnreachable {
+                    // No pod has seen a byte, and the fault may be the gateway's.
+                    context.paths.record_failure(&remote_pods, &connection);
+                    denied_by.push(connection.labels().remote_gateway.clone());
                 } else if denial != Denial::Overloaded {
                     return deny_by(attempt.into_responder(), denial, message, by, record);
                 }
@@ -172,8 +183,6 @@ async fn tunnel_flow(
                 last = (Denial::ClusterUnreachable, format!("{}: {error}", connection.id()), String::new());
             }
         }
-        record.replays += 1;
-        context.metrics.replays.get_or_create(connection.labels()).inc();
         tried.push(connection);
     }
     let (denial, message, by) = last;

@@ -8,6 +8,7 @@ mod health;
 mod holes;
 mod lanes;
 mod metrics;
+mod outcomes;
 mod readers;
 mod refusals;
 mod relay;

@@ -1,5 +1,6 @@
 //! The QUIC endpoints: transport parameters for a WAN, large socket buffers, and resets that survive a restart.
 
+mod exiting;
 mod joined_sends;
 mod loss_probing;
 mod min_rtt;
@@ -15,6 +16,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use aws_lc_rs::hmac;
+pub(crate) use exiting::Exiting;
 use identity::{Credentials, PeerPolicy, TlsConfigError};
 use joined_sends::JoiningRuntime;
 use loss_probing::LossProbing;
@@ -85,6 +87,11 @@ pub(crate) struct SocketBuffers {
 }
 
 impl SocketBuffers {
+    /// Linux reports twice the size that it granted; the other half is for its own overhead (socket(7)).
+    fn of(socket: &Socket) -> io::Result<Self> {
+        Ok(Self { receive: socket.recv_buffer_size()? / 2, send: socket.send_buffer_size()? / 2 })
+    }
+
     /// Whether the kernel granted less than requested.
     pub(crate) fn refused(self) -> bool {
         self.receive < SOCKET_BUFFER || self.send < SOCKET_BUFFER
@@ -184,6 +191,8 @@ pub(crate) struct TransportOptions {
     pub(crate) state_dir: Option<PathBuf>,
     /// The minimum RTT of all connections of the gateway.
     pub(crate) min_rtt: SharedMinRtt,
+    /// Set when the gateway closes its connections.
+    pub(crate) exiting: Exiting,
 }
 
 /// Opens the endpoint that listens, and that the first connection to every gateway is dialled from.
@@ -195,7 +204,7 @@ pub(crate) fn endpoint(
     let crypto = credentials.quic_server_config(peers, &[api::TUNNEL_ALPN])?;
     let mut server = ServerConfig::with_crypto(Arc::new(Filtering(crypto)));
     server
-        .transport_config(transport(&options.tunnel, &options.min_rtt))
+        .transport_config(transport(&options.tunnel, &options.min_rtt, &options.exiting))
         .max_incoming(MAX_INCOMING)
         .incoming_buffer_size(INCOMING_BUFFER)
         .incoming_buffer_size_total(INCOMING_BUFFER * 64)
@@ -247,11 +256,12 @@ pub(crate) fn client_config(
     trust_domain: &TrustDomain,
     tunnel: &TunnelSettings,
     min_rtt: &SharedMinRtt,
+    exiting: &Exiting,
 ) -> Result<ClientConfig, TlsConfigError> {
     let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
     let crypto = credentials.quic_client_config(peers, &[api::TUNNEL_ALPN])?;
     let mut config = ClientConfig::new(Arc::new(Filtering(crypto)));
-    config.transport_config(transport(tunnel, min_rtt));
+    config.transport_config(transport(tunnel, min_rtt, exiting));
     Ok(config)
 }
 
@@ -275,7 +285,7 @@ pub(crate) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
     }
 }
 
-fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt) -> Arc<TransportConfig> {
+fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt, exiting: &Exiting) -> Arc<TransportConfig> {
     let var = |value: u64| VarInt::from_u64(value).unwrap_or(VarInt::MAX);
     let congestion: Arc<dyn ControllerFactory + Send + Sync> = match tunnel.congestion {
         Congestion::Cubic => Arc::new(CubicConfig::default()),
@@ -305,7 +315,7 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt) -> Arc<TransportCo
         .max_idle_timeout(IdleTimeout::try_from(tunnel.idle_timeout).ok())
         .initial_mtu(PACKET_BYTES_MIN)
         .mtu_discovery_config(Some(discovery))
-        .congestion_controller_factory(Arc::new(LossProbing { inner: congestion, min_rtt }))
+        .congestion_controller_factory(Arc::new(LossProbing { inner: congestion, min_rtt, exiting: exiting.clone() }))
         .enable_segmentation_offload(tunnel.segmentation_offload);
     if tunnel.ack_every > 2 {
         let mut acks = AckFrequencyConfig::default();
@@ -322,7 +332,7 @@ fn socket(address: SocketAddr) -> io::Result<(UdpSocket, SocketBuffers)> {
     socket.set_recv_buffer_size(SOCKET_BUFFER)?;
     socket.set_send_buffer_size(SOCKET_BUFFER)?;
     socket.bind(&address.into())?;
-    let buffers = SocketBuffers { receive: socket.recv_buffer_size()?, send: socket.send_buffer_size()? };
+    let buffers = SocketBuffers::of(&socket)?;
     Ok((socket.into(), buffers))
 }
 
@@ -368,5 +378,19 @@ impl ConnectionIdGenerator for RandomIds {
 
     fn cid_lifetime(&self) -> Option<Duration> {
         None
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn buffer_sizes_are_reported_as_they_were_requested() {
+        let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
+        socket.set_recv_buffer_size(64 << 10).unwrap();
+        socket.set_send_buffer_size(32 << 10).unwrap();
+        let granted = SocketBuffers::of(&socket).unwrap();
+        assert_eq!([granted.receive, granted.send], [64 << 10, 32 << 10]);
     }
 }

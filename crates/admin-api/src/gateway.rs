@@ -40,6 +40,9 @@ pub struct PathRow {
     pub address: String,
     /// Whether any connection takes new flows.
     pub usable: bool,
+    /// The services with pods that the remote gateway cannot reach although another gateway can.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unreachable_services: Vec<String>,
     /// The transport of new flows.
     pub transport: Open<Transport>,
     /// The round-trip time of the preferred connection.

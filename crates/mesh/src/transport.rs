@@ -10,6 +10,7 @@ mod handover;
 mod health;
 mod nearness;
 mod open_flow;
+mod reachability;
 mod stalled;
 mod window;
 
@@ -29,5 +30,6 @@ pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
 pub use nearness::{Nearness, PacketCounts};
 pub use open_flow::{exports_differ, withdrawn_export};
+pub use reachability::{Reachability, RemotePods};
 pub use stalled::{STALL_MIN, STALL_URGENT, StalledFlow, stalled_to_reset};
 pub use window::{WindowDemand, initial_window_across_clusters, quic_stream_window, window_for_path};

@@ -48,8 +48,9 @@ async fn quic(
     slot: &ConnectionSlot,
     address: SocketAddr,
 ) -> Result<EstablishedConnection, String> {
-    let config = client_config(&context.credentials, &target.trust_domain, &context.tunnel, &context.min_rtt)
-        .map_err(|error| error.to_string())?;
+    let config =
+        client_config(&context.credentials, &target.trust_domain, &context.tunnel, &context.min_rtt, &context.exiting)
+            .map_err(|error| error.to_string())?;
     // Every slot has its own socket, and so its own UDP source port.
     let endpoint = context.endpoints.get(slot.index % context.endpoints.len().max(1)).ok_or("there is no endpoint")?;
     let renewal = Renewal::prepare(&context.credentials);

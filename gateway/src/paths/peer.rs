@@ -84,7 +84,7 @@ impl Peer {
         self.slots().filter_map(|slot| slot.current()).any(|it| it.is_usable() && it.is_suspect(now))
     }
 
-    pub(super) fn row(&self, now: Instant) -> PathRow {
+    pub(super) fn row(&self, unreachable_services: Vec<String>, now: Instant) -> PathRow {
         let preferred = self.choice().preferred();
         let rows: Vec<_> = self.slots().map(|slot| slot.row(now)).collect();
         let usable = rows.iter().any(|row| row.usable);
@@ -96,6 +96,7 @@ impl Peer {
             remote_gateway: self.target.gateway.name.clone(),
             address: self.target.gateway.quic_address.clone(),
             usable,
+            unreachable_services,
             transport: preferred.into(),
             rtt_ms: best.and_then(|row| row.rtt_ms),
             streams: rows.iter().map(|row| row.streams).sum(),

@@ -11,7 +11,7 @@ use tokio::net::UdpSocket;
 
 use super::relay::Relay;
 use super::world::*;
-use crate::transport::{SharedMinRtt, TransportOptions, TunnelSettings, endpoint};
+use crate::transport::{Exiting, SharedMinRtt, TransportOptions, TunnelSettings, endpoint};
 
 /// Waits until exactly `count` paths are usable, over any connection.
 pub(super) async fn until_usable(gateway: &Gateway, count: usize) {
@@ -27,7 +27,13 @@ pub(super) async fn until_usable(gateway: &Gateway, count: usize) {
 /// A gateway that answers probes and closes the connection on the first flow.
 async fn fragile(trust: &Trust) -> SocketAddr {
     let (listen, tunnel) = ("127.0.0.1:0".parse().unwrap(), TunnelSettings::default());
-    let options = TransportOptions { listen, tunnel, state_dir: None, min_rtt: SharedMinRtt::default() };
+    let options = TransportOptions {
+        listen,
+        tunnel,
+        state_dir: None,
+        min_rtt: SharedMinRtt::default(),
+        exiting: Exiting::default(),
+    };
     let (endpoint, _) = endpoint(&options, &trust.west_gateway()).unwrap();
     let address = endpoint.local_addr().unwrap();
     tokio::spawn(async move {
@@ -107,6 +113,7 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
         tunnel: TunnelSettings::default(),
         state_dir: Some(directory.path().to_owned()),
         min_rtt: SharedMinRtt::default(),
+        exiting: Exiting::default(),
     };
     // Only the reset key matters here: the second endpoint knows nothing of the first one's connections. The first one
     // lives in a runtime of its own, whose end is as sudden as a kill.
@@ -123,7 +130,9 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
     let client = quinn::Endpoint::client("127.0.0.1:0".parse().unwrap()).unwrap();
     let domain = mesh::model::TrustDomain::new("west.demo").unwrap();
     let (tunnel, min_rtt) = (TunnelSettings::default(), SharedMinRtt::default());
-    let config = crate::transport::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt).unwrap();
+    let config =
+        crate::transport::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt, &Exiting::default())
+            .unwrap();
     let connection = client.connect_with(config, address, identity::DUMMY_SERVER_NAME).unwrap().await.unwrap();
     doomed.shutdown_background();
     let deadline = Instant::now() + Duration::from_secs(10);

@@ -8,19 +8,21 @@ use quinn::congestion::{Controller, ControllerFactory, ControllerMetrics};
 use quinn_proto::RttEstimator;
 use wan_congestion::LossProbe;
 
+use super::exiting::Exiting;
 use super::min_rtt::SharedMinRtt;
 
 /// Adds loss probes to controllers of another kind, and records the minimum RTT if it is needed.
 pub(super) struct LossProbing {
     pub(super) inner: Arc<dyn ControllerFactory + Send + Sync>,
     pub(super) min_rtt: Option<SharedMinRtt>,
+    pub(super) exiting: Exiting,
 }
 
 impl ControllerFactory for LossProbing {
     fn build(self: Arc<Self>, now: Instant, current_mtu: u16) -> Box<dyn Controller> {
         let inner = Arc::clone(&self.inner).build(now, current_mtu);
         let (loss_probe, min_rtt) = (LossProbe::new(now, current_mtu), self.min_rtt.clone());
-        Box::new(LossProbingController { inner, loss_probe, min_rtt })
+        Box::new(LossProbingController { inner, loss_probe, min_rtt, exiting: self.exiting.clone() })
     }
 }
 
@@ -28,6 +30,7 @@ struct LossProbingController {
     inner: Box<dyn Controller>,
     loss_probe: LossProbe,
     min_rtt: Option<SharedMinRtt>,
+    exiting: Exiting,
 }
 
 impl Controller for LossProbingController {
@@ -61,7 +64,7 @@ impl Controller for LossProbingController {
     }
 
     fn window(&self) -> u64 {
-        self.loss_probe.window(Instant::now(), self.inner.window())
+        self.exiting.window().unwrap_or_else(|| self.loss_probe.window(Instant::now(), self.inner.window()))
     }
 
     fn metrics(&self) -> ControllerMetrics {
@@ -73,6 +76,7 @@ impl Controller for LossProbingController {
             inner: self.inner.clone_box(),
             loss_probe: self.loss_probe.clone(),
             min_rtt: self.min_rtt.clone(),
+            exiting: self.exiting.clone(),
         })
     }
 

@@ -33,7 +33,11 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
     let usable = || row.connections.iter().filter(|connection| connection.usable);
     Path {
         gateway: gateway.to_owned(),
-        state: if row.usable { LinkState::Up } else { LinkState::Down },
+        state: match row.usable {
+            true if row.unreachable_services.is_empty() => LinkState::Up,
+            true => LinkState::Degraded,
+            false => LinkState::Down,
+        },
         transport: row.usable.then_some(transport),
         splicing: splicing(&row, wire),
         rtt_ms: row.rtt_ms.filter(|_| row.usable),
@@ -43,6 +47,7 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
             .filter_map(|connection| connection.congestion_window)
             .reduce(u64::saturating_add),
         remote_gateway: row.remote_gateway,
+        unreachable_services: row.unreachable_services,
     }
 }
 
@@ -68,7 +73,7 @@ fn link(from: String, to: String, paths: Vec<Path>, measured: &Measured, edges: 
     services.sort_by_key(|it| std::cmp::Reverse(it.rates.request_bytes.saturating_add(it.rates.response_bytes)));
     Link {
         state: match paths.iter().filter(|path| path.state == LinkState::Up).count() {
-            0 => LinkState::Down,
+            0 if paths.iter().all(|path| path.state == LinkState::Down) => LinkState::Down,
             up if up < paths.len() => LinkState::Degraded,
             _ => LinkState::Up,
         },
@@ -157,5 +162,12 @@ mod tests {
         );
         assert_eq!((link.loss_share, link.sent_bytes_per_second), (Some(0.05), 500.0));
         assert_eq!(link.paths.iter().map(|path| path.loss_share).collect::<Vec<_>>(), [Some(0.05), None, None]);
+    }
+
+    #[test]
+    fn a_gateway_that_cannot_reach_some_pods_degrades_its_path_and_its_link() {
+        let row = PathRow { usable: true, unreachable_services: vec!["shop/store".to_owned()], ..PathRow::default() };
+        let links = of(vec![("east", "a", row)], &Measured::default());
+        assert_eq!([links[0].state, links[0].paths[0].state], [LinkState::Degraded; 2]);
     }
 }

@@ -187,8 +187,11 @@ pub struct Path {
     pub gateway: String,
     /// The gateway in the other cluster.
     pub remote_gateway: String,
-    /// Up or down.
+    /// Degraded if it is usable but has unreachable services.
     pub state: LinkState,
+    /// The services with pods that the remote gateway cannot reach although another gateway can.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unreachable_services: Vec<String>,
     /// `None` while the path is down.
     pub transport: Option<LinkTransport>,
     /// Whether busy flows move to lanes.

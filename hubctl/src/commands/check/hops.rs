@@ -109,7 +109,9 @@ fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
     let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
     for path in to_remote {
         let name = &path.remote_gateway;
-        if path.usable {
+        if path.usable && !path.unreachable_services.is_empty() {
+            broken.push(format!("{name}: cannot reach the pods of {}", path.unreachable_services.join(", ")));
+        } else if path.usable {
             let rtt = path.rtt_ms.map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
             if path.transport == Transport::Tcp { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
         } else {
@@ -149,11 +151,16 @@ mod tests {
             {"path": "b", "cluster": "west", "remote_gateway": "gateway-2", "usable": false, "last_error": "timed out"},
             {"path": "c", "cluster": "north", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 1.0},
             {"path": "d", "cluster": "dark", "remote_gateway": "gateway-1", "usable": true, "transport": "tcp"},
+            {"cluster": "cut", "remote_gateway": "gateway-1", "usable": true, "unreachable_services": ["shop/store"]},
         ]))
         .unwrap();
         assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
         assert_eq!(judge_paths(&paths, "dark").0, Verdict::Warn, "QUIC does not work there");
         assert_eq!(judge_paths(&paths, "north"), (Verdict::Ok, "gateway-1 1.0 ms".to_owned()));
+        assert_eq!(
+            judge_paths(&paths, "cut"),
+            (Verdict::Fail, "gateway-1: cannot reach the pods of shop/store".to_owned())
+        );
         let (verdict, why) = judge_paths(&paths, "south");
         assert!(verdict == Verdict::Fail && why.starts_with("no gateway is known in that cluster"), "{why}");
     }

@@ -1,5 +1,6 @@
 //! `hubctl links`: the health and the traffic of each pair of clusters.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use admin_api::live::{Link, LinkState, LinkTransport, Splicing};
@@ -37,7 +38,26 @@ pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
             escaped(&link.to)
         ));
     }
+    note_unreachable_services(&found.links);
     Ok(text::report(&found.problems))
+}
+
+/// Names each gateway that cannot reach its pods once, however many paths lead to it.
+fn note_unreachable_services(links: &[Link]) {
+    let mut by_gateway: BTreeMap<String, BTreeSet<&str>> = BTreeMap::new();
+    for link in links {
+        for path in link.paths.iter().filter(|path| !path.unreachable_services.is_empty()) {
+            let services = by_gateway.entry(format!("{}/{}", link.to, path.remote_gateway)).or_default();
+            services.extend(path.unreachable_services.iter().map(String::as_str));
+        }
+    }
+    for (gateway, services) in by_gateway {
+        note(&format!(
+            "{} cannot reach the pods of {}\nhint: check the node and the NetworkPolicies of that gateway",
+            escaped(&gateway),
+            escaped(&Vec::from_iter(services).join(", "))
+        ));
+    }
 }
 
 fn links(links: &[Link]) -> Table {

@@ -1,0 +1,88 @@
+//! Learns from flows which remote gateways cannot reach their pods, and checks those gateways until they can.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use api::tunnel::{Header, Reply, reply};
+use mesh::model::Denial;
+use mesh::transport::{FlowClass, RemotePods};
+use proxy::transport::tunnel;
+use tokio::io::AsyncWriteExt;
+use tokio::time::{sleep, timeout};
+
+use super::{Connection, FlowRequirements, Paths};
+
+/// After this time and four round trips without an answer, other flows avoid the gateway. If its packets to the pods are
+/// dropped, it takes several seconds to say so, and clients may give up earlier.
+const SLOW_ANSWER: Duration = Duration::from_secs(1);
+/// The pause between two checks of a gateway.
+const CHECK_INTERVAL: Duration = Duration::from_secs(3);
+/// Longer than a remote gateway tries to connect.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
+
+impl Paths {
+    /// Waits for the answer to a flow, and records a failure meanwhile if it is slow.
+    pub(crate) async fn await_answer<F: Future + Unpin>(
+        &self,
+        pods: &RemotePods,
+        connection: &Connection,
+        mut answer: F,
+    ) -> F::Output {
+        if let Ok(answered) = timeout(SLOW_ANSWER + connection.rtt() * 4, &mut answer).await {
+            return answered;
+        }
+        // A silent connection says nothing about the pods behind it.
+        if !connection.is_suspect(Instant::now()) {
+            self.record_failure(pods, connection);
+        }
+        answer.await
+    }
+
+    /// The gateway behind a connection has not reached the pods.
+    pub(crate) fn record_failure(&self, pods: &RemotePods, connection: &Connection) {
+        self.reachability().record_failure(pods, &connection.labels().remote_gateway, Instant::now());
+    }
+
+    /// The gateway behind a connection has accepted the flow with this header.
+    pub(crate) fn record_success(self: &Arc<Self>, pods: &RemotePods, connection: &Connection, header: &Header) {
+        let failed = self.reachability().record_success(pods, &connection.labels().remote_gateway, Instant::now());
+        for gateway in failed {
+            tokio::spawn(check(Arc::clone(self), pods.clone(), gateway, header.clone()));
+        }
+    }
+
+    /// Opens a flow without any bytes, so that no client has to wait for the result. `None`: it was not denied.
+    async fn denial_of(&self, pods: &RemotePods, gateway: &str, header: &Header) -> Option<Denial> {
+        let since = Instant::now();
+        let requirements = FlowRequirements { pods, class: FlowClass::Small, since, denied_by: &[] };
+        let (connection, _) = self.best_connection(requirements, &[], since, |name| name == gateway)?;
+        let mut io = connection.open().await.ok()?;
+        io.write_all(&tunnel::to_frame(header).ok()?).await.ok()?;
+        match tunnel::read_frame::<Reply, _>(&mut io).await.ok()?.reply? {
+            reply::Reply::Denied(denied) => Denial::from_wire(&denied.reason),
+            reply::Reply::Accepted(_) => None,
+        }
+    }
+}
+
+async fn check(paths: Arc<Paths>, pods: RemotePods, gateway: String, header: Header) {
+    let mut is_reported = false;
+    loop {
+        let denial = timeout(CHECK_TIMEOUT, paths.denial_of(&pods, &gateway, &header)).await;
+        if denial != Ok(Some(Denial::EndpointUnreachable)) {
+            return paths.reachability().forget(&pods, &gateway);
+        }
+        if !paths.reachability().confirm(&pods, &gateway, Instant::now()) {
+            return;
+        }
+        if !std::mem::replace(&mut is_reported, true) {
+            tracing::warn!(
+                cluster = %pods.cluster,
+                gateway,
+                service = %pods.service,
+                "a remote gateway cannot reach pods that another gateway reaches; hint: check its node and NetworkPolicies"
+            );
+        }
+        sleep(CHECK_INTERVAL).await;
+    }
+}
