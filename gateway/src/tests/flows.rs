@@ -174,7 +174,9 @@ async fn a_sidecar_sees_the_health_of_paths() {
     world.east.view.send(std::sync::Arc::new(east_view(&[]))).unwrap();
     while !usable.is_empty() {
         let event = next().await;
-        assert!(!event.usable);
-        usable.remove(&event.path);
+        // An earlier event can still be on its way, such as that a connection has become near.
+        if !event.usable {
+            usable.remove(&event.path);
+        }
     }
 }
