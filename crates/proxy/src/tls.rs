@@ -33,11 +33,19 @@ impl<T: AbortableStream> AbortableStream for tokio_rustls::server::TlsStream<T> 
     fn abort(&self) {
         self.get_ref().0.abort();
     }
+
+    fn allow_truncation(&mut self) {
+        self.get_mut().0.allow_truncation();
+    }
 }
 
 impl<T: AbortableStream> AbortableStream for TlsClose<T> {
     fn abort(&self) {
         self.get_ref().abort();
+    }
+
+    fn allow_truncation(&mut self) {
+        self.inner_mut().allow_truncation();
     }
 }
 

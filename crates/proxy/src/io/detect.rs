@@ -212,6 +212,10 @@ impl AbortableStream for Rewind<BoxedStream> {
     fn abort(&self) {
         self.inner.abort();
     }
+
+    fn allow_truncation(&mut self) {
+        self.inner.allow_truncation();
+    }
 }
 
 #[cfg(test)]

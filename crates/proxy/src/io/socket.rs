@@ -1,6 +1,6 @@
 //! The owner of a TCP socket, which charges, closes and resets it.
 //!
-//! **Invariant:** an application reads a normal end only after a shutdown. Until then the socket has a linger time of zero,
+//! **Invariant:** a broken transfer never looks complete. Until its shutdown the socket has a linger time of zero,
 //! so the kernel resets the connection however the socket is closed, even if the process is killed.
 
 mod closing;
@@ -35,7 +35,7 @@ pub struct Socket {
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Ending {
     Reset,
-    /// The end of TCP without the end of TLS, which a proxy treats as a failure.
+    /// The end of TCP before the end of TLS or of an HTTP message, which the peer treats as a failure.
     Truncated,
     Complete,
 }
@@ -61,7 +61,7 @@ impl Socket {
     /// the data of many flows, so it is no reason to shed the connection.
     pub(crate) fn between_proxies(mut self) -> Self {
         self.share.iter().for_each(|share| share.set_socket(None));
-        self.end_without_reset(Ending::Truncated);
+        self.allow_truncation();
         self
     }
 
@@ -158,6 +158,10 @@ impl ChunkStream for Socket {}
 impl AbortableStream for Socket {
     fn abort(&self) {
         self.is_aborted.store(true, Ordering::Relaxed);
+    }
+
+    fn allow_truncation(&mut self) {
+        self.end_without_reset(Ending::Truncated);
     }
 }
 

@@ -14,6 +14,10 @@ use crate::io::copy::{ChunkStream, abort_tcp};
 pub trait AbortableStream: Io + ChunkStream {
     /// Makes a later drop reset the stream.
     fn abort(&self);
+
+    /// Lets a later drop close TCP normally, so that the bytes written so far arrive. Call it only if the framing of those
+    /// bytes tells the peer that they are incomplete. TLS still sends no `close_notify`.
+    fn allow_truncation(&mut self) {}
 }
 
 /// Any stream that can be reset.

@@ -30,6 +30,10 @@ impl<T> TlsClose<T> {
         &self.inner
     }
 
+    pub(super) fn inner_mut(&mut self) -> &mut T {
+        &mut self.inner
+    }
+
     fn excuse(&self, result: io::Result<()>, kind: ErrorKind) -> io::Result<()> {
         result.or_else(|error| if self.lenient && error.kind() == kind { Ok(()) } else { Err(error) })
     }

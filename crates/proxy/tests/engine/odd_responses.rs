@@ -70,3 +70,16 @@ async fn an_http2_client_gets_the_status_and_the_received_part_of_a_broken_respo
         }
     }
 }
+
+#[tokio::test]
+async fn a_client_of_http_1_0_gets_a_reset_after_a_broken_response() {
+    let topology = Topology::start(Protocol::Http).await;
+    // The test itself accepts the connections of the other entries.
+    let at = topology.entries[1];
+    for (framing, part, _) in CUT_SHORT {
+        let mut client = send(at, "GET / HTTP/1.0\r\nhost: a\r\n\r\n").await;
+        respond_and_close(&topology, framing, part).await;
+        let read = tokio::time::timeout(PATIENCE, client.read_to_end(&mut Vec::new())).await.unwrap();
+        assert_eq!(read.unwrap_err().kind(), std::io::ErrorKind::ConnectionReset, "{framing}");
+    }
+}

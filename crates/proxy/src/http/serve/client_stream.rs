@@ -20,6 +20,7 @@ use super::handler::ErrorHeaders;
 use super::outbox::Outbox;
 use crate::http::target::RawTarget;
 use crate::io::batch::Corked;
+use crate::io::stream::BoxedStream;
 
 /// How long a request continues after its client has closed. A client that has left looks like one that closed only its sending
 /// side and still waits, as `printf … | nc` does.
@@ -207,7 +208,7 @@ impl<T: AsyncRead + AsyncWrite + Unpin> AsyncRead for ClientStream<T> {
     }
 }
 
-impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
+impl AsyncWrite for ClientStream<BoxedStream> {
     fn poll_write(mut self: Pin<&mut Self>, cx: &mut Context<'_>, buf: &[u8]) -> Poll<io::Result<usize>> {
         let written = match self.intercept(buf) {
             Some(count) => Poll::Ready(Ok(count)),
@@ -234,7 +235,11 @@ impl<T: AsyncWrite + Unpin> AsyncWrite for ClientStream<T> {
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let Self { outbox, inner, current, .. } = self.get_mut();
-        current.note_write(outbox.poll_flush(cx, inner))
+        let flushed = current.note_write(outbox.poll_flush(cx, inner));
+        if flushed.is_ready() && outbox.is_truncated() {
+            inner.inner_mut().allow_truncation();
+        }
+        flushed
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {

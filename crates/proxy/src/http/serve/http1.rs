@@ -71,6 +71,7 @@ fn respond(
     (mut active, share): (ActiveRequest, Share),
     outbox: Outbox,
 ) -> impl Future<Output = Result<Response<ResponseBody>, Infallible>> + use<> {
+    let is_framed = request.version() == Version::HTTP_11;
     let mut relay = InterimRelay::of(&request);
     let request_body = RequestBody::share(&mut request);
     let mut handler = handle(request, share);
@@ -89,7 +90,7 @@ fn respond(
         // The server's version is of its hop. From this one hyper derives the framing and keep-alive for any client.
         *response.version_mut() = Version::HTTP_11;
         active.mark_answered();
-        Ok(response.map(|inner| ResponseBody { inner, failure: None, outbox, _active: active }))
+        Ok(response.map(|inner| ResponseBody { inner, failure: None, is_framed, outbox, _active: active }))
     }
 }
 
@@ -98,6 +99,8 @@ fn respond(
 struct ResponseBody {
     inner: Body,
     failure: Option<BodyError>,
+    /// The client gets a length or chunks. An HTTP/1.0 client may notice a failure only by a reset.
+    is_framed: bool,
     outbox: Outbox,
     _active: ActiveRequest,
 }
@@ -111,6 +114,9 @@ impl HttpBody for ResponseBody {
             match ready!(Pin::new(&mut self.inner).poll_frame(cx)) {
                 Some(Err(error)) => self.failure = Some(error),
                 frame => return Poll::Ready(frame),
+            }
+            if self.is_framed {
+                self.outbox.mark_truncated();
             }
             self.outbox.request_flush();
             // hyper does not flush after every poll of a body.

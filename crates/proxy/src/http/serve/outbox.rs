@@ -26,6 +26,7 @@ struct State {
     unsent: Mutex<Vec<u8>>,
     is_flush_requested: AtomicBool,
     suppresses_continue: AtomicBool,
+    is_truncated: AtomicBool,
 }
 
 impl Outbox {
@@ -59,6 +60,15 @@ impl Outbox {
     /// Ready when no flush is outstanding. The flush wakes the task.
     pub(super) fn poll_flushed(&self) -> Poll<()> {
         if self.0.is_flush_requested.load(Ordering::Relaxed) { Poll::Pending } else { Poll::Ready(()) }
+    }
+
+    /// The response has broken off, and its framing will tell the client so.
+    pub(super) fn mark_truncated(&self) {
+        self.0.is_truncated.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn is_truncated(&self) -> bool {
+        self.0.is_truncated.load(Ordering::Relaxed)
     }
 
     /// Drops hyper's own `100 Continue` if that is what it writes next. Its buffer must be empty.

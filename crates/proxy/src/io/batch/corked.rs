@@ -59,6 +59,11 @@ impl<T> Corked<T> {
         self.is_corked = true;
     }
 
+    /// The stream itself.
+    pub(crate) fn inner_mut(&mut self) -> &mut T {
+        &mut self.inner
+    }
+
     /// The stream of a connection that was never corked.
     pub(crate) fn into_inner(self) -> T {
         self.inner

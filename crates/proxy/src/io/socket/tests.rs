@@ -51,8 +51,9 @@ impl Client {
 
     /// Displaces the connection with the flows of many other sources.
     fn shed(&self) {
-        let open = |number| self.shares.open(Source::Address([10, number, 0, 1].into()), Cost::CONNECTION);
-        drop((0..200).map(open).collect::<Vec<_>>());
+        let source = |number| Source::ProxyOf(format!("spiffe://east.demo/ns/n{number}/sa/web").parse().unwrap());
+        let others: Vec<_> = (0..200).map(|number| self.shares.open(source(number), Cost::CONNECTION)).collect();
+        assert!(others.iter().all(Result::is_ok), "the connection has made no room");
     }
 
     async fn read(&mut self) -> Result<usize, io::ErrorKind> {
