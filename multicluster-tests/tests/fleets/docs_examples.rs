@@ -8,7 +8,8 @@ use std::time::Duration;
 use fleet::call::Call;
 use http::Method;
 use multicluster_tests::{
-    CallOutcome, Certificates, Scenario, answer, assert_share, call_many, call_once, count_by, curl, require_tool, step,
+    CallOutcome, Certificates, Scenario, answer, assert_share, call_many, call_once, count_by, curl, eventually,
+    require_tool, step,
 };
 
 /// The names that the pages use.
@@ -29,6 +30,19 @@ clusters:
       - {name: shop, labels: {app: shop, version: v1}, ports: [{name: http, port: 9080, protocol: http}]}
       - {name: shop-next, labels: {app: shop-next, version: v1}, ports: [{name: http, port: 9080, protocol: http}]}
       - {name: cart, replicas: 2, labels: {app: cart, version: v1}, ports: [{name: http, port: 8080, protocol: http}]}
+      - {name: admin, namespace: shop, ports: [{name: http, port: 8080, protocol: http}]}
+      - {name: oauth2-proxy, namespace: shop, ports: [{name: http, port: 4180, protocol: http}]}
+";
+
+/// The Gateway that the routes of the pages name.
+const PUBLIC: &str = "
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: public, namespace: istio-system}
+spec:
+  gatewayClassName: isthmus
+  addresses: [{type: Hostname, value: istio-ingressgateway}]
+  listeners: [{name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}]
 ";
 
 const REVIEWS: &str = "http://reviews:9080/";
@@ -91,6 +105,8 @@ async fn has_effect(scenario: &Scenario, certificates: &Certificates, name: &str
         "destination-rule 1" => breaker(scenario).await,
         "destination-rule 2" => cookie(scenario).await,
         "gateway 1" => ingress(scenario, certificates).await,
+        "gateway-api 1" => outside_backend(scenario).await,
+        "gateway-api-auth 1" => login(scenario).await,
         "service-entry 2" => leads_to(scenario, "db.internal.example:5432", &["10.20.0.11", "10.20.0.12"]).await,
         "workload-entry 1" => leads_to(scenario, "legacy.internal.example:8080", &["10.30.0.7", "sa/legacy"]).await,
         "sidecar 1" => registry(scenario).await,
@@ -168,6 +184,27 @@ async fn ingress(scenario: &Scenario, certificates: &Certificates) {
         let answered = answer(curl("bookinfo.example.com", at, path, certificates, &[]).await);
         assert!(answered.whoami.pod.starts_with(pod), "{path}: {answered:?}");
     }
+}
+
+async fn outside_backend(scenario: &Scenario) {
+    scenario.apply("east", PUBLIC).await;
+    let command = ["explain", "--from", "east/istio-ingressgateway", "--to", "http://pay.shop.example.com/"];
+    let explained = scenario.ok(&command).await;
+    assert!(explained.contains("forward") && explained.contains("shop/api.payments.example"), "{explained}");
+    scenario.delete("east", PUBLIC).await;
+}
+
+/// The echo server stands in for the authorizer.
+async fn login(scenario: &Scenario) {
+    scenario.apply("east", PUBLIC).await;
+    let at = SocketAddr::from((scenario.fleet.cluster("east").expect("east").edges[0].ip, 8080));
+    let call = Call::get(at, "http://admin.shop.example.com/").expect("a URL");
+    eventually("the port is open", Duration::from_secs(30), async || call.send().await.map_err(|it| it.to_string()))
+        .await;
+    scenario.control("east/oauth2-proxy", "fail/1/401").await;
+    assert_eq!(call_once(&call).await.status, 401);
+    assert_eq!(call_once(&call).await.answer.whoami.pod, "admin-1");
+    scenario.delete("east", PUBLIC).await;
 }
 
 async fn response_rules(scenario: &Scenario) {

@@ -86,6 +86,15 @@ spec:
   maxBodyBytes: 10
 ";
 
+const SERVER_OF_A_TEAM: &str = "
+apiVersion: networking.istio.io/v1
+kind: Gateway
+metadata: {name: all-hosts, namespace: blog}
+spec:
+  selector: {istio: ingressgateway}
+  servers: [{port: {number: 443, name: https, protocol: HTTPS}, hosts: ['*'], tls: {mode: SIMPLE, credentialName: shop-tls}}]
+";
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn one_gateway_serves_an_import_with_tls_policies_drain_and_failover() {
     require_tool("curl", "curl");
@@ -130,6 +139,9 @@ async fn one_gateway_serves_an_import_with_tls_policies_drain_and_failover() {
     assert_eq!(answer(curl("a.shop.test", encrypted, "/", &certificates, &[]).await).whoami.cluster, "east");
     let other_host = ["-H", "host: b.shop.test", "-o", "/dev/null", "-w", "%{http_code}"];
     assert_eq!(curl("a.shop.test", encrypted, "/", &certificates, &other_host).await.as_deref(), Ok("421"));
+    scenario.apply("east", SERVER_OF_A_TEAM).await;
+    assert_eq!(curl("c.shop.test", encrypted, "/", &certificates, &other_host).await.as_deref(), Ok("421"));
+    scenario.delete("east", SERVER_OF_A_TEAM).await;
 
     step("a renewal whose key does not fit");
     let renewal = certificates.secret_of("shop-tls", &[("tls.crt", "shop.crt"), ("tls.key", "ca.key")]);

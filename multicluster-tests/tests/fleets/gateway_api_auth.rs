@@ -105,6 +105,7 @@ impl Site {
         let seen =
             ["host", "authorization", "x-role", "cookie"].map(|name| check.headers.get(name).map(String::as_str));
         assert_eq!(seen, [Some("shop.test"), Some("Basic YTpi"), Some("100% admin"), None]);
+        assert_eq!(check.headers["x-forwarded-for"], "127.0.0.1");
         assert!(check.client_identity.contains("/ns/istio-system/"), "{check:?}");
 
         let unnamed = self.get("/http", &["x-user: root", "x-echo-header: x-unlisted=1"]).await;

@@ -43,12 +43,14 @@ fn route_to(team: &str, server: Ipv4Addr) -> String {
 apiVersion: v1
 kind: Service
 metadata: {{name: pods, namespace: {team}}}
-spec: {{clusterIP: None, selector: {{app: machine}}, ports: [{{name: http, port: 9080}}]}}
+spec: {{clusterIP: None, ports: [{{name: http, port: 9080}}]}}
 ---
-apiVersion: networking.istio.io/v1
-kind: WorkloadEntry
-metadata: {{name: machine, namespace: {team}}}
-spec: {{address: {server}, labels: {{app: machine}}}}
+apiVersion: discovery.k8s.io/v1
+kind: EndpointSlice
+metadata: {{name: pods, namespace: {team}, labels: {{kubernetes.io/service-name: pods}}}}
+addressType: IPv4
+ports: [{{name: http, port: 9080}}]
+endpoints: [{{addresses: [{server}]}}]
 ---
 apiVersion: networking.istio.io/v1
 kind: ServiceEntry

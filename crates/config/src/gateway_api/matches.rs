@@ -36,6 +36,11 @@ pub(super) fn among_http_rules([service, method, headers, ..]: Rank) -> Rank {
     [PREFIX, 0, 2 + service, method, headers]
 }
 
+/// Puts a gRPC match after all HTTP matches.
+pub(super) fn after_http_rules([service, method, headers, ..]: Rank) -> Rank {
+    [EXPRESSION, 0, service, method, headers]
+}
+
 pub(super) fn is_prefix(condition: &HttpMatch) -> bool {
     matches!(condition.uri, Some(StringMatch::Segments(_)))
 }

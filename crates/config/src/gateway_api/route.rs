@@ -252,6 +252,7 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
             route.ignored.push(Problem::unsupported(&rule.origin.path, message, hint).finding(backends.route));
         }
         let size = json_size(&rule);
+        let has_login = spec.filters.iter().any(|it| it.kind == "ExternalAuth" || it.external_auth.is_some());
         for (rank, condition) in conditions {
             route.bytes += size + json_size(&condition);
             // A route that no Gateway has room for must not take the agent's memory either.
@@ -263,7 +264,8 @@ fn read<R: Rule>(spec: &RouteSpec<R>, backends: &mut Backends<'_>, route: &mut C
                     "use fewer matches or filters",
                 ));
             }
-            rules.push(RankedRule { rank, rule: Arc::new(HttpRule { matches: vec![condition], ..rule.clone() }) });
+            let rule = Arc::new(HttpRule { matches: vec![condition], ..rule.clone() });
+            rules.push(RankedRule { rank, rule, has_login });
         }
     }
     route.rules = Rules { requests: rules.into(), connections: None };

@@ -14,6 +14,8 @@ use super::matches::Rank;
 pub(super) struct RankedRule {
     pub(super) rank: Rank,
     pub(super) rule: Arc<HttpRule>,
+    /// Whether it was written with an `ExternalAuth` filter, even an invalid one.
+    pub(super) has_login: bool,
 }
 
 /// The rules of one route. Clones share them.

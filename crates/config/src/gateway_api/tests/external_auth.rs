@@ -134,3 +134,19 @@ fn a_backend_tls_policy_applies_to_the_authorizer() {
     assert!(matches!(&decision.policy.tls, ClientTls::Originate(tls) if tls.sni.as_deref() == Some("login.test")));
     assert_closed(&with_login(LOGIN, &[&policy.replace("System", "Typo")]), "");
 }
+
+#[test]
+fn the_content_type_of_grpc_avoids_no_login() {
+    let calls = "GRPCRoute shop/g {rules: [{backendRefs: [{name: c, port: 80}]}, \
+                 {matches: [{method: {service: shop.Cart}}], backendRefs: [{name: c, port: 80}]}]}";
+    let answers = |path: &str, settings: &str| {
+        let rule = format!("matches: [{{path: {{value: {path}}}}}], filters: [{}], {BACKEND}", filter(settings));
+        let cluster = Cluster::with(&[PLAIN, &format!("HTTPRoute shop/r {{rules: [{{{rule}}}]}}"), calls]);
+        ["admin", "other", "shop.Cart/Get"]
+            .map(|it| cluster.answer(&format!("http://x/{it} content-type=application/grpc")) == "c")
+    };
+    for settings in [LOGIN, "protocol: HTTP, backendRef: {name: gone, port: 80}", "protocol: typo"] {
+        assert_eq!(answers("/", settings), [false, false, true], "{settings}");
+        assert_eq!(answers("/admin", settings), [false, true, true], "{settings}");
+    }
+}

@@ -197,3 +197,14 @@ fn encoding_or_repeating_a_value_evades_no_limit() {
     assert_eq!(keys("/", &["ann", "x"]), ["3:ann", "1:x"]);
     assert_eq!(keys("/", &["ann", "ann"]), ["3:ann"]);
 }
+
+#[test]
+fn the_host_header_of_an_http2_request_is_its_authority() {
+    let descriptors = vec![Descriptor::Header("host".into())];
+    let rate_limits = vec![Arc::new(RateLimit { descriptors, ..limit(1, Duration::from_secs(1), 1) })];
+    let policy = InboundPolicy { rate_limits, ..InboundPolicy::default() };
+    let headers = &http::HeaderMap::new();
+    let http = HttpRequest { method: "GET", scheme: "http", authority: "shop", path_and_query: "/", headers };
+    let request = AccessRequest { http: Some(&http), ..AccessRequest::default() };
+    assert_eq!(applicable_rate_limits(&policy, &request)[0].key, "4:shop");
+}
