@@ -45,6 +45,10 @@ kind: Service
 metadata: {{name: pods, namespace: {team}}}
 spec: {{clusterIP: None, ports: [{{name: http, port: 9080}}]}}
 ---
+apiVersion: multicluster.x-k8s.io/v1alpha1
+kind: ServiceExport
+metadata: {{name: pods, namespace: {team}}}
+---
 apiVersion: discovery.k8s.io/v1
 kind: EndpointSlice
 metadata: {{name: pods, namespace: {team}, labels: {{kubernetes.io/service-name: pods}}}}
@@ -55,7 +59,7 @@ endpoints: [{{addresses: [{server}]}}]
 apiVersion: networking.istio.io/v1
 kind: ServiceEntry
 metadata: {{name: api, namespace: {team}}}
-spec: {{hosts: [api.test], ports: [{{name: http, number: 9080, protocol: HTTP}}], resolution: DNS, endpoints: [{{address: pods.{team}.svc.cluster.local}}]}}
+spec: {{hosts: [api.test], ports: [{{name: http, number: 9080, protocol: HTTP}}], resolution: DNS, endpoints: [{{address: pods.{team}.svc.clusterset.local}}]}}
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: HTTPRoute
