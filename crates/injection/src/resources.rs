@@ -57,6 +57,15 @@ impl Resources {
     }
 }
 
+/// The variable that gives a sidecar without a memory limit a quarter of its pod's. Its cgroup shows the pod's whole limit, and
+/// not what the application uses.
+pub(crate) fn part_of_pod_memory(of_pod: Option<&ResourceRequirements>, own: &Value) -> Option<Value> {
+    const LEAST_MEBIBYTES: f64 = 32.0;
+    let limit = of_pod?.limits.as_ref()?.get("memory").filter(|_| own["limits"]["memory"].is_null())?;
+    let mebibytes = (quantity(&limit.0)? / 4.0 / f64::from(1 << 20)).max(LEAST_MEBIBYTES);
+    Some(json!({"name": "ISTHMUS_MEMORY_LIMIT", "value": format!("{mebibytes:.0}Mi")}))
+}
+
 /// Whether an annotation sets a request or a limit.
 pub(crate) fn is_resource_annotation(name: &str) -> bool {
     ANNOTATIONS.iter().any(|(_, names)| names.contains(&name))

@@ -232,6 +232,17 @@ fn the_added_containers_share_the_resources_that_a_pod_sets_as_a_whole() {
 }
 
 #[test]
+fn a_sidecar_leaves_most_of_the_memory_of_its_pod_to_the_application() {
+    let part = |metadata: &str, limit: &str| {
+        let pod = injected(pod(metadata, &format!("{{resources: {{limits: {{memory: {limit}}}}}}}"))).0;
+        let variables = sidecar(&pod)["env"].as_array().unwrap().clone();
+        variables.iter().find(|it| it["name"] == "ISTHMUS_MEMORY_LIMIT").map(|it| it["value"].clone())
+    };
+    assert_eq!([part("{}", "1.5Gi"), part("{}", "100M")], [Some(json!("384Mi")), Some(json!("32Mi"))]);
+    assert_eq!(part("{annotations: {sidecar.istio.io/proxyMemoryLimit: 200Mi}}", "1Gi"), None);
+}
+
+#[test]
 fn injecting_again_gives_the_same_result_as_injecting_the_original() {
     let spec = "{containers: [
         {name: istio-proxy, image: auto, resources: {limits: {memory: 256Mi}}},
