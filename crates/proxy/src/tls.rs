@@ -22,6 +22,9 @@ pub use origination::TlsOriginator;
 pub use server::ServerConfigs;
 pub use subject_alt_names::{client_cert_header, client_certificate};
 
+use std::pin::Pin;
+use std::task::{Context, Poll, ready};
+
 use crate::io::copy::ChunkStream;
 use crate::io::stream::AbortableStream;
 
@@ -37,6 +40,17 @@ impl<T: AbortableStream> AbortableStream for tokio_rustls::server::TlsStream<T> 
     fn allow_truncation(&mut self) {
         self.get_mut().0.allow_truncation();
     }
+
+    /// nginx 1.22 takes a reset below TLS for the end of the data. No client accepts a fatal alert, whether it reads the alert or
+    /// fails to decrypt it. rustls has no function that encrypts one.
+    fn poll_signal_failure(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        const INTERNAL_ERROR_ALERT: [u8; 7] = [21, 3, 3, 0, 2, 2, 80];
+        let written = ready!(Pin::new(self.get_mut().0).poll_write(cx, &INTERNAL_ERROR_ALERT));
+        if written.is_ok_and(|count| count == INTERNAL_ERROR_ALERT.len()) {
+            self.allow_truncation();
+        }
+        Poll::Ready(())
+    }
 }
 
 impl<T: AbortableStream> AbortableStream for TlsClose<T> {
@@ -46,6 +60,10 @@ impl<T: AbortableStream> AbortableStream for TlsClose<T> {
 
     fn allow_truncation(&mut self) {
         self.inner_mut().allow_truncation();
+    }
+
+    fn poll_signal_failure(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.inner_mut().poll_signal_failure(cx)
     }
 }
 

@@ -216,6 +216,10 @@ impl AbortableStream for Rewind<BoxedStream> {
     fn allow_truncation(&mut self) {
         self.inner.allow_truncation();
     }
+
+    fn poll_signal_failure(&mut self, cx: &mut Context<'_>) -> Poll<()> {
+        self.inner.poll_signal_failure(cx)
+    }
 }
 
 #[cfg(test)]

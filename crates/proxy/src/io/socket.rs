@@ -29,6 +29,8 @@ pub struct Socket {
     share: Option<Share>,
     ending: Ending,
     is_aborted: AtomicBool,
+    /// Set while the shutdown of a connection to a server waits.
+    delivery: Option<Box<closing::Delivery>>,
 }
 
 /// What the peer gets if the socket is dropped now, and was neither aborted nor shed.
@@ -41,7 +43,7 @@ enum Ending {
 }
 
 impl Socket {
-    /// Takes over a connection to a server. The flow that uses it pays for it.
+    /// Takes over a connection to a server. The flow that uses it pays for it, so its shutdown waits for the delivery.
     pub(crate) fn dialled(stream: TcpStream) -> Self {
         Self::new(stream, None)
     }
@@ -54,7 +56,7 @@ impl Socket {
 
     fn new(stream: TcpStream, share: Option<Share>) -> Self {
         abort_tcp(&stream);
-        Self { stream, share, ending: Ending::Reset, is_aborted: AtomicBool::new(false) }
+        Self { stream, share, ending: Ending::Reset, is_aborted: AtomicBool::new(false), delivery: None }
     }
 
     /// For mutual TLS with another proxy. TLS detects a truncation, and a reset could discard an alert. The send queue holds
@@ -147,8 +149,21 @@ impl AsyncWrite for Socket {
         if self.must_reset() {
             return Poll::Ready(Err(io::ErrorKind::ConnectionAborted.into()));
         }
-        ready!(Pin::new(&mut self.stream).poll_shutdown(cx))?;
-        self.end_without_reset(Ending::Complete);
+        let this = &mut *self;
+        if this.ending != Ending::Complete {
+            ready!(Pin::new(&mut this.stream).poll_shutdown(cx))?;
+            this.end_without_reset(Ending::Complete);
+            this.delivery = this.share.is_none().then(Box::default);
+        }
+        if let Some(delivery) = &mut this.delivery
+            && !ready!(delivery.poll(cx, &SockRef::from(&this.stream), || closing::PATIENCE))
+        {
+            this.abort();
+            return Poll::Ready(Err(io::Error::new(
+                io::ErrorKind::TimedOut,
+                "the server does not read the last bytes",
+            )));
+        }
         Poll::Ready(Ok(()))
     }
 }

@@ -4,6 +4,7 @@
 //! each program.
 
 use std::pin::Pin;
+use std::task::{Context, Poll};
 
 use tokio::io::{AsyncRead, AsyncWrite, DuplexStream};
 use tokio::net::TcpStream;
@@ -18,6 +19,11 @@ pub trait AbortableStream: Io + ChunkStream {
     /// Lets a later drop close TCP normally, so that the bytes written so far arrive. Call it only if the framing of those
     /// bytes tells the peer that they are incomplete. TLS still sends no `close_notify`.
     fn allow_truncation(&mut self) {}
+
+    /// Tells the peer of a flushed stream that the transfer has failed, if there is a clearer way than the reset on drop.
+    fn poll_signal_failure(&mut self, _cx: &mut Context<'_>) -> Poll<()> {
+        Poll::Ready(())
+    }
 }
 
 /// Any stream that can be reset.

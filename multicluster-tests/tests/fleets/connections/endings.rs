@@ -1,11 +1,15 @@
 //! However a transfer ends, its receiver gets all bytes or an error.
 
+mod ends;
+
 use futures_util::future::join_all;
 use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
-use multicluster_tests::{Scenario, eventually, step};
+use multicluster_tests::{Certificates, Scenario, curl, eventually, step};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
+
+use ends::End;
 
 const FLEET: &str = "
 name: endings
@@ -41,6 +45,20 @@ spec:
   http: [{route: [{destination: {host: near, port: {number: 9080}}}]}]
 ";
 
+const TIMEOUTS: &str = "
+apiVersion: networking.istio.io/v1
+kind: DestinationRule
+metadata: {name: far}
+spec: {host: far.default.svc.clusterset.local, trafficPolicy: {connectionPool: {tcp: {idleTimeout: 5s}}}}
+---
+apiVersion: networking.istio.io/v1
+kind: VirtualService
+metadata: {name: far}
+spec:
+  hosts: [far.default.svc.clusterset.local]
+  http: [{timeout: 5s, route: [{destination: {host: far.default.svc.clusterset.local}}]}]
+";
+
 const WEB: &str = "east/web-1/sidecar";
 const NEAR: &str = "east/near-1/sidecar";
 const FAR: &str = "west/far-1/sidecar";
@@ -51,7 +69,7 @@ const WEST: &str = "west/gateway-1";
 /// More than the receiver's buffer, so that the last bytes wait in a proxy's socket when the transfer ends.
 const REST: usize = 100_000;
 
-/// The transfers whose receivers can tell a failure only by a reset.
+/// The transfers whose receivers know no length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 enum Kind {
     TcpDownload,
@@ -60,16 +78,37 @@ enum Kind {
     WebSocketDownload,
     WebSocketUpload,
     ResponseWithoutLength,
+    ChunkedResponse,
+    ChunkedUpload,
+    Http2Response,
+    Http2Upload,
 }
 
-const KINDS: [Kind; 6] = [
+const KINDS: [Kind; 10] = [
     Kind::TcpDownload,
     Kind::TcpDownloadAfterHalfClose,
     Kind::TcpUpload,
     Kind::WebSocketDownload,
     Kind::WebSocketUpload,
     Kind::ResponseWithoutLength,
+    Kind::ChunkedResponse,
+    Kind::ChunkedUpload,
+    Kind::Http2Response,
+    Kind::Http2Upload,
 ];
+
+/// WebSockets have no timeout, and that of a request begins after its upload.
+const KINDS_WITH_TIMEOUTS: [Kind; 6] = [
+    Kind::TcpDownload,
+    Kind::TcpDownloadAfterHalfClose,
+    Kind::TcpUpload,
+    Kind::ResponseWithoutLength,
+    Kind::ChunkedResponse,
+    Kind::Http2Response,
+];
+
+const CHUNKED: &str = "transfer-encoding: chunked\r\n";
+const UPGRADE: &str = "connection: upgrade\r\nupgrade: websocket\r\n";
 
 /// Each array has the TCP port first, and then the HTTP port.
 struct Route<'a> {
@@ -81,8 +120,8 @@ struct Route<'a> {
 /// A transfer whose first byte has arrived.
 struct Transfer {
     name: String,
-    sender: TcpStream,
-    receiver: TcpStream,
+    sender: End,
+    receiver: End,
 }
 
 impl Route<'_> {
@@ -90,37 +129,57 @@ impl Route<'_> {
         [self.dials[0].connect().await, self.servers[0].accept().await.unwrap().0]
     }
 
-    async fn connect_http(&self, version: &str, status: u16, headers: &str) -> [TcpStream; 2] {
-        let mut client = self.dials[1].connect().await;
-        let request = format!("GET / HTTP/{version}\r\nhost: {}\r\n{headers}\r\n", self.dials[1].authority());
-        client.write_all(request.as_bytes()).await.unwrap();
+    async fn respond(&self, status: u16, headers: &str) -> TcpStream {
         let mut server = self.servers[1].accept().await.unwrap().0;
         read_head(&mut server).await.unwrap();
         server.write_all(format!("HTTP/1.1 {status} OK\r\n{headers}\r\n").as_bytes()).await.unwrap();
+        server
+    }
+
+    async fn connect_http(&self, line: &str, status: u16, headers: &str) -> [TcpStream; 2] {
+        let mut client = self.dials[1].connect().await;
+        let request = format!("{line}\r\nhost: {}\r\n{headers}\r\n", self.dials[1].authority());
+        client.write_all(request.as_bytes()).await.unwrap();
+        let server = self.respond(status, headers).await;
         read_head(&mut client).await.unwrap();
         [client, server]
     }
 
+    async fn connect_http2(&self, is_upload: bool) -> [End; 2] {
+        let (mut requests, connection) = h2::client::handshake(self.dials[1].connect().await).await.unwrap();
+        tokio::spawn(connection);
+        let request = http::Request::post(format!("http://{}/", self.dials[1].authority())).body(()).unwrap();
+        let (response, stream) = requests.send_request(request, !is_upload).unwrap();
+        let server = self.respond(200, &format!("{CHUNKED}connection: close\r\n")).await;
+        [End::Http2(stream, response.await.unwrap().into_body()), End::Chunked(server)]
+    }
+
     async fn begin(&self, kind: Kind) -> Transfer {
-        let [mut client, mut server] = match kind {
-            Kind::TcpDownload | Kind::TcpDownloadAfterHalfClose | Kind::TcpUpload => self.connect_tcp().await,
-            Kind::WebSocketDownload | Kind::WebSocketUpload => {
-                self.connect_http("1.1", 101, "connection: upgrade\r\nupgrade: websocket\r\n").await
+        let is_upload =
+            matches!(kind, Kind::TcpUpload | Kind::WebSocketUpload | Kind::ChunkedUpload | Kind::Http2Upload);
+        let [client, server] = match kind {
+            Kind::TcpDownload | Kind::TcpUpload => self.connect_tcp().await.map(End::Raw),
+            Kind::TcpDownloadAfterHalfClose => {
+                let [mut client, mut server] = self.connect_tcp().await;
+                client.shutdown().await.unwrap();
+                assert_eq!(server.read(&mut [0]).await.unwrap(), 0);
+                [client, server].map(End::Raw)
             }
-            Kind::ResponseWithoutLength => self.connect_http("1.0", 200, "").await,
+            Kind::WebSocketDownload | Kind::WebSocketUpload => {
+                self.connect_http("GET / HTTP/1.1", 101, UPGRADE).await.map(End::Raw)
+            }
+            Kind::ResponseWithoutLength => self.connect_http("GET / HTTP/1.0", 200, "").await.map(End::Raw),
+            Kind::ChunkedResponse => {
+                let [client, server] = self.connect_http("GET / HTTP/1.1", 200, "").await;
+                [End::Chunked(client), End::Raw(server)]
+            }
+            Kind::ChunkedUpload => self.connect_http("POST / HTTP/1.1", 200, CHUNKED).await.map(End::Chunked),
+            Kind::Http2Response | Kind::Http2Upload => self.connect_http2(is_upload).await,
         };
-        if kind == Kind::TcpDownloadAfterHalfClose {
-            client.shutdown().await.unwrap();
-            assert_eq!(server.read(&mut [0]).await.unwrap(), 0);
-        }
-        let name = format!("{kind:?} through {:?}", self.proxies);
-        let mut transfer = match kind {
-            Kind::TcpUpload | Kind::WebSocketUpload => Transfer { name, sender: client, receiver: server },
-            _ => Transfer { name, sender: server, receiver: client },
-        };
-        transfer.sender.write_u8(1).await.unwrap();
-        transfer.receiver.read_u8().await.unwrap();
-        transfer
+        let [mut sender, mut receiver] = if is_upload { [client, server] } else { [server, client] };
+        sender.send(1).await;
+        receiver.read_first().await;
+        Transfer { name: format!("{kind:?} through {:?}", self.proxies), sender, receiver }
     }
 }
 
@@ -137,9 +196,9 @@ async fn begin_through(routes: &[Route<'_>], proxies: &[&str]) -> Vec<Transfer> 
 }
 
 /// The number of bytes until a normal end; `None` after an error.
-async fn read_rest(mut receiver: TcpStream, name: &str) -> Option<usize> {
-    let read = timeout(PATIENCE, receiver.read_to_end(&mut Vec::new())).await;
-    read.unwrap_or_else(|_| panic!("{name} did not end")).ok()
+async fn read_rest(receiver: End, name: &str) -> Option<usize> {
+    let read = timeout(PATIENCE, receiver.read_rest()).await;
+    read.unwrap_or_else(|_| panic!("{name} did not end"))
 }
 
 async fn assert_broken(transfers: Vec<Transfer>) {
@@ -151,6 +210,8 @@ async fn assert_broken(transfers: Vec<Transfer>) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn only_a_completed_transfer_ends_without_an_error() {
     let scenario = Scenario::up(FLEET).await;
+    // Only silence tells a gateway that its peer was killed.
+    scenario.set_tunnels("{idle_timeout_seconds: 15}").await;
     scenario.apply("east", ROUTES).await;
     let near = replace_application(&scenario, "east/near-1").await;
     let far = replace_application(&scenario, "west/far-1").await;
@@ -173,20 +234,28 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     ];
 
     step("the sender completes");
-    for Transfer { name, mut sender, receiver } in begin_through(&routes, &[NEAR, FAR]).await {
-        tokio::spawn(async move { sender.write_all(&vec![0; REST]).await });
+    for Transfer { name, sender, receiver } in begin_through(&routes, &[NEAR, FAR]).await {
+        let _open = tokio::spawn(sender.complete(REST));
         assert_eq!(read_rest(receiver, &name).await, Some(REST), "{name}");
     }
 
     step("the sender crashes");
     for Transfer { name, sender, receiver } in begin_through(&routes, &[NEAR, FAR]).await {
-        sender.set_zero_linger().unwrap();
-        drop(sender);
+        sender.crash();
         assert_eq!(read_rest(receiver, &name).await, None, "{name} looks complete");
     }
 
+    step("the client's proxy times out");
+    scenario.apply("east", TIMEOUTS).await;
+    let mut transfers = Vec::new();
+    for kind in KINDS_WITH_TIMEOUTS {
+        transfers.push(timeout(PATIENCE, routes[1].begin(kind)).await.unwrap());
+    }
+    assert_broken(transfers).await;
+    scenario.delete("east", TIMEOUTS).await;
+
     // Proxies that share no route end together, because each drain takes seconds.
-    for proxies in [&[WEB, INGRESS][..], &[NEAR, FAR], &[WEST]] {
+    for proxies in [&[WEB, INGRESS][..], &[NEAR, FAR], &[EAST], &[WEST]] {
         for signal in ["KILL", "TERM"] {
             step(&format!("{signal} to {proxies:?}"));
             let transfers = begin_through(&routes, proxies).await;
@@ -208,4 +277,30 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     let transfers = begin_through(&routes, &[WEB]).await;
     scenario.ok(&["trust", "revoke", "east/web"]).await;
     assert_broken(transfers).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_broken_response_without_framing_is_an_error_of_tls() {
+    let certificates = Certificates::new(&["site=site.test"]);
+    let scenario = Scenario::up(FLEET).await;
+    let with_tls = ROUTES.replace(
+        "80, name: http, protocol: HTTP}",
+        "443, name: https, protocol: HTTPS}, tls: {mode: SIMPLE, credentialName: site}",
+    );
+    scenario.apply("east", &format!("{}---{with_tls}", certificates.secret("site", "site", false))).await;
+    let [_, server] = replace_application(&scenario, "east/near-1").await;
+    tokio::spawn(async move {
+        while let Ok((mut stream, _)) = server.accept().await {
+            read_head(&mut stream).await.unwrap();
+            stream.write_all(format!("HTTP/1.1 200 OK\r\n{CHUNKED}\r\n1\r\na\r\n").as_bytes()).await.unwrap();
+        }
+    });
+    let ingress = (scenario.fleet.cluster("east").unwrap().edges[0].ip, 8443).into();
+    for version in ["1.2", "1.3"] {
+        let log = certificates.file("curl.log");
+        let options = ["--stderr", &log, "--http1.0", "--no-alpn", "--tls-max", version];
+        curl("site.test", ingress, "/", &certificates, &options).await.unwrap_err();
+        let error = std::fs::read_to_string(&log).unwrap();
+        assert!(error.contains("SSL routines") && !error.contains("unexpected eof"), "{error}");
+    }
 }

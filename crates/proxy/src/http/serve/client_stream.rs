@@ -235,6 +235,11 @@ impl AsyncWrite for ClientStream<BoxedStream> {
 
     fn poll_flush(self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
         let Self { outbox, inner, current, .. } = self.get_mut();
+        if outbox.owes_failure() {
+            ready!(current.note_write(Pin::new(&mut *inner).poll_flush(cx)))?;
+            ready!(inner.inner_mut().poll_signal_failure(cx));
+            outbox.set_owes_failure(false);
+        }
         let flushed = current.note_write(outbox.poll_flush(cx, inner));
         if flushed.is_ready() && outbox.is_truncated() {
             inner.inner_mut().allow_truncation();

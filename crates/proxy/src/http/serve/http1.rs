@@ -117,6 +117,8 @@ impl HttpBody for ResponseBody {
             }
             if self.is_framed {
                 self.outbox.mark_truncated();
+            } else {
+                self.outbox.set_owes_failure(true);
             }
             self.outbox.request_flush();
             // hyper does not flush after every poll of a body.

@@ -27,6 +27,7 @@ struct State {
     is_flush_requested: AtomicBool,
     suppresses_continue: AtomicBool,
     is_truncated: AtomicBool,
+    owes_failure: AtomicBool,
 }
 
 impl Outbox {
@@ -65,6 +66,15 @@ impl Outbox {
     /// The response has broken off, and its framing will tell the client so.
     pub(super) fn mark_truncated(&self) {
         self.0.is_truncated.store(true, Ordering::Relaxed);
+    }
+
+    /// A response without framing has broken off, and the stream has yet to tell the client so.
+    pub(super) fn set_owes_failure(&self, owes_failure: bool) {
+        self.0.owes_failure.store(owes_failure, Ordering::Relaxed);
+    }
+
+    pub(super) fn owes_failure(&self) -> bool {
+        self.0.owes_failure.load(Ordering::Relaxed)
     }
 
     pub(super) fn is_truncated(&self) -> bool {

@@ -3,20 +3,22 @@
 //! The kernel would deliver the queue of a closed socket too. But that memory would count against the proxy's cgroup and
 //! for no source, and the proxy could not free it.
 
+use std::future::poll_fn;
 use std::mem::MaybeUninit;
 use std::os::fd::AsRawFd;
-use std::pin::pin;
+use std::pin::{Pin, pin};
+use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::runtime::Handle;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, Sleep, sleep};
 
 use crate::overload::Share;
 use crate::overload::send_queue::unacknowledged;
 
-/// How long a client may take none of the last bytes.
+/// How long a peer may take none of the last bytes.
 pub(super) const PATIENCE: Duration = Duration::from_secs(300);
 /// The same after a failure, and for a client that still sends. That client may never read before its write has failed.
 pub(super) const SHORT_PATIENCE: Duration = Duration::from_secs(1);
@@ -51,35 +53,61 @@ struct Closing {
 
 impl Closing {
     async fn run(self, patience: Duration) {
-        let delivery = pin!(self.is_delivered(patience));
-        if self.share.unless_shed(delivery).await != Some(true) {
+        let patience = || match self.socket.peek(&mut [MaybeUninit::uninit()]) {
+            Ok(1..) => SHORT_PATIENCE,
+            _ => patience,
+        };
+        let mut delivery = Delivery::default();
+        let delivered = pin!(poll_fn(|cx| delivery.poll(cx, &self.socket, patience)));
+        if self.share.unless_shed(delivered).await != Some(true) {
             let _ = self.socket.set_linger(Some(Duration::ZERO));
         }
-    }
-
-    /// Waits until nothing is left to deliver; false if the peer stalls before that.
-    async fn is_delivered(&self, patience: Duration) -> bool {
-        let mut interval = INTERVAL_MIN;
-        let mut least = u64::MAX;
-        let mut moved_at = Instant::now();
-        while let Some(left) = undelivered(&self.socket) {
-            if left < least {
-                least = left;
-                moved_at = Instant::now();
-            }
-            let is_sending = matches!(self.socket.peek(&mut [MaybeUninit::uninit()]), Ok(1..));
-            if moved_at.elapsed() >= if is_sending { SHORT_PATIENCE } else { patience } {
-                return false;
-            }
-            sleep(interval).await;
-            interval = (interval * 2).min(INTERVAL_MAX);
-        }
-        true
     }
 }
 
 impl Drop for Closing {
     fn drop(&mut self) {
         self.share.set_socket(None);
+    }
+}
+
+/// The wait for an empty send queue.
+#[derive(Debug)]
+pub(super) struct Delivery {
+    next_check: Option<Pin<Box<Sleep>>>,
+    interval: Duration,
+    least: u64,
+    moved_at: Instant,
+}
+
+impl Default for Delivery {
+    fn default() -> Self {
+        Self { next_check: None, interval: INTERVAL_MIN, least: u64::MAX, moved_at: Instant::now() }
+    }
+}
+
+impl Delivery {
+    /// Ready when nothing is left to deliver; false if the peer stalls for `patience` before that.
+    pub(super) fn poll(
+        &mut self,
+        cx: &mut Context<'_>,
+        socket: &socket2::Socket,
+        patience: impl Fn() -> Duration,
+    ) -> Poll<bool> {
+        while let Some(left) = undelivered(socket) {
+            if let Some(next_check) = &mut self.next_check {
+                ready!(next_check.as_mut().poll(cx));
+            }
+            if left < self.least {
+                self.least = left;
+                self.moved_at = Instant::now();
+            }
+            if self.moved_at.elapsed() >= patience() {
+                return Poll::Ready(false);
+            }
+            self.next_check = Some(Box::pin(sleep(self.interval)));
+            self.interval = (self.interval * 2).min(INTERVAL_MAX);
+        }
+        Poll::Ready(true)
     }
 }

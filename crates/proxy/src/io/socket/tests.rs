@@ -110,3 +110,14 @@ async fn shedding_resets_an_open_connection_and_a_completed_one() {
     client.stream.ready(tokio::io::Interest::ERROR).await.unwrap();
     assert_eq!(client.read().await, Err(io::ErrorKind::ConnectionReset));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_flow_lasts_while_its_server_has_bytes_to_read_but_not_forever() {
+    let (mut socket, mut server) = stalled().await;
+    socket.share = None;
+    let began = Instant::now();
+    assert_eq!(socket.shutdown().await.unwrap_err().kind(), io::ErrorKind::TimedOut);
+    assert!(began.elapsed() >= closing::PATIENCE);
+    drop(socket);
+    server.stream.read_to_end(&mut Vec::new()).await.unwrap_err();
+}
