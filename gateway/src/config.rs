@@ -18,6 +18,8 @@ const CONNECTIONS_MAX: u8 = 8;
 /// The least and the most packets that a peer may leave unacknowledged.
 const ACK_EVERY_MIN: u8 = 2;
 const ACK_EVERY_MAX: u8 = 64;
+const SOCKET_BUFFER_MIN: usize = 64 << 10;
+const SOCKET_BUFFER_MAX: usize = 64 << 20;
 /// The shortest and the longest idle timeout of tunnels, in seconds. After a longer silence sidecars end their flows themselves.
 const IDLE_TIMEOUT_MIN_SECONDS: u64 = 5;
 const IDLE_TIMEOUT_MAX_SECONDS: u64 = 120;
@@ -127,6 +129,10 @@ struct RawTunnel {
     /// carries.
     #[schemars(range(min = PACKET_BYTES_MIN, max = PACKET_BYTES_MAX))]
     max_packet_bytes: u16,
+    /// The size of the kernel's buffers for each UDP socket, in bytes. The kernel grants at most `net.core.rmem_max` and
+    /// `net.core.wmem_max`.
+    #[schemars(range(min = SOCKET_BUFFER_MIN, max = SOCKET_BUFFER_MAX))]
+    socket_buffer_bytes: usize,
     /// Whether busy flows may move to lanes between the proxies of this cluster and this gateway.
     sidecar_lanes: bool,
     /// Clusters with which busy flows may move to lanes between the gateways. The gateways of the other cluster must list
@@ -146,6 +152,7 @@ impl Default for RawTunnel {
             idle_timeout,
             sharing,
             max_packet_bytes,
+            socket_buffer_bytes,
             ..
         } = TunnelSettings::default();
         let idle_timeout_seconds = idle_timeout.as_secs();
@@ -159,6 +166,7 @@ impl Default for RawTunnel {
             idle_timeout_seconds,
             sharing,
             max_packet_bytes,
+            socket_buffer_bytes,
             sidecar_lanes: LaneSettings::default().sidecars,
             splice_with: Vec::new(),
         }
@@ -314,6 +322,7 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
         idle_timeout_seconds,
         sharing,
         max_packet_bytes,
+        socket_buffer_bytes,
         ..
     } = raw.tunnel.clone().unwrap_or_default();
     if !(1..=CONNECTIONS_MAX).contains(&connections) {
@@ -336,6 +345,14 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
         let why = format!("{max_packet_bytes} is out of range");
         return Err(InvalidField::new("tunnel.max_packet_bytes", why, "use 1200 to 6500 bytes; the default is 6500"));
     }
+    if !(SOCKET_BUFFER_MIN..=SOCKET_BUFFER_MAX).contains(&socket_buffer_bytes) {
+        let why = format!("{socket_buffer_bytes} is out of range");
+        return Err(InvalidField::new(
+            "tunnel.socket_buffer_bytes",
+            why,
+            "use 65536 to 67108864 bytes; the default is 4194304",
+        ));
+    }
     let idle_timeout = Duration::from_secs(idle_timeout_seconds);
     let segmentation_offload = raw.segmentation_offload.unwrap_or(TunnelSettings::default().segmentation_offload);
     Ok(TunnelSettings {
@@ -349,6 +366,7 @@ fn tunnel(raw: &Raw) -> Result<TunnelSettings, InvalidField> {
         idle_timeout,
         sharing,
         max_packet_bytes,
+        socket_buffer_bytes,
         ..TunnelSettings::default()
     })
 }
@@ -442,6 +460,7 @@ mod tests {
             ("tunnel: {connections: 9}\n", "tunnel.connections"),
             ("tunnel: {connections: 0}\n", "tunnel.connections"),
             ("tunnel: {ack_every: 1}\n", "tunnel.ack_every"),
+            ("tunnel: {socket_buffer_bytes: 4}\n", "tunnel.socket_buffer_bytes"),
             ("tunnel: {max_packet_bytes: 9000}\n", "tunnel.max_packet_bytes"),
             ("tunnel: {congestion: vegas}\n", "vegas"),
             ("tunnel: {batches: sometimes}\n", "batches"),

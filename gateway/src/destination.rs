@@ -123,8 +123,14 @@ async fn serve_stream(context: Arc<Context>, peer: Arc<PeerIdentity>, mut io: Tu
     match admit(&context, &peer, &mut io, &mut record).await {
         Ok(Admitted::Probe { splices }) => {
             let PacketCounts { sent: sent_packets, lost: lost_packets } = io.flows().packet_counts();
-            let accepted =
-                Accepted { gateway: context.name.clone(), sent_packets, lost_packets, splices, ..Accepted::default() };
+            let accepted = Accepted {
+                gateway: context.name.clone(),
+                sent_packets,
+                lost_packets,
+                splices,
+                link_rate: io.flows().link_rate().unwrap_or(0),
+                ..Accepted::default()
+            };
             // A probe is no flow: it is neither logged nor counted.
             return send_reply_and_close(&mut io, &flow::accepted_reply(accepted)).await;
         }

@@ -45,6 +45,12 @@ impl Endpoints {
         candidates
     }
 
+    /// Whether one of the candidates could not be reached recently.
+    pub(crate) fn has_failed(&self, candidates: &[EndpointCandidate], now: Instant) -> bool {
+        let known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        candidates.iter().filter_map(|it| known.get(&it.address)?.failed_at).any(|at| now < at + FAILED_FOR)
+    }
+
     /// Counts one stream until the guard is dropped.
     pub(crate) fn begin_stream(&self, address: SocketAddr) -> ActiveStream {
         let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -53,6 +53,7 @@ pub(crate) struct PathState {
     pub(crate) near: bool,
     /// It runs over TCP, and new flows take QUIC.
     pub(crate) superseded: bool,
+    pub(crate) lossy: bool,
 }
 
 /// The health of all connections, by id.
@@ -259,6 +260,13 @@ impl Paths {
         }
         let index = pick_connection(&loads, requirements.class, rand::random_range(0.0..1.0))?;
         Some((Arc::clone(connections.get(index)?), loads.get(index)?.suspect))
+    }
+
+    /// Bytes per second that the link from a cluster carries; zero if no transfer has filled it.
+    pub(crate) fn link_rate(&self, cluster: &ClusterName) -> u64 {
+        let peers = self.peers();
+        let of_cluster = peers.values().filter(|(peer, _)| peer.target.cluster == *cluster);
+        of_cluster.map(|(peer, _)| peer.link_rate()).max().unwrap_or(0)
     }
 
     /// Whether something is imported from the cluster of a target.

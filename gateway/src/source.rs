@@ -146,7 +146,9 @@ async fn tunnel_flow(
         }
         connection.id().clone_into(&mut record.path);
         record.transport = connection.transport().as_str();
-        match context.paths.await_answer(&remote_pods, &connection, Box::pin(attempt.open(&connection))).await {
+        let opening = Box::pin(attempt.open(&connection));
+        let answer = context.paths.await_answer(requirements, &connection, tried.is_empty(), opening).await;
+        match answer.unwrap_or_else(|| Err(AttemptError::Connection("the answer took too long".to_owned()))) {
             Ok(opened) => {
                 if parsed.request.mode != TunnelMode::Probe {
                     context.paths.record_success(&remote_pods, &connection, &parsed.header);
@@ -213,6 +215,8 @@ async fn forward(
         path: connection.id().to_owned(),
         source_gateway: context.name.clone(),
         usable_for_ms: connection.usable_for_ms(Instant::now()),
+        link_rate: context.paths.link_rate(&request.cluster),
+        round_trip_us: connection.rtt().as_micros().try_into().unwrap_or(u32::MAX),
         ..accepted
     };
     let (reader, responder, sent) = attempt.into_parts();

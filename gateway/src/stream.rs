@@ -11,7 +11,9 @@ use std::task::{Context, Poll, ready};
 use std::time::{Duration, Instant};
 
 use bytes::{Buf, Bytes};
-use mesh::transport::{DecayingByteCount, FlowClass, PacketCounts, StalledFlow, Transport, stalled_to_reset};
+use mesh::transport::{
+    BULK_BYTES, DecayingByteCount, FlowClass, PacketCounts, StalledFlow, Transport, stalled_to_reset,
+};
 use proxy::io::copy::ChunkStream;
 use proxy::io::stream::BoxFuture;
 use proxy::transport::hbone::H2Io;
@@ -361,6 +363,14 @@ impl ConnectionFlows {
     pub(crate) fn packet_counts(&self) -> PacketCounts {
         let path = self.0.quic.as_ref().map(|quic| quic.connection.stats().path).unwrap_or_default();
         PacketCounts { sent: path.sent_packets, lost: path.lost_packets }
+    }
+
+    /// Bytes per second that the path carries from this end, if a transfer has filled it.
+    pub(crate) fn link_rate(&self) -> Option<u64> {
+        let connection = &self.0.quic.as_ref()?.connection;
+        let bits_per_second = connection.congestion_state().metrics().pacing_rate?;
+        // A few lost packets can end the controller's search too.
+        (connection.stats().udp_tx.bytes >= BULK_BYTES).then_some(bits_per_second / 8)
     }
 
     /// The number of bulk streams.

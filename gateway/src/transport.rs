@@ -44,7 +44,7 @@ pub(crate) const PACKET_BYTES_MIN: u16 = 1_200;
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// Bytes of one handshake that are buffered until it is accepted.
 const INCOMING_BUFFER: u64 = 256 << 10;
-/// The requested kernel buffer for each direction of the UDP socket, in bytes.
+/// The default kernel buffer for each direction of the UDP socket, in bytes.
 const SOCKET_BUFFER: usize = 4 << 20;
 /// Bytes of datagrams that wait to be sent on one connection, however fast it is. The oldest are dropped.
 pub(crate) const DATAGRAMS_UNSENT: usize = 256 << 10;
@@ -84,17 +84,18 @@ pub enum TransportError {
 pub(crate) struct SocketBuffers {
     pub(crate) receive: usize,
     pub(crate) send: usize,
+    requested: usize,
 }
 
 impl SocketBuffers {
     /// Linux reports twice the size that it granted; the other half is for its own overhead (socket(7)).
-    fn of(socket: &Socket) -> io::Result<Self> {
-        Ok(Self { receive: socket.recv_buffer_size()? / 2, send: socket.send_buffer_size()? / 2 })
+    fn of(socket: &Socket, requested: usize) -> io::Result<Self> {
+        Ok(Self { receive: socket.recv_buffer_size()? / 2, send: socket.send_buffer_size()? / 2, requested })
     }
 
     /// Whether the kernel granted less than requested.
     pub(crate) fn refused(self) -> bool {
-        self.receive < SOCKET_BUFFER || self.send < SOCKET_BUFFER
+        self.receive < self.requested || self.send < self.requested
     }
 }
 
@@ -121,6 +122,8 @@ pub struct TunnelSettings {
     pub sharing: bool,
     /// The largest UDP payload that is probed for.
     pub max_packet_bytes: u16,
+    /// The kernel buffer that is requested for each direction of a UDP socket.
+    pub socket_buffer_bytes: usize,
     /// Bytes that the peer may send on one QUIC stream beyond what was read.
     pub stream_window: u64,
 }
@@ -145,6 +148,7 @@ impl Default for TunnelSettings {
             idle_timeout: Duration::from_secs(90),
             sharing: true,
             max_packet_bytes: PACKET_BYTES_MAX,
+            socket_buffer_bytes: SOCKET_BUFFER,
             stream_window: mesh::transport::quic_stream_window(0),
         }
     }
@@ -210,8 +214,7 @@ pub(crate) fn endpoint(
         .incoming_buffer_size_total(INCOMING_BUFFER * 64)
         // A NAT between the gateways may give a connection another port or address at any time.
         .migration(true);
-    let min_rtt = options.tunnel.batches.then_some(&options.min_rtt);
-    open(options.listen, Some(server), options.state_dir.as_deref(), min_rtt)
+    open(options.listen, Some(server), options.state_dir.as_deref(), &options.tunnel, &options.min_rtt)
 }
 
 /// Opens one more endpoint that only dials, so that its connections have a UDP port of their own: equal-cost paths,
@@ -221,32 +224,31 @@ pub(crate) fn client_endpoint(
     tunnel: &TunnelSettings,
     min_rtt: &SharedMinRtt,
 ) -> Result<Endpoint, TransportError> {
-    open(SocketAddr::new(ip, 0), None, None, tunnel.batches.then_some(min_rtt)).map(|(endpoint, _)| endpoint)
+    open(SocketAddr::new(ip, 0), None, None, tunnel, min_rtt).map(|(endpoint, _)| endpoint)
 }
 
 fn open(
     listen: SocketAddr,
     server: Option<ServerConfig>,
     state_dir: Option<&Path>,
-    batches: Option<&SharedMinRtt>,
+    tunnel: &TunnelSettings,
+    min_rtt: &SharedMinRtt,
 ) -> Result<(Endpoint, SocketBuffers), TransportError> {
     let listen = telemetry::bind_address(listen);
     let failed = |source| TransportError::Socket { address: listen, source };
-    let (socket, buffers) = socket(listen).map_err(failed)?;
+    let (socket, buffers) = socket(listen, tunnel.socket_buffer_bytes).map_err(failed)?;
     if buffers.refused() {
         tracing::warn!(
             receive = buffers.receive,
             send = buffers.send,
-            wanted = SOCKET_BUFFER,
+            wanted = buffers.requested,
             "the kernel granted smaller UDP socket buffers than requested, so bursts will lose packets; hint: \
              raise net.core.rmem_max and net.core.wmem_max"
         );
     }
     let config = endpoint_config(state_dir)?;
-    let runtime: Arc<dyn Runtime> = match batches {
-        Some(min_rtt) => Arc::new(BatchingRuntime(min_rtt.clone())),
-        None => Arc::new(TokioRuntime),
-    };
+    let runtime: Arc<dyn Runtime> =
+        if tunnel.batches { Arc::new(BatchingRuntime(min_rtt.clone())) } else { Arc::new(TokioRuntime) };
     Ok((Endpoint::new(config, server, socket, Arc::new(JoiningRuntime(runtime))).map_err(failed)?, buffers))
 }
 
@@ -326,13 +328,13 @@ fn transport(tunnel: &TunnelSettings, min_rtt: &SharedMinRtt, exiting: &Exiting)
     Arc::new(transport)
 }
 
-fn socket(address: SocketAddr) -> io::Result<(UdpSocket, SocketBuffers)> {
+fn socket(address: SocketAddr, buffer_bytes: usize) -> io::Result<(UdpSocket, SocketBuffers)> {
     let socket = Socket::new(Domain::for_address(address), Type::DGRAM, Some(Protocol::UDP))?;
     // The kernel caps both at net.core.{r,w}mem_max without an error; what it granted is read back.
-    socket.set_recv_buffer_size(SOCKET_BUFFER)?;
-    socket.set_send_buffer_size(SOCKET_BUFFER)?;
+    socket.set_recv_buffer_size(buffer_bytes)?;
+    socket.set_send_buffer_size(buffer_bytes)?;
     socket.bind(&address.into())?;
-    let buffers = SocketBuffers::of(&socket)?;
+    let buffers = SocketBuffers::of(&socket, buffer_bytes)?;
     Ok((socket.into(), buffers))
 }
 
@@ -390,7 +392,7 @@ mod tests {
         let socket = Socket::new(Domain::IPV4, Type::DGRAM, None).unwrap();
         socket.set_recv_buffer_size(64 << 10).unwrap();
         socket.set_send_buffer_size(32 << 10).unwrap();
-        let granted = SocketBuffers::of(&socket).unwrap();
+        let granted = SocketBuffers::of(&socket, SOCKET_BUFFER).unwrap();
         assert_eq!([granted.receive, granted.send], [64 << 10, 32 << 10]);
     }
 }

@@ -40,6 +40,9 @@ pub struct PathRow {
     pub address: String,
     /// Whether any connection takes new flows.
     pub usable: bool,
+    /// Whether it loses so many packets that flows avoid it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub lossy: bool,
     /// The services with pods that the remote gateway cannot reach although another gateway can.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unreachable_services: Vec<String>,

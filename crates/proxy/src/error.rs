@@ -198,7 +198,7 @@ impl UpstreamError {
 
     /// The path to the peer went down before the response.
     pub fn path_down(path: &str) -> Self {
-        let message = format!("the path {path} between the gateways went down");
+        let message = format!("the path {path} between the gateways went down, or the peer behind it is silent");
         Self { failure: Failure::PathDown, flag: flag::UPSTREAM_CONNECTION_TERMINATION, message, denial: None }
     }
 

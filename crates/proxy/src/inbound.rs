@@ -11,6 +11,7 @@ mod http;
 mod joining;
 mod mtls;
 mod plain_text;
+mod remote_pod;
 mod udp;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,6 +40,7 @@ use crate::records::access::{
 use crate::transport::pool::plain::{AppTarget, PlainPool};
 pub use client_address::{InterceptionMode, InvalidInterceptionMode};
 use plain_text::PlainTextClients;
+use remote_pod::RemotePod;
 
 /// A port of the workload and where its application listens.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -94,6 +96,7 @@ struct Engine {
     config: InboundConfig,
     reauthorizer: Reauthorizer,
     plain: PlainPool,
+    remote_pod: OnceLock<Arc<RemotePod>>,
     handshakes: HandshakeLimiter,
     plain_text_clients: PlainTextClients,
     /// One for all ports, and one for each port that has limits of its own.
@@ -228,6 +231,7 @@ impl Inbound {
             reauthorizer: Reauthorizer::start(config.policy_enforcer.clone(), config.directory.clone()),
             plain: PlainPool::new(config.credentials.clone(), APP_CONNECT_TIMEOUT, config.dialer, pod),
             handshakes: config.limits.handshakes(),
+            remote_pod: OnceLock::new(),
             plain_text_clients: PlainTextClients::new(),
             circuit_breakers: Mutex::default(),
             config,
@@ -268,6 +272,12 @@ impl Inbound {
                 engine.serve_plain_connection(accepted, local, number).await;
             }
         }))
+    }
+
+    /// Reports each address of the application that refuses a connection or is slow to accept it, and then drains the
+    /// connections of all clients. Only the first call counts.
+    pub fn on_unreached(&self, report: impl Fn(SocketAddr) + Send + Sync + 'static) {
+        self.0.remote_pod.get_or_init(|| RemotePod::new(report));
     }
 
     /// Who was let in without mutual TLS.

@@ -33,7 +33,7 @@ mod stream;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
 use ::http::HeaderValue;
@@ -43,6 +43,7 @@ use identity::{Credentials, PeerIdentity};
 use mesh::model::{ServiceName, SpiffeId, View};
 use mesh::request::{RouteDecision, Target};
 use tokio::sync::watch;
+use tokio_util::sync::CancellationToken;
 
 use crate::calls::CallClient;
 use crate::io::listen::{Lifecycle, ListenerLimits};
@@ -52,6 +53,7 @@ use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
 use crate::transport::balance::{Backoff, LoadTable};
 use crate::transport::hbone::HboneConnection;
+use crate::transport::http2::WatchedConnections;
 use crate::transport::pool::dial::{LocalKey, RemoteKey};
 use crate::transport::pool::direct::DirectPool;
 use crate::transport::pool::gateways::Gateways;
@@ -214,6 +216,32 @@ impl Outbound {
 
 /// Interval at which unused connections are closed.
 const SWEEP: Duration = Duration::from_secs(5);
+/// The least time between two sweeps for retired inner connections.
+const RETIRED_SWEEP: Duration = Duration::from_millis(100);
+
+async fn sweep_pools(engine: Weak<Engine>, watched: Arc<WatchedConnections>, ended: CancellationToken) {
+    let regularly = async {
+        loop {
+            tokio::time::sleep(SWEEP).await;
+            let Some(engine) = engine.upgrade() else { return };
+            engine.sweep();
+        }
+    };
+    let when_retired = async {
+        loop {
+            watched.retired.notified().await;
+            tokio::time::sleep(RETIRED_SWEEP).await;
+            let Some(engine) = engine.upgrade() else { return };
+            engine.remote.sweep();
+            engine.remote_flows.shared.sweep();
+        }
+    };
+    tokio::select! {
+        () = regularly => {}
+        () = when_retired => {}
+        () = ended.cancelled() => {}
+    }
+}
 
 impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
@@ -253,13 +281,11 @@ impl Outbound {
             own_party: PerView::default(),
             config,
         });
-        let (swept, ended) = (Arc::downgrade(&engine), engine.config.life.ended.clone());
-        tokio::spawn(async move {
-            while ended.run_until_cancelled(tokio::time::sleep(SWEEP)).await.is_some() {
-                let Some(engine) = swept.upgrade() else { return };
-                engine.sweep();
-            }
-        });
+        tokio::spawn(sweep_pools(
+            Arc::downgrade(&engine),
+            Arc::clone(&engine.remote_dialer.gateways.watched),
+            engine.config.life.ended.clone(),
+        ));
         Self(engine)
     }
 

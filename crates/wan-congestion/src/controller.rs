@@ -71,6 +71,11 @@ impl Controller for WanController {
     fn metrics(&self) -> ControllerMetrics {
         let mut metrics = ControllerMetrics::default();
         metrics.congestion_window = self.0.window();
+        let CongestionSnapshot { phase, rate, .. } = self.0.snapshot();
+        // During startup the path may be much faster.
+        #[expect(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a rate is not negative")]
+        let bits_per_second = (phase != "startup").then_some((rate * 8.0) as u64);
+        metrics.pacing_rate = bits_per_second;
         metrics
     }
 

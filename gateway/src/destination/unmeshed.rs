@@ -1,5 +1,7 @@
 //! Flows to unmeshed pods: their inner mTLS ends here.
 
+use std::time::Instant;
+
 use api::tunnel::Accepted;
 use mesh::model::{Denial, View};
 use mesh::transport::{EndpointCandidate, TunnelRequest};
@@ -25,6 +27,7 @@ pub(super) struct UnmeshedFlow {
 
 /// Selects a pod of the ordered candidates, and its engine. For HTTP ports the pod must accept a connection first, so that another one can be
 /// tried; with other protocols an empty connection may count against its peer, so only the engine connects.
+/// After a failure, TCP ports are tried first too: only a denial lets the source gateway take another gateway.
 pub(super) async fn select_pod(
     context: &Context,
     view: &View,
@@ -32,7 +35,8 @@ pub(super) async fn select_pod(
     candidates: Vec<EndpointCandidate>,
 ) -> Result<UnmeshedFlow, (Denial, String)> {
     let protocol = view.services.get(&request.service).and_then(|service| service.port(request.port));
-    let (candidate, active_stream) = if protocol.is_some_and(|port| port.protocol.is_http()) {
+    let is_in_doubt = !request.udp && context.endpoints.has_failed(&candidates, Instant::now());
+    let (candidate, active_stream) = if is_in_doubt || protocol.is_some_and(|port| port.protocol.is_http()) {
         let connected = dial(context, candidates).await?;
         (connected.candidate, connected.active_stream)
     } else {
@@ -41,6 +45,8 @@ pub(super) async fn select_pod(
         (candidate, active_stream)
     };
     let engine = context.unmeshed_servers.engine(request.service.namespace(), &candidate).await?;
+    let endpoints = context.endpoints.clone();
+    engine.on_unreached(move |address| endpoints.record_failure(address, Instant::now()));
     Ok(UnmeshedFlow { candidate, engine, _active_stream: active_stream })
 }
 

@@ -50,6 +50,14 @@ pub(super) struct EstablishedConnection {
     pub(super) renewals: Option<QuicRenewals>,
 }
 
+/// What the remote gateway knows about its own direction, from its reply to a probe.
+#[derive(Debug, Clone, Copy, Default)]
+pub(super) struct PeerReport {
+    pub(super) packets: PacketCounts,
+    /// In bytes per second; zero if it is unknown.
+    pub(super) link_rate: u64,
+}
+
 /// One live connection.
 #[derive(Debug)]
 pub(crate) struct Connection {
@@ -59,6 +67,7 @@ pub(crate) struct Connection {
     wire: TransportConnection,
     health: Mutex<PathHealth>,
     nearness: Mutex<Nearness>,
+    report: Mutex<PeerReport>,
     state: watch::Sender<ConnectionState>,
     streams: AtomicUsize,
     flows: ConnectionFlows,
@@ -91,6 +100,7 @@ impl Connection {
             wire,
             health: Mutex::new(PathHealth::new(Instant::now())),
             nearness: Mutex::new(Nearness::new(Instant::now())),
+            report: Mutex::default(),
             state: watch::Sender::new(ConnectionState::Usable),
             streams: AtomicUsize::new(0),
             flows,
@@ -250,9 +260,13 @@ impl Connection {
         self.nearness().observe(now, (min_rtt, rtt), counts);
     }
 
-    /// Records the packets that the remote gateway has reported in its reply to a probe.
-    pub(super) fn record_peer_packets(&self, counts: PacketCounts) {
-        self.nearness().observe_peer(Instant::now(), counts);
+    pub(super) fn record_report(&self, report: PeerReport) {
+        self.nearness().observe_peer(Instant::now(), report.packets);
+        *self.report.lock().unwrap_or_else(PoisonError::into_inner) = report;
+    }
+
+    pub(super) fn report(&self) -> PeerReport {
+        *self.report.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// How long nothing was received although something was sent.

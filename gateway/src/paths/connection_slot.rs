@@ -125,7 +125,14 @@ impl ConnectionSlot {
         let usable = self.is_usable();
         let near = paths.context().tunnel.sharing && self.current().is_some_and(|it| it.is_near(Instant::now()));
         let superseded = usable && self.transport == Transport::Tcp && peer.uses_quic();
-        let state = PathState { cluster: peer.target.cluster.clone(), path: peer.id.clone(), usable, near, superseded };
+        let state = PathState {
+            cluster: peer.target.cluster.clone(),
+            path: peer.id.clone(),
+            usable,
+            near,
+            superseded,
+            lossy: peer.is_lossy(),
+        };
         paths.publish(&self.id, Some(state));
     }
 }

@@ -12,7 +12,7 @@ use tokio::time::{sleep, timeout};
 
 use super::{Connection, FlowRequirements, Paths};
 
-/// After this time and four round trips without an answer, other flows avoid the gateway. If its packets to the pods are
+/// After this time and four round trips without an answer, flows avoid the gateway. If its packets to the pods are
 /// dropped, it takes several seconds to say so, and clients may give up earlier.
 const SLOW_ANSWER: Duration = Duration::from_secs(1);
 /// The pause between two checks of a gateway.
@@ -21,21 +21,30 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(3);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Paths {
-    /// Waits for the answer to a flow, and records a failure meanwhile if it is slow.
+    /// Waits for the answer to a flow, and records a failure meanwhile if it is slow. `None`: a flow that `may_move` should try
+    /// another gateway.
     pub(crate) async fn await_answer<F: Future + Unpin>(
         &self,
-        pods: &RemotePods,
+        requirements: FlowRequirements<'_>,
         connection: &Connection,
+        may_move: bool,
         mut answer: F,
-    ) -> F::Output {
+    ) -> Option<F::Output> {
         if let Ok(answered) = timeout(SLOW_ANSWER + connection.rtt() * 4, &mut answer).await {
-            return answered;
+            return Some(answered);
         }
+        let now = Instant::now();
         // A silent connection says nothing about the pods behind it.
-        if !connection.is_suspect(Instant::now()) {
-            self.record_failure(pods, connection);
+        if !connection.is_suspect(now) {
+            self.record_failure(requirements.pods, connection);
+            let failing = self.reachability().failing(requirements.pods, now);
+            let is_promising =
+                |name: &str| name != connection.labels().remote_gateway && failing.iter().all(|it| it != name);
+            if may_move && matches!(self.best_connection(requirements, &[], now, is_promising), Some((_, false))) {
+                return None;
+            }
         }
-        answer.await
+        Some(answer.await)
     }
 
     /// The gateway behind a connection has not reached the pods.

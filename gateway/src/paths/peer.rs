@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
-use mesh::transport::{ConnectionLoad, Transport, TransportChoice, TransportObservation};
+use mesh::transport::{ConnectionLoad, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation};
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{MissedTickBehavior, interval, timeout};
@@ -29,6 +29,8 @@ pub(super) struct Peer {
     quic: Vec<Arc<ConnectionSlot>>,
     tcp: Vec<Arc<ConnectionSlot>>,
     choice: Mutex<TransportChoice>,
+    /// Of the QUIC packets to the other gateway, and of those from it.
+    loss: Mutex<[HeavyLoss; 2]>,
 }
 
 impl Peer {
@@ -41,12 +43,16 @@ impl Peer {
         let quic = slots(Transport::Quic, count);
         let tcp = slots(Transport::Tcp, if context.tunnel.fallback { count } else { 0 });
         let counters = context.metrics.path_counters(&labels);
-        Self { quic, tcp, target, labels, counters, choice: Mutex::new(TransportChoice::new(Instant::now())), id }
+        let now = Instant::now();
+        let choice = Mutex::new(TransportChoice::new(now));
+        let loss = Mutex::new([HeavyLoss::new(now), HeavyLoss::new(now)]);
+        Self { id, target, labels, counters, quic, tcp, choice, loss }
     }
 
     /// The current connections with their load; `gateway` is the peer's number.
     pub(super) fn loads(&self, gateway: usize, now: Instant) -> Vec<(ConnectionLoad, Arc<Connection>)> {
         let preferred = self.choice().preferred();
+        let lossy = self.is_lossy();
         let load = |connection: Arc<Connection>| {
             let load = ConnectionLoad {
                 gateway,
@@ -54,6 +60,7 @@ impl Peer {
                 preferred,
                 usable: connection.is_usable(),
                 suspect: connection.is_suspect(now),
+                lossy,
                 flows: connection.streams(),
                 bulk: connection.flows().bulk(),
                 share: connection.share(now),
@@ -72,6 +79,17 @@ impl Peer {
     pub(super) fn uses_quic(&self) -> bool {
         let preferred = self.choice().preferred();
         preferred == Transport::Quic && self.is_connected_over(Transport::Quic)
+    }
+
+    /// Whether new flows would meet heavy loss. TCP does not report its own.
+    pub(super) fn is_lossy(&self) -> bool {
+        let is_lossy = self.loss().iter().any(HeavyLoss::is_lossy);
+        is_lossy && self.uses_quic()
+    }
+
+    /// The highest rate at which the other gateway has filled the link, in bytes per second; zero if it has not.
+    pub(super) fn link_rate(&self) -> u64 {
+        self.quic.iter().filter_map(|slot| slot.current()).map(|it| it.report().link_rate).max().unwrap_or(0)
     }
 
     /// Whether nothing is usable but may soon be.
@@ -96,6 +114,7 @@ impl Peer {
             remote_gateway: self.target.gateway.name.clone(),
             address: self.target.gateway.quic_address.clone(),
             usable,
+            lossy: self.is_lossy(),
             unreachable_services,
             transport: preferred.into(),
             rtt_ms: best.and_then(|row| row.rtt_ms),
@@ -118,9 +137,33 @@ impl Peer {
         self.choice.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    fn loss(&self) -> MutexGuard<'_, [HeavyLoss; 2]> {
+        self.loss.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn update_loss(&self, quic: &[Arc<Connection>], now: Instant) {
+        let sent = quic.iter().fold(PacketCounts::default(), |sum, it| sum + it.flows().packet_counts());
+        let received = quic.iter().fold(PacketCounts::default(), |sum, it| sum + it.report().packets);
+        let mut directions = self.loss();
+        for (loss, counts) in directions.iter_mut().zip([sent, received]) {
+            let was_lossy = loss.is_lossy();
+            loss.observe(now, counts);
+            if loss.is_lossy() && !was_lossy {
+                tracing::warn!(
+                    path = self.id,
+                    "a path loses many packets; hint: unless the link is full, check the nodes of both gateways"
+                );
+            }
+        }
+        if directions.iter().any(HeavyLoss::needs_samples) {
+            quic.iter().for_each(|it| it.request_probe(now));
+        }
+    }
+
     /// Checks all connections once, enables TCP if it is needed, and updates the metrics.
     fn update_transport(&self, paths: &Paths, tcp_wanted: &watch::Sender<bool>, now: Instant) {
         let quic: Vec<Arc<Connection>> = self.quic.iter().filter_map(|slot| slot.current()).collect();
+        self.update_loss(&quic, now);
         let usable: Vec<&Arc<Connection>> = quic.iter().filter(|it| it.is_usable()).collect();
         let silent = |it: &&Arc<Connection>| it.is_suspect(now);
         if quic.iter().any(|it| silent(&it)) {

@@ -9,6 +9,7 @@ use mesh::transport::{PacketCounts, TunnelMode, TunnelRequest};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 
+use super::connection::PeerReport;
 use super::{Connection, Paths, PathsContext, Target};
 use crate::unready_pods::PodInUse;
 
@@ -27,7 +28,8 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     connection.record_probe_rtt(begun.elapsed());
     match reply.reply {
         Some(reply::Reply::Accepted(accepted)) => {
-            connection.record_peer_packets(PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets });
+            let packets = PacketCounts { sent: accepted.sent_packets, lost: accepted.lost_packets };
+            connection.record_report(PeerReport { packets, link_rate: accepted.link_rate });
             connection.set_splicing(accepted.splices && context.lanes.splice_with.contains(&target.cluster));
             Ok(())
         }

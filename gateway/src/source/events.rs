@@ -62,6 +62,7 @@ fn changes(before: &PathStates, now: &PathStates) -> Vec<PathEvent> {
         usable,
         near: usable && state.near,
         superseded: usable && state.superseded,
+        lossy: usable && state.lossy,
         withdrawn: None,
     };
     let changed = now.iter().filter(|(id, state)| before.get(*id) != Some(state));

@@ -20,7 +20,7 @@ async fn gateways(trust: &Trust, backends: [SocketAddr; 2]) -> [Gateway; 3] {
 }
 
 /// A port that refuses connections until it listens.
-fn closed_port() -> TcpSocket {
+pub(super) fn closed_port() -> TcpSocket {
     let socket = TcpSocket::new_v4().unwrap();
     socket.bind((own_address(), 0).into()).unwrap();
     socket

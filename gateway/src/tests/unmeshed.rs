@@ -247,3 +247,12 @@ async fn an_unmeshed_client_appears_as_the_gateway_and_only_while_policy_allows_
         tokio::time::sleep(std::time::Duration::from_millis(10)).await;
     }
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn after_a_failure_flows_to_a_tcp_port_are_denied_so_that_another_gateway_is_tried() {
+    let closed = super::outcomes::closed_port();
+    let world = world(unmeshed_west(closed.local_addr().unwrap(), None)).await;
+    let hbone = world.web().await;
+    say(&hbone, &world.trust.web(), OLD).await.unwrap_err();
+    assert_eq!(denial(&hbone, &unmeshed_request("reviews")).await.reason, "endpoint-unreachable");
+}

@@ -161,6 +161,8 @@ export interface Path {
   gateway: string;
   remoteGateway: string;
   state: string;
+  lossy?: boolean;
+  unreachableServices?: string[];
   transport: "quic" | "tcp" | null;
   splicing: Splicing;
   rttMs: number | null;

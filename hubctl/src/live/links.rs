@@ -34,7 +34,7 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
     Path {
         gateway: gateway.to_owned(),
         state: match row.usable {
-            true if row.unreachable_services.is_empty() => LinkState::Up,
+            true if !row.lossy && row.unreachable_services.is_empty() => LinkState::Up,
             true => LinkState::Degraded,
             false => LinkState::Down,
         },
@@ -47,6 +47,7 @@ fn path(gateway: &str, row: PathRow, wire: &Totals) -> Path {
             .filter_map(|connection| connection.congestion_window)
             .reduce(u64::saturating_add),
         remote_gateway: row.remote_gateway,
+        lossy: row.lossy,
         unreachable_services: row.unreachable_services,
     }
 }

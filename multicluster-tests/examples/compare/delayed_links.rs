@@ -22,22 +22,29 @@ pub(crate) async fn measure_zones(setup: &EnvoySetup<'_>, arguments: &Arguments)
     let ours = [("east/web-1", setup.address("east/web")), ("east/gateway-1", gateway)];
     let envoys = [("east/eweb-1", setup.address("east/eweb")), ("west/egateway-1", setup.address("west/egateway"))];
     let _links = (delay_between(setup, ours).await, delay_between(setup, envoys).await);
-    measure(setup, arguments, "1 ms to the gateway", arguments.seconds).await
+    measure(setup, arguments, &[("1 ms to the gateway", "{}")], arguments.seconds).await
 }
 
 /// 250 ms and 1 Gbit/s between the clusters, with a queue of one bandwidth-delay product.
 pub(crate) async fn measure_long_link(setup: &EnvoySetup<'_>, arguments: &Arguments) -> Report {
     let conditions = ["delay=125ms", "rate=1000mbit", "queue=30517kb"];
     setup.scenario.fleet.set_wan("east", "west", conditions).expect("valid conditions");
-    measure(setup, arguments, "250 ms and 1 Gbit/s", LONG_RUN * arguments.seconds).await
+    let variants = [("250 ms and 1 Gbit/s", "{}"), ("250 ms with small sockets", fast_link::SMALL_SOCKETS)];
+    measure(setup, arguments, &variants, LONG_RUN * arguments.seconds).await
 }
 
-async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments, link: &'static str, seconds: u64) -> Report {
+/// Each variant is a name and its tunnel settings.
+async fn measure(
+    setup: &EnvoySetup<'_>,
+    arguments: &Arguments,
+    variants: &[(&'static str, &str)],
+    seconds: u64,
+) -> Report {
     let (mut downloads, mut ratios) = (Table::new("one download"), Table::new(ratios::TITLE));
-    for round in 1..=arguments.rounds {
+    for (round, (link, tunnel)) in (1..=arguments.rounds).flat_map(|round| variants.iter().map(move |it| (round, it))) {
         step(&format!("{link}, round {round} of {}", arguments.rounds));
         // New connections, which know as little of the link as Envoy's.
-        setup.set_tunnels("{}").await;
+        setup.set_tunnels(tunnel).await;
         for case in fast_link::downloads(setup, link).iter().filter(|case| arguments.wants(&case.name)) {
             let profile = arguments.profile && round == 1;
             let _profile = profile.then(|| Profile::start(&case.proxies, &arguments.output(), &case.name));
@@ -46,7 +53,9 @@ async fn measure(setup: &EnvoySetup<'_>, arguments: &Arguments, link: &'static s
             fast_link::add_download(&mut downloads, &case.name, &run, &case.proxies, &used);
         }
     }
-    add_ratio(&mut ratios, &downloads, link, (GBIT, "throughput"));
+    for (link, _) in variants {
+        add_ratio(&mut ratios, &downloads, link, (GBIT, "throughput"));
+    }
     Report { tables: vec![ratios, downloads], svg: None }
 }
 

@@ -22,8 +22,11 @@ type Traffic = (&'static str, Client, u16, &'static [Hop]);
 const HTTP1: Traffic = ("HTTP/1.1", Client::Http1, 9080, &[envoy::HTTP1, envoy::HTTP1_OVER_HTTP2]);
 const TCP: Traffic = ("TCP", Client::Http1, 9000, &[envoy::TCP]);
 const TRAFFIC: [Traffic; 3] = [HTTP1, ("gRPC", Client::Grpc, 9082, &[envoy::GRPC]), TCP];
+/// What a gateway gets with Debian's default of `net.core.rmem_max`.
+pub(crate) const SMALL_SOCKETS: &str = "{socket_buffer_bytes: 212992}";
 /// The downloads, with the tunnel settings of each. The default comes last, and stays for the requests.
-const BULK: [(&str, &str); 3] = [
+const BULK: [(&str, &str); 4] = [
+    ("bulk with small sockets", SMALL_SOCKETS),
     ("bulk without lanes", "{sidecar_lanes: false}"),
     ("bulk with splicing", "{splice_with: [east, west]}"),
     ("bulk", "{}"),

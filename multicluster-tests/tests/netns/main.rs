@@ -12,6 +12,7 @@ mod ground;
 mod live;
 mod names;
 mod overload;
+mod partial_faults;
 mod partitions;
 mod privacy;
 mod processes;

@@ -187,8 +187,11 @@ pub struct Path {
     pub gateway: String,
     /// The gateway in the other cluster.
     pub remote_gateway: String,
-    /// Degraded if it is usable but has unreachable services.
+    /// Degraded if it is usable, but is lossy or has unreachable services.
     pub state: LinkState,
+    /// Whether it loses so many packets that flows avoid it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lossy: bool,
     /// The services with pods that the remote gateway cannot reach although another gateway can.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unreachable_services: Vec<String>,

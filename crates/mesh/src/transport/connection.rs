@@ -22,6 +22,8 @@ pub struct ConnectionLoad {
     pub usable: bool,
     /// Something was sent and nothing was received for longer than usual.
     pub suspect: bool,
+    /// The path to its gateway has [heavy loss](super::HeavyLoss).
+    pub lossy: bool,
     /// Active flows.
     pub flows: usize,
     /// Flows among them that are bulk now.
@@ -32,7 +34,8 @@ pub struct ConnectionLoad {
 
 /// The connection for a new flow, as an index into `connections`; `None` if none is usable and has room.
 ///
-/// First the gateway: the one with the fewest flows for the average share of its connections. Then, of its connections
+/// First the gateway: if possible a responsive one without heavy loss, and then the one with the fewest flows for the
+/// average share of its connections. Then, of its connections
 /// over the transport that it prefers (over the other if there is none), a responsive one by class: a small flow avoids
 /// bulk; a bulk flow goes where the least bulk is, but leaves one connection free of bulk as long as there is another.
 /// `tie` (0 to 1) decides among equals.
@@ -45,14 +48,15 @@ pub fn pick_connection(connections: &[ConnectionLoad], class: FlowClass, tie: f6
         }
     }
     let candidates = gateways.into_iter().map(|(_, members)| eligible(connections, members));
-    let scored: Vec<(bool, f64, Vec<usize>)> = candidates
+    let scored: Vec<([bool; 2], f64, Vec<usize>)> = candidates
         .map(|members| {
             let of = |index: &usize| &connections[*index];
             let suspect = members.iter().map(of).all(|it| it.suspect);
+            let lossy = members.iter().map(of).any(|it| it.lossy);
             let flows: usize = members.iter().map(|index| of(index).flows).sum();
             // The mean: how many connections there are says nothing about what the gateway behind them can take.
             let share = members.iter().map(|index| of(index).share).sum::<f64>() / count(members.len());
-            (suspect, count(flows + 1) / share.max(f64::MIN_POSITIVE), members)
+            ([suspect, lossy], count(flows + 1) / share.max(f64::MIN_POSITIVE), members)
         })
         .collect();
     let best = scored.iter().min_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)))?;
@@ -160,6 +164,7 @@ mod tests {
                 let words: Vec<&str> = words.split_whitespace().collect();
                 let value = |name: &str| words.iter().find_map(|word| word.strip_prefix(name));
                 connections.push(ConnectionLoad {
+                    lossy: false,
                     gateway,
                     transport: if words.contains(&"tcp") { Transport::Tcp } else { Transport::Quic },
                     preferred,
@@ -223,6 +228,7 @@ mod tests {
     fn a_connection_without_free_streams_gets_no_flow() {
         let quic = Transport::Quic;
         let calm = |flows| ConnectionLoad {
+            lossy: false,
             gateway: 0,
             transport: quic,
             preferred: quic,
@@ -247,6 +253,25 @@ mod tests {
     fn windows_shrink_with_the_number_of_connections_and_never_below_one_stream() {
         for (connections, expected) in [(0, 64), (1, 64), (8, 64), (16, 32), (128, 4), (4096, 4)] {
             assert_eq!(window_share(512, connections, 4, 64), expected, "{connections}");
+        }
+    }
+
+    #[test]
+    fn a_gateway_with_heavy_loss_gets_flows_only_if_no_other_responds() {
+        let lossy = ConnectionLoad {
+            gateway: 0,
+            transport: Transport::Quic,
+            preferred: Transport::Quic,
+            usable: true,
+            suspect: false,
+            lossy: true,
+            flows: 0,
+            bulk: 0,
+            share: 1.0,
+        };
+        for (suspect, expected) in [(false, 1), (true, 0)] {
+            let busy = ConnectionLoad { gateway: 1, lossy: false, flows: 500, suspect, ..lossy };
+            assert_eq!(pick_connection(&[lossy.clone(), busy], FlowClass::Small, 0.0), Some(expected));
         }
     }
 }

@@ -27,6 +27,14 @@ pub struct PacketCounts {
     pub lost: u64,
 }
 
+impl std::ops::Add for PacketCounts {
+    type Output = Self;
+
+    fn add(self, other: Self) -> Self {
+        Self { sent: self.sent.saturating_add(other.sent), lost: self.lost.saturating_add(other.lost) }
+    }
+}
+
 /// The recent history of one connection.
 #[derive(Debug, Clone)]
 pub struct Nearness {

@@ -13,6 +13,8 @@ use crate::model::{ClusterName, GroupKey, ServiceName};
 const FAILED_FOR: Duration = Duration::from_secs(30);
 /// How long a gateway is checked after another gateway last reached the pods.
 const CHECKED_FOR: Duration = Duration::from_secs(300);
+/// How long after a failure no waiting flow moves to a gateway.
+const JUST_FAILED: Duration = Duration::from_secs(2);
 /// The most sets of pods for which failures are remembered.
 const PODS_MAX: usize = 1024;
 
@@ -66,6 +68,12 @@ impl Reachability {
         let mut failed: Vec<_> = self.0.get(pods).into_iter().flatten().filter(|(_, it)| it.counts(now)).collect();
         failed.sort_by_key(|(_, failure)| (failure.is_confirmed, failure.at));
         failed.into_iter().rev().map(|(gateway, _)| gateway.clone()).collect()
+    }
+
+    /// The gateways to which a flow should not move from a slow one. If all are slow, moving would only add to their work.
+    pub fn failing(&self, pods: &RemotePods, now: Instant) -> Vec<String> {
+        let failures = self.0.get(pods).into_iter().flatten();
+        failures.filter(|(_, it)| it.is_confirmed || now < it.at + JUST_FAILED).map(|(name, _)| name.clone()).collect()
     }
 
     /// A gateway could not connect a flow to the pods, or is taking long to do so.

@@ -35,9 +35,11 @@ pub struct WindowDemand {
 
 /// The stream window with which a connection between sidecars in two clusters begins. A window that was granted cannot
 /// be taken back, so a proxy with a low `memory_limit` (in bytes) grants more only to flows that are read quickly.
-pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64) -> u32 {
+/// `link_rate` is in bytes per second, if the gateways have filled the link. A larger window would only wait in their queues.
+pub fn initial_window_across_clusters(round_trip: Duration, memory_limit: u64, link_rate: Option<u64>) -> u32 {
+    let rate = link_rate.map_or(INITIAL_RATE, |rate| rate.saturating_mul(GAIN).min(INITIAL_RATE));
     let affordable = u32::try_from(memory_limit / INITIAL_WINDOWS_IN_MEMORY).unwrap_or(u32::MAX);
-    in_flight(INITIAL_RATE, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
+    in_flight(rate, round_trip).min(affordable).clamp(INITIAL_RANGE.0, INITIAL_RANGE.1)
 }
 
 /// The next stream window of a connection that began with `initial`. It at most halves when less is read, because a reader
@@ -121,13 +123,21 @@ mod tests {
 
     #[test]
     fn short_paths_begin_with_small_windows() {
-        let kib = |ms| initial_window_across_clusters(Duration::from_millis(ms), u64::MAX) >> 10;
+        let kib = |ms| initial_window_across_clusters(Duration::from_millis(ms), u64::MAX, None) >> 10;
         assert_eq!([0, 1, 4, 16, 80, u64::MAX].map(kib), [256, 256, 1024, 4096, 4096, 4096]);
     }
 
     #[test]
+    fn slow_links_begin_with_small_windows() {
+        let kib =
+            |mbit: u64| initial_window_across_clusters(Duration::from_millis(40), u64::MAX, Some(mbit * 125_000)) >> 10;
+        assert_eq!([1, 20, 100, 10_000].map(kib), [256, 512, 2048, 4096]);
+    }
+
+    #[test]
     fn a_proxy_with_little_memory_begins_with_a_small_window() {
-        let kib = |mebibytes: u64| initial_window_across_clusters(Duration::from_millis(80), mebibytes << 20) >> 10;
+        let kib =
+            |mebibytes: u64| initial_window_across_clusters(Duration::from_millis(80), mebibytes << 20, None) >> 10;
         assert_eq!([16, 64, 256, 1024, 8192].map(kib), [256, 256, 1024, 4096, 4096]);
     }
 }

@@ -44,6 +44,15 @@ impl H2Body {
     }
 }
 
+impl Drop for H2Body {
+    fn drop(&mut self) {
+        // A reader that has the declared length does not wait for the end.
+        if self.data_ended || self.declared == Some(self.stream.total()) || self.stream.is_end_stream() {
+            self.stream.note_end();
+        }
+    }
+}
+
 impl HttpBody for H2Body {
     type Data = Bytes;
     type Error = BodyError;
@@ -109,7 +118,8 @@ pub(crate) fn open<'a>(
             interim::forward(head);
         }
         let (head, stream) = response.await?.into_parts();
-        if let Some(upload) = upload {
+        if let Some(upload) = upload.filter(|upload| !upload.is_finished()) {
+            meter.note_unconfirmed_upload();
             upload.detach();
         }
         let body = H2Body::wrap(stream, &head.headers, meter);

@@ -337,7 +337,10 @@ impl Engine {
     }
 
     pub(super) async fn dial(&self, admitted: &AdmittedPort) -> std::io::Result<Socket> {
-        self.plain.connect(admitted.app).await
+        match self.remote_pod.get() {
+            Some(pod) => Box::pin(pod.watch_connect(admitted.app.address, self.plain.connect(admitted.app))).await,
+            None => self.plain.connect(admitted.app).await,
+        }
     }
 
     /// How long an opaque connection may be quiet. For a peer its own proxy decides, by the destination's `idleTimeout`, and

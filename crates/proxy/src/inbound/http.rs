@@ -11,6 +11,7 @@ use http_body::Body as _;
 use mesh::model::{ConnectionPool, Denial, InboundPolicy, Protocol, Reason, View};
 use mesh::request::{Blame, Culprit, HeadRules, parse_value};
 
+use super::remote_pod::test_when_slow;
 use super::{AdmittedPort, Caller, CallerIdentity, Engine};
 use crate::error::{UpstreamError, flag};
 use crate::http::body::{self, Body, BodyEnd, Oversize, TrackedBody};
@@ -155,9 +156,11 @@ impl Engine {
             biased;
             () = Oversize::of(request.extensions()) => Err(UpstreamError::too_large()),
             answered = self.plain.send(request, admitted.app, authority, protocol) => answered,
+            never = test_when_slow(self.remote_pod.get(), admitted.app.address) => never,
         };
         match answered {
             Err(error) => {
+                self.remote_pod.get().inspect(|pod| pod.test(admitted.app.address));
                 let mut response = upstream_error_response(&error, record, grpc);
                 response_headers.apply(response.headers_mut());
                 response

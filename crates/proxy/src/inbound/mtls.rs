@@ -114,7 +114,15 @@ impl Engine {
             drain.cancel();
             std::future::pending().await
         };
+        let unreached = async {
+            if let Some(pod) = self.remote_pod.get() {
+                pod.unreached.notified().await;
+                drain.cancel();
+            }
+            std::future::pending().await
+        };
         let result = tokio::select! {
+            never = unreached => never,
             never = when_woken(terminating) => never,
             result = serve.as_mut() => result,
             reason = when_woken(self.config.credentials.wait_for_expiry(&peer)) => {

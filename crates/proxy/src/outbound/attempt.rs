@@ -218,6 +218,14 @@ impl<'a> Attempts<'a> {
         self.destination.observe(&observed, &chosen.key, outcome, &self.engine.config.recorder.metrics);
     }
 
+    /// Whether an idempotent request would get another attempt if it gave up this one.
+    pub(super) fn has_retry_for_stall(&self) -> bool {
+        let policy = &self.decision.retry;
+        self.counted < policy.attempts
+            && (!policy.configured || policy.retries_on(&mesh::request::Failure::PathDown))
+            && (self.permit.is_some() || self.destination.circuit_breaker.admit_retry(&self.decision.policy).is_some())
+    }
+
     /// Whether to try again after a failure. A target that could not be connected to is put in backoff.
     pub(super) async fn retry(
         &mut self,

@@ -313,6 +313,8 @@ impl Engine {
             biased;
             () = lease.lost.cancelled() => Err(dial::path_lost(&authority)),
             opened = opening => opened,
+            // With early data, no other connection could take the flow.
+            () = lease.hbone.silent(), if lease.is_near() => Err(dial::path_lost(&authority)),
         };
         let server = Server {
             party: server_party(view, decision, target, &lease.pod, Some(&lease.server)),

@@ -136,7 +136,7 @@ impl Engine {
         let policy = Policy::SHARED.within(&decision.policy.pool);
         let lease = self.local.get_with_policy(&key, policy, || self.dial_local(decision, &key, endpoint)).await?;
         let server = server_over(outgoing.view, decision, target, &lease, || key.address.to_string());
-        self.exchange_with_sidecar(lease, address.port(), outgoing, server).await
+        self.exchange_with_sidecar(attempts, lease, address.port(), outgoing, server).await
     }
 
     async fn exchange_with_remote(
@@ -152,7 +152,7 @@ impl Engine {
         let server =
             server_over(outgoing.view, decision, target, &lease, || format!("{} in {}", key.service, key.cluster));
         let pod = lease.endpoint.clone();
-        let exchange = self.exchange_with_sidecar(lease, key.port, outgoing, server).await;
+        let exchange = self.exchange_with_sidecar(attempts, lease, key.port, outgoing, server).await;
         if exchange.as_ref().is_err_and(is_pod_ending) {
             // The other gateway picks a pod only for a new connection, so a retry on a pooled one would fail alike.
             self.remote.evict(|known| known == key, |connection| connection.endpoint == pod);
@@ -187,6 +187,7 @@ impl Engine {
     /// One exchange on a connection to a sidecar.
     async fn exchange_with_sidecar(
         &self,
+        attempts: &Attempts<'_>,
         lease: Lease<HttpConnection>,
         port: u16,
         outgoing: &OutgoingRequest<'_>,
@@ -208,7 +209,7 @@ impl Engine {
         let mut response = tokio::select! {
             biased;
             response = sent => response?,
-            error = path_down(&lease, outgoing) => return Err(error),
+            error = path_down(attempts, &lease, outgoing) => return Err(error),
         };
         // HTTP/2 answers with 431 by itself, before the sidecar has seen the request.
         if introduces && response.status() != StatusCode::REQUEST_HEADER_FIELDS_TOO_LARGE {
@@ -369,11 +370,16 @@ pub(super) fn server_party(
         .into()
 }
 
-/// Resolves when the path below a connection goes down, or its local peer is silent, while its request can be repeated elsewhere.
-async fn path_down(connection: &HttpConnection, outgoing: &OutgoingRequest<'_>) -> UpstreamError {
+/// Resolves when the path below a connection goes down, or its peer is silent, while its request can be repeated elsewhere.
+async fn path_down(
+    attempts: &Attempts<'_>,
+    connection: &HttpConnection,
+    outgoing: &OutgoingRequest<'_>,
+) -> UpstreamError {
     if outgoing.idempotent {
         connection.lost().await;
-        if outgoing.body.is_replayable() {
+        // A stall may be a short pause of the server, which must not fail the request.
+        if outgoing.body.is_replayable() && (!connection.has_stalled() || attempts.has_retry_for_stall()) {
             return UpstreamError::path_down(connection.via.as_ref().map_or(&connection.endpoint, |via| &via.path));
         }
     }

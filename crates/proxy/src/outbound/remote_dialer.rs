@@ -51,6 +51,8 @@ impl RemoteDialer {
         let parts = ConnectionParts {
             lost: remote.lost,
             round_trip: remote.io.round_trip(),
+            link_rate: remote.link_rate,
+            watchdog: Some(remote.watchdog),
             io: remote.io,
             peer: Some(remote.peer),
             via: Some(remote.via),

@@ -177,7 +177,13 @@ async fn start_http2(
     remote: Remote,
     pings: Option<Pings>,
 ) -> Result<FlowConnection, UpstreamError> {
-    let settings = Settings { round_trip: remote.io.round_trip(), ..Settings::default() }.for_client_across_clusters();
+    let settings = Settings {
+        round_trip: remote.io.round_trip(),
+        link_rate: remote.link_rate,
+        watchdog: Some(remote.watchdog),
+        ..Settings::default()
+    }
+    .for_client_across_clusters();
     let settings = Settings { pings: pings.or(settings.pings), ..settings };
     let hbone = HboneConnection::handshake(remote.io, &settings).await;
     let hbone = hbone.map_err(|error| UpstreamError::connect(chain(&error)))?;

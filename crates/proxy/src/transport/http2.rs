@@ -11,6 +11,7 @@ mod server;
 mod settings;
 mod stream_counter;
 mod unanswered;
+mod watchdog;
 mod window;
 
 pub(crate) use client::{Client, ClientState};
@@ -23,6 +24,8 @@ pub(crate) use server::{Server, ServerState, shed_reason};
 pub(crate) use settings::{CONNECTION_WINDOW, STREAM_WINDOW};
 pub use settings::{LOCAL_FRAME, PeerKind, Settings, WAN_FRAME, WAN_STREAM_WINDOW};
 pub(crate) use stream_counter::{StreamCounter, StreamGuard};
+pub use watchdog::Watchdog;
+pub(crate) use watchdog::WatchedConnections;
 
 #[cfg(test)]
 pub(crate) use {settings::STREAMS_MAX, unanswered::PENDING_RESETS_MAX};

@@ -106,11 +106,14 @@ fn path(cluster: &Cluster, gateway: &Process, remote: &str, standing: &Standing)
 fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
     let to_remote = paths.iter().filter(|path| path.cluster == remote);
     let mut usable = Vec::new();
+    let mut lossy = Vec::new();
     let (mut broken, mut over_tcp) = (Vec::new(), Vec::new());
     for path in to_remote {
         let name = &path.remote_gateway;
         if path.usable && !path.unreachable_services.is_empty() {
             broken.push(format!("{name}: cannot reach the pods of {}", path.unreachable_services.join(", ")));
+        } else if path.usable && path.lossy {
+            lossy.push(name.as_str());
         } else if path.usable {
             let rtt = path.rtt_ms.map(|rtt| format!(" {rtt:.1} ms")).unwrap_or_default();
             if path.transport == Transport::Tcp { &mut over_tcp } else { &mut usable }.push(format!("{name}{rtt}"));
@@ -121,6 +124,14 @@ fn judge_paths(paths: &[PathRow], remote: &str) -> (Verdict, String) {
     }
     if !broken.is_empty() {
         (Verdict::Fail, broken.join("; "))
+    } else if !lossy.is_empty() {
+        (
+            Verdict::Warn,
+            format!(
+                "heavy packet loss: {}; hint: unless the link is full, check the nodes of both gateways",
+                lossy.join(", ")
+            ),
+        )
     } else if !over_tcp.is_empty() {
         (
             Verdict::Warn,
@@ -152,6 +163,7 @@ mod tests {
             {"path": "c", "cluster": "north", "remote_gateway": "gateway-1", "usable": true, "rtt_ms": 1.0},
             {"path": "d", "cluster": "dark", "remote_gateway": "gateway-1", "usable": true, "transport": "tcp"},
             {"cluster": "cut", "remote_gateway": "gateway-1", "usable": true, "unreachable_services": ["shop/store"]},
+            {"cluster": "bad", "remote_gateway": "gateway-2", "usable": true, "lossy": true},
         ]))
         .unwrap();
         assert_eq!(judge_paths(&paths, "west"), (Verdict::Fail, "gateway-2: timed out".to_owned()));
@@ -161,6 +173,7 @@ mod tests {
             judge_paths(&paths, "cut"),
             (Verdict::Fail, "gateway-1: cannot reach the pods of shop/store".to_owned())
         );
+        assert!(judge_paths(&paths, "bad").1.starts_with("heavy packet loss: gateway-2"));
         let (verdict, why) = judge_paths(&paths, "south");
         assert!(verdict == Verdict::Fail && why.starts_with("no gateway is known in that cluster"), "{why}");
     }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use admin_api::live::{Link, LinkState, LinkTransport, Splicing};
+use admin_api::live::{Link, LinkState, LinkTransport, Path, Splicing};
 use anyhow::Result;
 
 use super::text::{self, bytes, bytes_per_second, escaped, milliseconds, percent};
@@ -39,7 +39,21 @@ pub(crate) async fn run(context: &Context, options: Links) -> Result<u8> {
         ));
     }
     note_unreachable_services(&found.links);
+    found.links.iter().filter(|link| link.state == LinkState::Degraded).for_each(note_bad_paths);
     Ok(text::report(&found.problems))
+}
+
+/// Names the gateways of the paths that make a link degraded.
+fn note_bad_paths(link: &Link) {
+    let note_those = |is_bad: fn(&Path) -> bool, what: &str, hint: &str| {
+        let name = |it: &Path| format!("{}/{} -> {}/{}", link.from, it.gateway, link.to, it.remote_gateway);
+        let names: Vec<_> = link.paths.iter().filter(|it| is_bad(it)).map(name).collect();
+        if !names.is_empty() {
+            note(&format!("{what} on {}\nhint: {hint}", escaped(&names.join(", "))));
+        }
+    };
+    note_those(|path| path.lossy, "heavy packet loss", "unless the link is full, check the nodes of these gateways");
+    note_those(|path| path.state == LinkState::Down, "no connection", "`hubctl check` shows the last error");
 }
 
 /// Names each gateway that cannot reach its pods once, however many paths lead to it.

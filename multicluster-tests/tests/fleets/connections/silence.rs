@@ -112,3 +112,20 @@ async fn a_cut_link_ends_flows_after_the_time_that_is_configured() {
     session.assert_reset_at(0).await;
     signal(&scenario, &["west/gateway-1"], "CONT").await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_request_without_retries_outlasts_a_pause_of_a_remote_sidecar() {
+    let scenario = Scenario::up(multicluster_tests::SMALL).await;
+    let host = multicluster_tests::REVIEWS;
+    let rule = format!("{{retries: {{attempts: 0}}, route: [{{destination: {{host: {host}}}}}]}}");
+    let header = "apiVersion: networking.istio.io/v1\nkind: VirtualService\nmetadata: {name: once}";
+    scenario.apply("east", &format!("{header}\nspec: {{hosts: [{host}], http: [{rule}]}}\n")).await;
+    let url = format!("http://{host}:9080/");
+    assert_eq!(scenario.get_from("east/web", &url, &[]).await.status, 200);
+    signal(&scenario, &["west/reviews-1/sidecar"], "STOP").await;
+    let pause = async {
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        signal(&scenario, &["west/reviews-1/sidecar"], "CONT").await;
+    };
+    assert_eq!(tokio::join!(scenario.get_from("east/web", &url, &[]), pause).0.status, 200);
+}

@@ -32,14 +32,14 @@ const REJECTION_TIMEOUT: Duration = Duration::from_secs(1);
 const RESET_DELAY: Duration = Duration::from_millis(20);
 
 struct Sender<'a> {
+    /// Set for a request. It is dropped before the stream, because a connection reads its meter when it closes.
+    meter: Option<StreamMeter>,
     stream: SendStream<Bytes>,
     /// Set for a response. The body of a request reports its own waits.
     share: Option<&'a Share>,
     /// Bytes that may still be sent without being tracked.
     untracked: usize,
     queued: Option<QueuedFrames>,
-    /// Set for a request.
-    meter: Option<StreamMeter>,
 }
 
 pub(super) async fn send_request_body(stream: SendStream<Bytes>, body: Body, meter: StreamMeter) {
@@ -97,6 +97,9 @@ impl Sender<'_> {
             }
         };
         drop(body);
+        if is_complete {
+            self.meter.iter_mut().for_each(StreamMeter::end);
+        }
         if let Some(queued) = self.queued.take().filter(|_| is_complete) {
             self.set_blocked(true);
             let written = Box::pin(queued.written());

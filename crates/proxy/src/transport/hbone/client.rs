@@ -176,7 +176,7 @@ impl HboneConnection {
         let (response, stream) = self.send(request, false).await?;
         let (answer_tx, answer) = oneshot::channel();
         let (body_tx, body) = oneshot::channel();
-        self.0.state.unanswered.count_request();
+        self.0.state.begin_request();
         tokio::spawn(await_answer(response, answer_tx, body_tx, Arc::clone(&self.0.state)));
         let reader = H2Reader::awaiting(body, Arc::new(self.0.state.flows.enter()));
         let io = H2Io::join(reader, H2Writer::new(stream).metered(self.0.state.meter.writer()));

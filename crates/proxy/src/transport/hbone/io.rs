@@ -166,7 +166,10 @@ impl H2Reader {
                         self.source = Source::Failed;
                         return Poll::Ready(Err(stream_error(error)));
                     }
-                    None => self.source = Source::Ended,
+                    None => {
+                        body.note_end();
+                        self.source = Source::Ended;
+                    }
                 },
                 Source::Ended => return Poll::Ready(Ok(None)),
                 Source::Failed => {
@@ -307,6 +310,7 @@ impl AsyncWrite for H2Writer {
         if self.ended {
             return Poll::Ready(Ok(()));
         }
+        self.meter.iter_mut().for_each(StreamMeter::end_unconfirmed);
         self.ended = self.send(Bytes::new(), true);
         if self.ended { Poll::Ready(Ok(())) } else { self.poll_failure(cx).map(Err) }
     }
@@ -314,6 +318,8 @@ impl AsyncWrite for H2Writer {
 
 impl Drop for H2Writer {
     fn drop(&mut self) {
+        // The connection may close as soon as the stream is gone, and then reads its meter.
+        self.meter = None;
         // A flow without `END_STREAM` is reset: the peer must not take a truncated flow for a complete one. When the sending
         // direction did end, h2 itself cancels the rest of the receiving one.
         let (Some(mut stream), has_ended) = (self.stream.take(), self.ended) else { return };

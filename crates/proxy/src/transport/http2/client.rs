@@ -14,6 +14,7 @@ use super::peer_io::PeerIo;
 use super::settings::{STREAMS_MAX, Settings};
 use super::stream_counter::StreamCounter;
 use super::unanswered::Unanswered;
+use super::watchdog::Watchdog;
 use super::window::StreamWindow;
 use crate::io::batch::Corked;
 use crate::io::stream::BoxedIo;
@@ -40,6 +41,7 @@ pub(crate) struct ClientState {
     pub(crate) has_settings: CancellationToken,
     /// Cancelled when the connection has ended.
     pub(crate) ended: CancellationToken,
+    watchdog: Option<Arc<Watchdog>>,
     /// Open streams may continue, but none may begin.
     is_retired: AtomicBool,
     abort: CancellationToken,
@@ -54,8 +56,12 @@ impl Client {
         let mut builder = settings.client_builder(window.current());
         builder.initial_max_send_streams(INITIAL_STREAMS);
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
-        let io = Corked::new(PeerIo::boxed(io, Arc::clone(&liveness), settings.linger));
-        let (requests, mut connection) = builder.handshake(io).await?;
+        let mut io = PeerIo::new(io, Arc::clone(&liveness), settings.linger);
+        if let Some(watchdog) = &settings.watchdog {
+            io.drop_backlog(window.meter.clone(), watchdog.patience.late_after);
+        }
+        let io: BoxedIo = Box::new(io);
+        let (requests, mut connection) = builder.handshake(Corked::new(io)).await?;
         let (unanswered, flows, has_settings, ended, is_retired, abort, abort_reason) = Default::default();
         let state = Arc::new(ClientState {
             liveness,
@@ -64,6 +70,7 @@ impl Client {
             flows,
             has_settings,
             ended,
+            watchdog: settings.watchdog.clone(),
             is_retired,
             abort,
             abort_reason,
@@ -79,7 +86,9 @@ impl Client {
                     std::future::pending().await
                 };
                 tokio::select! {
+                    biased;
                     () = state.liveness.until_dead(ping, || state.flows.count() > 0) => {}
+                    () = state.watch() => {}
                     () = settle => {}
                 }
             };
@@ -87,6 +96,7 @@ impl Client {
                 result = window.drive(&mut connection) => {
                     if let Err(error) = result {
                         tracing::debug!(%error, "HTTP/2 connection failed");
+                        state.watchdog.iter().for_each(|watchdog| watchdog.all.raise_alarm());
                     }
                 }
                 () = when_woken(pinged) => {
@@ -104,6 +114,7 @@ impl Client {
     /// Whether new streams can be opened: the connection lives, is not retired, and has received no GOAWAY.
     pub(crate) fn is_usable(&self) -> bool {
         !self.state.is_retired.load(Ordering::Acquire)
+            && self.state.watchdog.as_ref().is_none_or(|watchdog| !watchdog.is_retired())
             && !self.state.unanswered.is_at_limit()
             // A clone has no stream of its own that is pending, so this never waits.
             && !matches!(self.requests.clone().poll_ready(&mut Context::from_waker(Waker::noop())), Poll::Ready(Err(_)))
@@ -117,6 +128,20 @@ impl Client {
 }
 
 impl ClientState {
+    /// Counts a stream that awaits its response.
+    pub(crate) fn begin_request(&self) {
+        self.unanswered.count_request();
+        self.watchdog.iter().for_each(|watchdog| watchdog.note_request(&self.liveness));
+    }
+
+    async fn watch(&self) {
+        match &self.watchdog {
+            // Boxed, because most connections have none.
+            Some(watchdog) => Box::pin(watchdog.run(&self.liveness, &self.meter)).await,
+            None => std::future::pending().await,
+        }
+    }
+
     /// Lets no more streams begin.
     pub(crate) fn retire(&self) {
         self.is_retired.store(true, Ordering::Release);

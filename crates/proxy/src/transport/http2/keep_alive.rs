@@ -3,13 +3,13 @@
 
 use std::fmt;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use h2::{Ping, PingPong};
 use http::{HeaderMap, HeaderName, HeaderValue};
 use mesh::model::{Http2KeepAlive, TcpKeepAlive};
-use tokio::sync::watch;
+use tokio::sync::{Mutex, watch};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFuture};
 
@@ -20,7 +20,7 @@ pub(crate) const KEEP_ALIVE: HeaderName = HeaderName::from_static("x-isthmus-kee
 /// How often a ping without an answer is looked at.
 const TICK: Duration = Duration::from_secs(1);
 /// The silence after which open flows end.
-const LONG_SILENCE: Duration = Duration::from_secs(120);
+pub(super) const LONG_SILENCE: Duration = Duration::from_secs(120);
 
 /// How a peer is pinged. Any byte counts as an answer: that to a ping may wait behind a download.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,6 +113,11 @@ pub(crate) struct Liveness {
     pings: watch::Sender<Option<Pings>>,
     is_removed: IsRemoved,
     has_received: AtomicBool,
+    reads: AtomicU64,
+    /// The connection sends nothing more, not even a ping.
+    pub(super) is_closing: AtomicBool,
+    /// HTTP/2 allows one ping at a time.
+    peer: Mutex<Option<PingPong>>,
     /// Cancelled by the first bytes.
     heard: CancellationToken,
     silent: CancellationToken,
@@ -120,8 +125,33 @@ pub(crate) struct Liveness {
 
 impl Liveness {
     pub(crate) fn new(pings: Option<Pings>, is_removed: IsRemoved) -> Arc<Self> {
-        let (has_received, heard, silent) = Default::default();
-        Arc::new(Self { pings: watch::Sender::new(pings), is_removed, has_received, heard, silent })
+        Arc::new(Self {
+            pings: watch::Sender::new(pings),
+            is_removed,
+            has_received: AtomicBool::new(false),
+            reads: AtomicU64::new(0),
+            is_closing: AtomicBool::new(false),
+            peer: Mutex::default(),
+            heard: CancellationToken::new(),
+            silent: CancellationToken::new(),
+        })
+    }
+
+    /// A number that grows whenever bytes arrive.
+    pub(super) fn reads(&self) -> u64 {
+        self.reads.load(Ordering::Relaxed)
+    }
+
+    /// Resolves with the answer. It must not be cancelled while the connection lives.
+    pub(super) async fn ping(&self) {
+        if let Some(peer) = &mut *self.peer.lock().await {
+            // An error means that the connection is ending by itself.
+            let _ = peer.ping(Ping::opaque()).await;
+        }
+    }
+
+    pub(super) fn set_silent(&self) {
+        self.silent.cancel();
     }
 
     pub(crate) fn set_pings(&self, pings: Pings) {
@@ -129,6 +159,7 @@ impl Liveness {
     }
 
     pub(super) fn note_received(&self) {
+        self.reads.fetch_add(1, Ordering::Relaxed);
         if !self.has_received.swap(true, Ordering::Relaxed) {
             self.heard.cancel();
         }
@@ -156,7 +187,7 @@ impl Liveness {
     /// Pings the peer, and resolves when the connection is to be closed. Idle ones are pinged too, so that a dead one is
     /// found before its next stream.
     pub(crate) async fn until_dead(&self, peer: Option<PingPong>, is_in_use: impl Fn() -> bool) {
-        let Some(mut peer) = peer else { return std::future::pending().await };
+        *self.peer.lock().await = peer;
         let (mut changes, mut quiet_for) = (self.pings.subscribe(), Duration::ZERO);
         loop {
             let Some(pings) = *changes.borrow_and_update() else { return std::future::pending().await };
@@ -168,8 +199,7 @@ impl Liveness {
                 continue;
             }
             tokio::select! {
-                // An error means that the connection is ending by itself.
-                _ = peer.ping(Ping::opaque()) => {}
+                () = self.ping() => {}
                 () = self.until_silent_for_too_long(pings) => return,
             }
             quiet_for = Duration::ZERO;

@@ -1,16 +1,18 @@
 //! What the streams of one connection transfer: its window follows what they read, and pools keep requests away from bulk.
 
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Instant;
 
-use mesh::transport::{DecayingByteCount, FlowClass};
+use mesh::transport::{DecayingByteCount, FlowClass, Uploads};
 use tokio::sync::Notify;
 
 /// A connection with the smallest window needs no timer until its readers have taken this many bytes.
 const WAKING_BYTES: u64 = 32 << 10;
 /// A stream's bytes count as bulk in pieces of this size, so that small requests never do, however many there are.
 const BULK_PIECE: usize = 128 << 10;
+/// A stream with so many bytes is more than a message, and may have filled its window.
+const TRANSFER_BYTES: u64 = 64 << 10;
 
 /// The counts of one connection; clones share them.
 #[derive(Debug, Clone, Default)]
@@ -22,23 +24,51 @@ struct Counts {
     has_read_enough: Notify,
     readers: AtomicUsize,
     bulk: Mutex<Option<DecayingByteCount>>,
+    has_sent_bulk: AtomicBool,
+    has_cancelled_upload: AtomicBool,
+    has_unconfirmed_upload: AtomicBool,
+    has_cancelled_transfer: AtomicBool,
+    cancelled: Notify,
 }
 
 impl ConnectionMeter {
     /// For the receiving direction of one stream.
     pub(super) fn reader(&self) -> StreamMeter {
         self.0.readers.fetch_add(1, Ordering::Relaxed);
-        StreamMeter { connection: self.clone(), is_reader: true, piece: 0 }
+        StreamMeter { connection: self.clone(), is_reader: true, piece: 0, total: 0, has_ended: false }
     }
 
     /// For the sending direction of one stream.
     pub(crate) fn writer(&self) -> StreamMeter {
-        StreamMeter { connection: self.clone(), is_reader: false, piece: 0 }
+        StreamMeter { connection: self.clone(), is_reader: false, piece: 0, total: 0, has_ended: false }
     }
 
     /// Whether no stream has transferred bulk lately, behind which a small request would wait.
     pub(crate) fn is_light(&self) -> bool {
         self.bulk().as_ref().is_none_or(|bulk| bulk.class(Instant::now()) == FlowClass::Small)
+    }
+
+    /// No response will show that the last bytes of a stream have arrived.
+    pub(crate) fn note_unconfirmed_upload(&self) {
+        self.0.has_unconfirmed_upload.store(true, Ordering::Relaxed);
+    }
+
+    pub(super) fn uploads(&self) -> Uploads {
+        Uploads {
+            has_bulk: self.0.has_sent_bulk.load(Ordering::Relaxed),
+            has_cancelled_bulk: self.0.has_cancelled_upload.load(Ordering::Relaxed),
+            has_unconfirmed: self.0.has_unconfirmed_upload.load(Ordering::Relaxed),
+        }
+    }
+
+    /// Resolves when a direction of a stream was dropped before its end.
+    pub(super) async fn cancelled(&self) {
+        self.0.cancelled.notified().await;
+    }
+
+    /// Whether one of those was more than a message.
+    pub(super) fn has_cancelled_transfer(&self) -> bool {
+        self.0.has_cancelled_transfer.load(Ordering::Relaxed)
     }
 
     pub(super) fn readers(&self) -> usize {
@@ -70,16 +100,36 @@ pub(crate) struct StreamMeter {
     is_reader: bool,
     /// Bytes that do not count as bulk yet.
     piece: usize,
+    total: u64,
+    has_ended: bool,
 }
 
 impl StreamMeter {
+    pub(super) fn total(&self) -> u64 {
+        self.total
+    }
+
+    /// Nothing more follows in this direction.
+    pub(crate) fn end(&mut self) {
+        self.has_ended = true;
+    }
+
+    /// The same for the writer of a flow, which gets no response.
+    pub(crate) fn end_unconfirmed(&mut self) {
+        self.end();
+        self.connection.note_unconfirmed_upload();
+    }
+
     pub(crate) fn add(&mut self, count: usize) {
+        self.total += count as u64;
         if self.is_reader {
             let Counts { read, has_read_enough, .. } = &*self.connection.0;
             let before = read.fetch_add(count as u64, Ordering::Relaxed);
             if before < WAKING_BYTES && before + count as u64 >= WAKING_BYTES {
                 has_read_enough.notify_one();
             }
+        } else if self.total >= TRANSFER_BYTES {
+            self.connection.0.has_sent_bulk.store(true, Ordering::Relaxed);
         }
         self.piece += count;
         if self.piece >= BULK_PIECE {
@@ -91,8 +141,16 @@ impl StreamMeter {
 
 impl Drop for StreamMeter {
     fn drop(&mut self) {
+        let counts = &self.connection.0;
         if self.is_reader {
-            self.connection.0.readers.fetch_sub(1, Ordering::Relaxed);
+            counts.readers.fetch_sub(1, Ordering::Relaxed);
+        }
+        if !self.has_ended {
+            if self.total >= TRANSFER_BYTES {
+                counts.has_cancelled_transfer.store(true, Ordering::Relaxed);
+                counts.has_cancelled_upload.fetch_or(!self.is_reader, Ordering::Relaxed);
+            }
+            counts.cancelled.notify_one();
         }
     }
 }

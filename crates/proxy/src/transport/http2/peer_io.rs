@@ -3,18 +3,23 @@
 use std::io;
 use std::pin::Pin;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 use bytes::{Buf, BytesMut};
+use mesh::transport::Backlog;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
-use tokio::time::{Sleep, sleep};
+use tokio::time::{Instant, Sleep, sleep};
 
 use super::keep_alive::Liveness;
+use super::meter::ConnectionMeter;
 use crate::io::stream::BoxedIo;
 
 /// The most bytes that are read while a write waits: more than the buffers between two proxies need to move again.
 const READ_AHEAD_MAX: usize = 8 << 20;
+/// So many bytes after the last stream are more than the frames that end a connection.
+const BACKLOG_MIN: usize = 16 << 10;
 
 /// Reports signs of life, and closes without a loss: its shutdown waits for the peer's. A socket or tunnel that is dropped
 /// while the peer still sends, if only a window update, is reset, and that destroys what has not arrived yet.
@@ -25,17 +30,51 @@ pub(crate) struct PeerIo {
     inner: BoxedIo,
     liveness: Arc<Liveness>,
     linger: Duration,
-    /// From the shutdown on.
-    deadline: Option<Pin<Box<Sleep>>>,
+    /// Set if the end may drop cancelled bytes, with the time that the last messages get before that.
+    backlog: Option<(ConnectionMeter, Duration)>,
+    closing: Option<Closing>,
     /// What was read while a write waited, and the error behind it.
     unread: BytesMut,
     error: Option<io::Error>,
 }
 
+/// The wait for the peer to close too.
+struct Closing {
+    deadline: Pin<Box<Sleep>>,
+    /// The deadline if a backlog arrives.
+    hurried: Option<Instant>,
+    discarded: usize,
+    is_shut_down: bool,
+}
+
 impl PeerIo {
     /// The shutdown waits for `linger` at most. Zero is for peers that are not proxies.
-    pub(crate) fn boxed(inner: BoxedIo, liveness: Arc<Liveness>, linger: Duration) -> BoxedIo {
-        Box::new(Self { inner, liveness, linger, deadline: None, unread: BytesMut::new(), error: None })
+    pub(super) fn new(inner: BoxedIo, liveness: Arc<Liveness>, linger: Duration) -> Self {
+        Self { inner, liveness, linger, backlog: None, closing: None, unread: BytesMut::new(), error: None }
+    }
+
+    /// Lets the shutdown wait only for `grace` if the connection holds nothing but cancelled transfers.
+    pub(super) fn drop_backlog(&mut self, meter: ConnectionMeter, grace: Duration) {
+        self.backlog = Some((meter, grace));
+    }
+
+    fn poll_begin_closing(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Closing>> {
+        let (backlog, grace) = self
+            .backlog
+            .as_ref()
+            .map_or((Backlog::Keep, self.linger), |(meter, grace)| (meter.uploads().backlog(), *grace));
+        self.liveness.is_closing.store(true, Ordering::Relaxed);
+        // A gateway that has the end of a flow delivers all that came before, and sees no later reset.
+        let is_shut_down = backlog != Backlog::DropAll;
+        if is_shut_down {
+            ready!(Pin::new(&mut self.inner).poll_shutdown(cx))?;
+        }
+        Poll::Ready(Ok(Closing {
+            deadline: Box::pin(sleep(if is_shut_down { self.linger } else { grace })),
+            hurried: (backlog == Backlog::DropIncoming).then(|| Instant::now() + grace),
+            discarded: 0,
+            is_shut_down,
+        }))
     }
 
     /// Returns the result of a write, after reading what has arrived if that is pending.
@@ -104,16 +143,26 @@ impl AsyncWrite for PeerIo {
     }
 
     fn poll_shutdown(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
-        let Self { inner, linger, deadline, .. } = &mut *self;
-        if deadline.is_none() {
-            ready!(Pin::new(&mut *inner).poll_shutdown(cx))?;
+        let this = &mut *self;
+        if this.closing.is_none() {
+            this.closing = Some(ready!(this.poll_begin_closing(cx))?);
         }
-        let deadline = deadline.get_or_insert_with(|| Box::pin(sleep(*linger)));
+        let Some(closing) = this.closing.as_mut().filter(|_| !this.linger.is_zero()) else {
+            return Poll::Ready(Ok(()));
+        };
         let mut discarded = [0; 4096];
-        while !linger.is_zero() && deadline.as_mut().poll(cx).is_pending() {
+        while closing.deadline.as_mut().poll(cx).is_pending() {
             let mut buffer = ReadBuf::new(&mut discarded);
-            if ready!(Pin::new(&mut *inner).poll_read(cx, &mut buffer)).is_err() || buffer.filled().is_empty() {
+            if ready!(Pin::new(&mut this.inner).poll_read(cx, &mut buffer)).is_err() || buffer.filled().is_empty() {
+                if !closing.is_shut_down {
+                    // The peer has closed, so a failure loses nothing.
+                    let _ = ready!(Pin::new(&mut this.inner).poll_shutdown(cx));
+                }
                 break;
+            }
+            closing.discarded += buffer.filled().len();
+            if let Some(hurried) = closing.hurried.take_if(|_| closing.discarded >= BACKLOG_MIN) {
+                closing.deadline.as_mut().reset(hurried);
             }
         }
         Poll::Ready(Ok(()))
@@ -131,7 +180,7 @@ mod tests {
     async fn two_ends_that_write_before_they_read_do_not_block_each_other() {
         let sent: Vec<u8> = (0..251).cycle().take(100_000).collect();
         let end = async |io: DuplexStream| {
-            let mut io = PeerIo::boxed(Box::new(io), Liveness::new(None, IsRemoved::default()), Duration::from_secs(1));
+            let mut io = PeerIo::new(Box::new(io), Liveness::new(None, IsRemoved::default()), Duration::from_secs(1));
             io.write_all(&sent).await.unwrap();
             let mut received = vec![0; sent.len()];
             io.read_exact(&mut received).await.unwrap();

@@ -122,6 +122,16 @@ impl Receiver {
         }
     }
 
+    /// The bytes that were read.
+    pub(crate) fn total(&self) -> u64 {
+        self.meter.total()
+    }
+
+    /// Dropping the stream is no cancellation from now on.
+    pub(crate) fn note_end(&mut self) {
+        self.meter.end();
+    }
+
     /// Lets the peer send so many more bytes. That fails only on a stream that is gone, which the next read reports.
     pub(crate) fn release(&mut self, count: usize) {
         self.meter.add(count);

@@ -41,7 +41,7 @@ impl Server {
     pub(crate) async fn handshake(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
         let window = StreamWindow::new(settings);
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
-        let io = PeerIo::boxed(io, Arc::clone(&liveness), settings.linger);
+        let io: BoxedIo = Box::new(PeerIo::new(io, Arc::clone(&liveness), settings.linger));
         // The listener of an application corks its stream when it detects HTTP/2.
         let io = if settings.peer == PeerKind::Proxy { Corked::new(io) } else { Corked::open(io) };
         let connection = settings.server_builder(window.current()).handshake(io).await?;

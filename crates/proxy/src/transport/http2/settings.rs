@@ -1,5 +1,6 @@
 //! The windows, frames and limits of HTTP/2 connections.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use mesh::request::{HTTP2_BOUNDS, RESET_BURST_MAX};
@@ -7,6 +8,7 @@ use mesh::transport::initial_window_across_clusters;
 
 use super::keep_alive::{IsRemoved, Pings};
 use super::unanswered::PENDING_RESETS_MAX;
+use super::watchdog::Watchdog;
 
 /// Who is at the other end of a connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -32,6 +34,8 @@ pub struct Settings {
     pub stream_window: u32,
     /// The round trip to a proxy, for which the window grows. With zero it never does.
     pub round_trip: Duration,
+    /// Bytes per second that the link from another cluster carries, if that is known.
+    pub link_rate: Option<u64>,
     /// Whether the window shrinks while streams wait behind a bulk transfer.
     pub keeps_queue_short: bool,
     /// Bytes of one frame that the peer may send, 16 KiB or more. Other streams wait behind it.
@@ -44,6 +48,8 @@ pub struct Settings {
     pub pings: Option<Pings>,
     /// Whether discovery has removed the peer.
     pub is_removed: IsRemoved,
+    /// Set for the client of an inner connection.
+    pub watchdog: Option<Arc<Watchdog>>,
     /// Whether a server pings as a CONNECT asks it to. That suits connections with a single flow.
     pub follows_keep_alive: bool,
     /// How long the connection waits at its end for the peer to close too.
@@ -60,6 +66,7 @@ impl Default for Settings {
             max_concurrent_streams: 4096,
             stream_window: 1 << 20,
             round_trip: Duration::ZERO,
+            link_rate: None,
             keeps_queue_short: false,
             max_frame: LOCAL_FRAME,
             // Room for the base64 of a tunnel header and everything else.
@@ -67,6 +74,7 @@ impl Default for Settings {
             handshake_timeout: Duration::from_secs(5),
             pings: Some(Pings::FLOWS),
             is_removed: IsRemoved::default(),
+            watchdog: None,
             follows_keep_alive: false,
             linger: LOCAL_LINGER,
             extended_connect: false,
@@ -92,7 +100,11 @@ impl Settings {
     #[must_use]
     pub fn across_clusters(self) -> Self {
         Self {
-            stream_window: initial_window_across_clusters(self.round_trip, crate::overload::pressure::memory_limit()),
+            stream_window: initial_window_across_clusters(
+                self.round_trip,
+                crate::overload::pressure::memory_limit(),
+                self.link_rate,
+            ),
             keeps_queue_short: self.round_trip < SHORT_PATH,
             pings: Some(Pings::ACROSS_CLUSTERS),
             follows_keep_alive: true,

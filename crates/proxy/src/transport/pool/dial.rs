@@ -25,6 +25,7 @@ use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::records::access::GatewayPath;
 use crate::transport::hbone::{H2Io, ResponseError};
+use crate::transport::http2::Watchdog;
 use crate::transport::lane::{LaneToken, Laned};
 use crate::transport::renewal::{self, Renewing};
 use crate::transport::tunnel::{reply_of, to_header_value};
@@ -33,6 +34,8 @@ use crate::udp::side_channel::{self, DatagramChannel, MaybeSideChannel};
 
 /// How long one gateway may take before the request is hedged with another.
 const GATEWAY_HEDGE_DELAY: Duration = Duration::from_secs(2);
+/// The same for a gateway that has failed lately, so that finding out whether it is back costs little.
+const DOUBTFUL_HEDGE_DELAY: Duration = Duration::from_millis(250);
 
 /// A sidecar in the local cluster: its address and its identity.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
@@ -124,8 +127,12 @@ pub struct Remote {
     pub endpoint: String,
     /// Must be kept as long as the stream.
     pub hold: TunnelLease,
-    /// Cancelled when the path between the gateways goes down.
+    /// Cancelled when the path between the gateways goes down, and for a UDP port also when the connection stalls.
     pub lost: Arc<CancellationToken>,
+    /// Bytes per second that the link from the server's cluster carries, if that is known.
+    pub link_rate: Option<u64>,
+    /// For HTTP/2 on the stream.
+    pub watchdog: Arc<Watchdog>,
 }
 
 /// A request to the gateways.
@@ -152,7 +159,8 @@ pub async fn remote(
     request: &RemoteRequest<'_>,
 ) -> Result<Remote, UpstreamError> {
     wait_for_identity(credentials).await?;
-    let order = gateways.order(view);
+    let cluster = &request.key.cluster;
+    let order = gateways.order(view, cluster);
     let mut pending: Vec<PendingGateway<'_, Result<Remote, UpstreamError>>> = Vec::new();
     let mut last: Option<UpstreamError> = None;
     let mut left = order.iter();
@@ -172,18 +180,23 @@ pub async fn remote(
             }
             None => {}
         }
+        let is_doubtful = pending.last().is_some_and(|it| gateways.is_in_doubt(it.gateway, cluster));
+        let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
         let (gateway, outcome) = tokio::select! {
             answered = first_answer(&mut pending) => answered,
-            () = tokio::time::sleep(GATEWAY_HEDGE_DELAY), if left.len() > 0 => continue,
+            () = tokio::time::sleep(hedge_delay), if left.len() > 0 => continue,
             () = over.as_mut() => {
-                pending.iter().for_each(|it| gateways.back_off(it.gateway));
+                pending.iter().for_each(|it| gateways.back_off(it.gateway, cluster));
                 let names: Vec<_> = pending.iter().map(|it| it.gateway.name.as_str()).collect();
                 return Err(UpstreamError::connect_timeout(&format!("{} through {}", request.key.cluster, names.join(", "))));
             }
         };
         let error = match outcome {
-            Ok((remote, earlier)) => {
-                pending.iter().take(earlier).for_each(|it| gateways.back_off(it.gateway));
+            Ok(remote) => {
+                // Only this success shows that the pods were not to blame.
+                let earlier = order.iter().take_while(|it| !Arc::ptr_eq(it, gateway));
+                earlier.for_each(|it| gateways.back_off(it, cluster));
+                gateways.record_success(gateway, cluster);
                 return Ok(remote);
             }
             Err(error) => error,
@@ -205,15 +218,15 @@ struct PendingGateway<'a, T> {
     answer: Pin<Box<dyn Future<Output = T> + Send + 'a>>,
 }
 
-/// Removes the gateway that responds first. A success contains how many of the others were tried before it.
+/// Removes the gateway that responds first.
 async fn first_answer<'a, T>(
     pending: &mut Vec<PendingGateway<'a, Result<T, UpstreamError>>>,
-) -> (&'a Arc<LocalGateway>, Result<(T, usize), UpstreamError>) {
+) -> (&'a Arc<LocalGateway>, Result<T, UpstreamError>) {
     std::future::poll_fn(|context| {
         for index in 0..pending.len() {
             if let Poll::Ready(outcome) = pending[index].answer.as_mut().poll(context) {
                 let gateway = pending.remove(index).gateway;
-                return Poll::Ready((gateway, outcome.map(|it| (it, index))));
+                return Poll::Ready((gateway, outcome));
             }
         }
         Poll::Pending
@@ -292,11 +305,19 @@ async fn open_through(
     {
         laned.dial_when_busy(gateways.dial_lane(gateway, token));
     }
-    let lost = lost.unwrap_or_else(|| (request.path_down_token)(&gateway.name, &accepted.path));
+    let path_down = lost.unwrap_or_else(|| (request.path_down_token)(&gateway.name, &accepted.path));
+    let lost = Arc::new(path_down.child_token());
+    // The time of the handshake includes the gateways' search for a path.
+    let round_trip = match accepted.round_trip_us {
+        0 => io.round_trip(),
+        micros => Duration::from_micros(micros.into()),
+    };
+    let watchdog = gateways.watchdog(gateway, &key.cluster, round_trip, key.udp.then(|| Arc::clone(&lost)));
+    let link_rate = Some(accepted.link_rate).filter(|rate| *rate > 0);
     let mut hold = tunnel.hold;
-    hold.set_accepted(&accepted);
+    hold.set_accepted(&accepted, path_down);
     let via = GatewayPath { source_gateway: gateway.name.clone(), gateway: accepted.gateway, path: accepted.path };
-    Ok(Remote { io, datagrams, peer, via, endpoint: accepted.endpoint, hold, lost })
+    Ok(Remote { io, datagrams, peer, via, endpoint: accepted.endpoint, hold, lost, link_rate, watchdog })
 }
 
 /// The path between the gateways went down before anything of a request or flow was sent: another path is needed.

@@ -1,8 +1,9 @@
 //! HTTP/2 connections to the local gateways, balanced by what is in flight on them.
 //!
-//! A gateway that cannot be reached is in backoff for a time that doubles with each failure; when all are, all are tried
+//! A gateway that fails flows to a cluster is in backoff for a time that doubles with each failure; when all are, all are tried
 //! again. Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,10 +13,11 @@ use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, PeerPolicy};
 use mesh::model::{ClusterName, LocalGateway, View};
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::expiry::end_with_identity;
-use super::reported_paths::{NearClusters, SupersededPaths, UsablePaths};
+use super::reported_paths::{NearClusters, ReportedPaths, UsablePaths};
 use super::{Lease, Policy, Pool, Pooled};
 use crate::error::UpstreamError;
 use crate::http::body::chain;
@@ -23,7 +25,7 @@ use crate::io::batch::ReadAhead;
 use crate::overload::{Cost, Shares, Source};
 use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
-use crate::transport::http2::{IsRemoved, STREAM_WINDOW};
+use crate::transport::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
 use crate::transport::lane::{self, DialLane, LaneToken};
 use crate::transport::renewal;
 use crate::transport::tunnel::EventDecoder;
@@ -44,7 +46,7 @@ impl Pooled for HboneConnection {
 /// A connection to a gateway. Its events are followed for as long as it is in the pool or has a flow.
 struct GatewayConnection {
     hbone: HboneConnection,
-    superseded: SupersededPaths,
+    paths: ReportedPaths,
     _events: AbortOnDropHandle<()>,
 }
 
@@ -68,7 +70,9 @@ pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 pub struct Gateways {
     pool: Pool<SocketAddr, GatewayConnection>,
     load: LoadTable<SocketAddr>,
-    backoff: Backoff<SocketAddr>,
+    backoff: Backoff<(SocketAddr, ClusterName)>,
+    /// The inner connections through the gateways.
+    pub(crate) watched: Arc<WatchedConnections>,
     credentials: Credentials,
     dialer: Dialer,
     view: CurrentView,
@@ -94,6 +98,9 @@ pub struct TunnelLease {
     until: Option<Instant>,
     /// The id of that connection.
     path: String,
+    was_lossy: bool,
+    /// The path is followed only while its token is held.
+    _path_down: Option<Arc<CancellationToken>>,
 }
 
 impl TunnelLease {
@@ -101,12 +108,14 @@ impl TunnelLease {
     /// before this one is reset.
     pub fn is_usable(&self) -> bool {
         self.lease.is_usable()
-            && !self.lease.superseded.contains(&self.path)
+            && !self.lease.paths.is_spoilt(&self.path, self.was_lossy)
             && self.until.is_none_or(|until| Instant::now() < until)
     }
 
     /// Notes the connection between the gateways on which the flow was accepted.
-    pub(super) fn set_accepted(&mut self, accepted: &Accepted) {
+    pub(super) fn set_accepted(&mut self, accepted: &Accepted, path_down: Arc<CancellationToken>) {
+        self._path_down = Some(path_down);
+        self.was_lossy = self.lease.paths.is_lossy(&accepted.path);
         self.path.clone_from(&accepted.path);
         self.until = Some(accepted.usable_for_ms)
             .filter(|millis| *millis > 0)
@@ -122,6 +131,7 @@ impl Gateways {
             pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
             load,
             backoff,
+            watched: Arc::default(),
             credentials,
             dialer,
             view,
@@ -154,18 +164,20 @@ impl Gateways {
         self.near.contains(cluster.as_str())
     }
 
-    /// The gateways in the order in which they should be tried: those in backoff last, the least busy first.
-    pub fn order(&self, view: &View) -> Vec<Arc<LocalGateway>> {
-        let mut gateways: Vec<(bool, u32, u32, &Arc<LocalGateway>)> = view
-            .gateways
-            .values()
-            .map(|gateway| {
-                let address = &gateway.hbone_address;
-                (self.backoff.is_backing_off(address), self.load.active(address), rand::random(), gateway)
-            })
-            .collect();
-        gateways.sort_by_key(|(backing_off, active, entropy, _)| (*backing_off, *active, *entropy));
-        gateways.into_iter().map(|(_, _, _, gateway)| gateway.clone()).collect()
+    /// The gateways in the order in which to try them for a cluster: by their paths, then by their failures, then by their load.
+    pub fn order(&self, view: &View, cluster: &ClusterName) -> Vec<Arc<LocalGateway>> {
+        let mut best_paths = BTreeMap::new();
+        self.pool.for_each(|address, connection, _| {
+            best_paths.insert(*address, connection.paths.best(cluster.as_str()));
+        });
+        let mut gateways: Vec<_> = view.gateways.values().cloned().collect();
+        gateways.sort_by_cached_key(|gateway| {
+            let address = gateway.hbone_address;
+            let best_path = best_paths.get(&address).copied().unwrap_or_default();
+            let is_backing_off = self.backoff.is_backing_off(&(address, cluster.clone()));
+            (best_path, is_backing_off, self.load.active(&address), rand::random::<u32>())
+        });
+        gateways
     }
 
     /// Opens a flow by CONNECT through one gateway.
@@ -177,21 +189,47 @@ impl Gateways {
         timeout: Duration,
     ) -> Result<Tunnel, UpstreamError> {
         let address = gateway.hbone_address;
-        let lease = self.pool.get(&address, || self.dial(gateway, timeout)).await.inspect_err(|_| {
-            self.backoff.record_failure(address);
-        })?;
+        let lease = self.pool.get(&address, || self.dial(gateway, timeout)).await?;
         let load = self.load.start(address);
-        let connecting = lease.hbone.connect(authority, headers).await.map_err(|error| {
-            self.backoff.record_failure(address);
-            UpstreamError::from_request(&error, &gateway.name)
-        })?;
-        self.backoff.record_success(&address);
-        Ok(Tunnel { connecting, hold: TunnelLease { lease, _load: load, until: None, path: String::new() } })
+        let connecting = lease.hbone.connect(authority, headers).await;
+        let connecting = connecting.map_err(|error| UpstreamError::from_request(&error, &gateway.name))?;
+        let hold =
+            TunnelLease { lease, _load: load, until: None, path: String::new(), was_lossy: false, _path_down: None };
+        Ok(Tunnel { connecting, hold })
     }
 
-    /// Puts a gateway in backoff: it accepted the flow but the flow failed.
-    pub fn back_off(&self, gateway: &LocalGateway) {
-        self.backoff.record_failure(gateway.hbone_address);
+    /// A gateway has failed a flow that another one forwarded, or has not answered at all.
+    pub(super) fn back_off(&self, gateway: &LocalGateway, cluster: &ClusterName) {
+        self.backoff.record_failure((gateway.hbone_address, cluster.clone()));
+    }
+
+    pub(super) fn record_success(&self, gateway: &LocalGateway, cluster: &ClusterName) {
+        self.backoff.record_success(&(gateway.hbone_address, cluster.clone()));
+    }
+
+    /// Whether a gateway has failed, and forwarded no flow to the cluster since.
+    pub(super) fn is_in_doubt(&self, gateway: &LocalGateway, cluster: &ClusterName) -> bool {
+        self.backoff.has_unresolved_failure(&(gateway.hbone_address, cluster.clone()))
+    }
+
+    /// The check of an inner connection. If it stalls, the gateway is in backoff and `lost` is cancelled.
+    pub(super) fn watchdog(
+        &self,
+        gateway: &LocalGateway,
+        cluster: &ClusterName,
+        round_trip: Duration,
+        lost: Option<Arc<CancellationToken>>,
+    ) -> Arc<Watchdog> {
+        let backoff = self.backoff.clone();
+        let key = (gateway.hbone_address, cluster.clone());
+        let name = gateway.name.clone();
+        Watchdog::new(round_trip, Arc::clone(&self.watched), move || {
+            if !backoff.is_backing_off(&key) {
+                tracing::warn!(gateway = name, cluster = %key.1, "a connection to another cluster has stalled; hint: run `hubctl check`");
+            }
+            backoff.record_failure(key.clone());
+            lost.iter().for_each(|lost| lost.cancel());
+        })
     }
 
     async fn dial(&self, gateway: &Arc<LocalGateway>, timeout: Duration) -> Result<GatewayConnection, UpstreamError> {
@@ -225,14 +263,15 @@ impl Gateways {
         end_with_identity(hbone.state(), &self.credentials, peer);
         let (watched, name, on_path_event) = (hbone.clone(), gateway.name.clone(), self.on_path_event.clone());
         let paths = UsablePaths::new(self.near.clone());
-        let superseded = paths.superseded.clone();
+        let reported = paths.reported.clone();
         let events = tokio::spawn(async move { follow_events(&watched, &name, &on_path_event, paths).await });
-        Ok(GatewayConnection { hbone, superseded, _events: AbortOnDropHandle::new(events) })
+        Ok(GatewayConnection { hbone, paths: reported, _events: AbortOnDropHandle::new(events) })
     }
 
     /// Closes unused connections; called every few seconds.
     pub fn sweep(&self) {
         self.pool.sweep();
+        self.backoff.sweep();
     }
 
     /// Every HBONE connection: the gateway's address and the flows on it.
@@ -251,7 +290,9 @@ async fn follow_events(hbone: &HboneConnection, gateway: &str, on_path_event: &O
         () = read_events(hbone, gateway, on_event) => return,
         () = hbone.silent() => {}
     }
-    paths.iter().for_each(|event| on_path_event(gateway, &PathEvent { usable: false, ..event.clone() }));
+    for event in paths.to_vec() {
+        on_path_event(gateway, &PathEvent { usable: false, ..event });
+    }
 }
 
 async fn read_events(hbone: &HboneConnection, gateway: &str, mut on_event: impl FnMut(PathEvent)) {

@@ -20,7 +20,7 @@ use crate::http::h2body;
 use crate::http::head_size::SHARED_HEADER_LIST;
 use crate::per_view::PerView;
 use crate::records::access::{GatewayPath, Server};
-use crate::transport::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings};
+use crate::transport::http2::{Client, ClientState, IsRemoved, Pings, STREAM_WINDOW, Settings, Watchdog};
 
 /// An HTTP/2 client connection.
 pub struct HttpConnection {
@@ -71,7 +71,7 @@ pub struct ConnectionParts<T> {
     pub via: Option<GatewayPath>,
     /// The pod, when it is known.
     pub endpoint: String,
-    /// Cancelled when the path below goes down, or a local peer is silent: the connection then accepts nothing new, and requests without a response are
+    /// Cancelled when the path below goes down, or the peer is silent: the connection then accepts nothing new, and requests without a response are
     /// better sent elsewhere.
     pub lost: Arc<CancellationToken>,
     /// Kept as long as the connection.
@@ -83,6 +83,10 @@ pub struct ConnectionParts<T> {
     pub is_removed: IsRemoved,
     /// The round trip to a proxy; zero for any other peer.
     pub round_trip: Duration,
+    /// Bytes per second that the link from another cluster carries, if that is known.
+    pub link_rate: Option<u64>,
+    /// Set for a connection to another cluster.
+    pub watchdog: Option<Arc<Watchdog>>,
 }
 
 impl<T> From<T> for ConnectionParts<T> {
@@ -98,6 +102,8 @@ impl<T> From<T> for ConnectionParts<T> {
             pings: None,
             is_removed: IsRemoved::default(),
             round_trip: Duration::ZERO,
+            link_rate: None,
+            watchdog: None,
         }
     }
 }
@@ -111,8 +117,9 @@ impl HttpConnection {
     where
         T: AsyncRead + AsyncWrite + Unpin + Send + 'static,
     {
-        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, round_trip } = parts;
-        let local = Settings { stream_window: STREAM_WINDOW, round_trip, ..Settings::default() };
+        let ConnectionParts { io, peer, via, endpoint, lost, hold, pings, is_removed, round_trip, link_rate, watchdog } =
+            parts;
+        let local = Settings { stream_window: STREAM_WINDOW, round_trip, link_rate, watchdog, ..Settings::default() };
         let of_peer = match (&via, &peer) {
             (Some(_), _) => local.for_client_across_clusters(),
             (None, Some(_)) => local,
@@ -123,8 +130,7 @@ impl HttpConnection {
             .await
             .map_err(|error| UpstreamError::connect(format!("the HTTP/2 handshake failed: {}", chain(&error))))?;
         let (state, hold) = (&client.state, hold.map(Arc::new));
-        // The token of a path is shared with other connections.
-        tokio::spawn(follow(Arc::clone(state), via.is_none().then(|| Arc::clone(&lost)), hold.clone()));
+        tokio::spawn(follow(Arc::clone(state), Arc::clone(&lost), hold.clone()));
         match &peer {
             Some(peer) => end_with_identity(state, credentials, peer.clone()),
             None => {
@@ -158,7 +164,7 @@ impl HttpConnection {
             }
             error
         };
-        self.client.state.unanswered.count_request();
+        self.client.state.begin_request();
         let turn = Arc::clone(&self.opening).lock_owned().await;
         let mut requests = self.client.requests.clone();
         let response =
@@ -180,17 +186,22 @@ impl HttpConnection {
         self.introduced.store(true, Ordering::Relaxed);
     }
 
-    /// Resolves when the path below goes down, or a local peer is silent.
+    /// Whether a peer in another cluster has been silent.
+    pub(crate) fn has_stalled(&self) -> bool {
+        self.via.is_some() && self.client.state.liveness.was_silent()
+    }
+
+    /// Resolves when the path below goes down, or the peer is silent.
     pub async fn lost(&self) {
         self.lost.cancelled().await;
     }
 }
 
 /// Keeps the tunnel below a connection until that has ended, and cancels `lost` when its peer is silent.
-async fn follow(connection: Arc<ClientState>, lost: Option<Arc<CancellationToken>>, _tunnel: Option<Arc<TunnelLease>>) {
+async fn follow(connection: Arc<ClientState>, lost: Arc<CancellationToken>, _tunnel: Option<Arc<TunnelLease>>) {
     tokio::select! {
         biased;
-        () = connection.liveness.silent() => lost.iter().for_each(|lost| lost.cancel()),
+        () = connection.liveness.silent() => lost.cancel(),
         () = connection.ended.cancelled() => {}
     }
     connection.ended.cancelled().await;

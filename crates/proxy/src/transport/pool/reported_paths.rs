@@ -1,6 +1,6 @@
-//! What the local gateways report about their usable paths: to which clusters all are near, and which are superseded.
+//! What the local gateways report about their usable paths: to which clusters all are near, and the state of each.
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::tunnel::PathEvent;
@@ -47,60 +47,111 @@ impl NearClusters {
     }
 }
 
-/// The ids of the superseded paths of one gateway; clones share them.
+/// The usable paths of one gateway by their ids; clones share them.
 #[derive(Clone, Default)]
-pub(super) struct SupersededPaths(Arc<Mutex<BTreeSet<String>>>);
+pub(super) struct ReportedPaths(Arc<Mutex<Reports>>);
 
-impl SupersededPaths {
-    pub(super) fn contains(&self, path: &str) -> bool {
-        self.ids().contains(path)
+#[derive(Default)]
+struct Reports {
+    usable: BTreeMap<String, PathEvent>,
+    has_reported: bool,
+}
+
+impl ReportedPaths {
+    /// Whether a new connection would get a better path. One that got a lossy path had no choice.
+    pub(super) fn is_spoilt(&self, path: &str, was_lossy: bool) -> bool {
+        self.reports().usable.get(path).is_some_and(|it| it.superseded || (it.lossy && !was_lossy))
     }
 
-    fn ids(&self) -> MutexGuard<'_, BTreeSet<String>> {
+    pub(super) fn is_lossy(&self, path: &str) -> bool {
+        self.reports().usable.get(path).is_some_and(|it| it.lossy)
+    }
+
+    /// The best path to a cluster. A gateway that has reported nothing is worth a try.
+    pub(super) fn best(&self, cluster: &str) -> BestPath {
+        let reports = self.reports();
+        match reports.usable.values().filter(|it| it.cluster == cluster).map(|it| it.lossy).min() {
+            Some(true) => BestPath::Lossy,
+            None if reports.has_reported => BestPath::Down,
+            Some(false) | None => BestPath::Good,
+        }
+    }
+
+    fn reports(&self) -> MutexGuard<'_, Reports> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
+}
+
+/// What a gateway has to offer for a cluster, the best first.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum BestPath {
+    #[default]
+    Good,
+    Lossy,
+    Down,
 }
 
 /// The usable paths that one connection to a gateway has reported. They count for their clusters until it is dropped.
 pub(super) struct UsablePaths {
     clusters: NearClusters,
-    pub(super) superseded: SupersededPaths,
-    paths: BTreeMap<String, PathEvent>,
+    pub(super) reported: ReportedPaths,
 }
 
 impl UsablePaths {
     pub(super) fn new(clusters: NearClusters) -> Self {
-        Self { clusters, superseded: SupersededPaths::default(), paths: BTreeMap::new() }
+        Self { clusters, reported: ReportedPaths::default() }
     }
 
     pub(super) fn update(&mut self, event: PathEvent) {
-        match event.superseded {
-            true => self.superseded.ids().insert(event.path.clone()),
-            false => self.superseded.ids().remove(&event.path),
-        };
-        let before = if event.usable && event.withdrawn.is_none() {
+        if event.withdrawn.is_some() {
+            return;
+        }
+        let mut reports = self.reported.reports();
+        reports.has_reported = true;
+        let before = if event.usable {
             self.clusters.add(&event);
-            self.paths.insert(event.path.clone(), event)
+            reports.usable.insert(event.path.clone(), event)
         } else {
-            self.paths.remove(&event.path)
+            reports.usable.remove(&event.path)
         };
         before.inspect(|path| self.clusters.remove(path));
     }
 
-    pub(super) fn iter(&self) -> impl Iterator<Item = &PathEvent> {
-        self.paths.values()
+    pub(super) fn to_vec(&self) -> Vec<PathEvent> {
+        self.reported.reports().usable.values().cloned().collect()
     }
 }
 
 impl Drop for UsablePaths {
     fn drop(&mut self) {
-        self.paths.values().for_each(|path| self.clusters.remove(path));
+        self.reported.reports().usable.values().for_each(|path| self.clusters.remove(path));
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_gateway_is_as_good_as_its_best_path_and_loss_moves_a_connection_once() {
+        let mut paths = UsablePaths::new(NearClusters::default());
+        assert_eq!(paths.reported.best("west"), BestPath::Good);
+        for (path, usable, lossy, best) in [
+            ("a", false, false, BestPath::Down),
+            ("a", true, true, BestPath::Lossy),
+            ("b", true, false, BestPath::Good),
+        ] {
+            paths.update(PathEvent {
+                path: path.into(),
+                cluster: "west".into(),
+                usable,
+                lossy,
+                ..PathEvent::default()
+            });
+            assert_eq!(paths.reported.best("west"), best);
+        }
+        assert_eq!([false, true].map(|was_lossy| paths.reported.is_spoilt("a", was_lossy)), [true, false]);
+    }
 
     #[test]
     fn a_cluster_is_near_while_all_its_usable_paths_are() {
@@ -131,7 +182,7 @@ mod tests {
         other.update(event("b", true, false));
         assert!(!clusters.contains("west"), "another gateway has a lossy path");
         other.update(PathEvent { superseded: true, ..event("b", true, false) });
-        assert!(clusters.contains("west") && other.superseded.contains("b"), "that path gets no more flows");
+        assert!(clusters.contains("west") && other.reported.is_spoilt("b", false), "that path gets no more flows");
         other.update(event("b", true, false));
         drop(other);
         assert!(clusters.contains("west"));

@@ -84,6 +84,12 @@ function Direction({ link }: { link: Link }) {
               {path.gateway} → {path.remoteGateway}
             </span>
             <span>{path.state}</span>
+            {path.unreachableServices && (
+              <small>
+                {path.remoteGateway} cannot reach the pods of {path.unreachableServices.join(", ")}
+              </small>
+            )}
+            {path.lossy && <small>Heavy packet loss, so new flows prefer other paths</small>}
             <small>
               {transport(path)} · RTT {millis(path.rttMs)}
               {path.lossShare !== null && ` · loss ${percent(path.lossShare)}`}

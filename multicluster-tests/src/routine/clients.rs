@@ -4,16 +4,16 @@ use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use crate::{Association, Scenario};
 use fleet::call::{Call, CallProtocol};
-use multicluster_tests::{Association, Scenario};
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
 use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::WITHIN;
 use super::manifests::port;
+use crate::application::PATIENCE;
 
 /// The pause between two calls of one client.
 const PAUSE: Duration = Duration::from_millis(80);
@@ -21,7 +21,8 @@ const PAUSE: Duration = Duration::from_millis(80);
 const CALLS_PER_CHANGE: u32 = 4;
 const UDP_RESUMES_WITHIN: Duration = Duration::from_secs(5);
 
-pub(super) struct Clients {
+/// They call until they are dropped.
+pub struct Clients {
     tallies: watch::Sender<BTreeMap<String, Tally>>,
     tasks: JoinSet<()>,
 }
@@ -35,7 +36,8 @@ struct Tally {
 }
 
 impl Clients {
-    pub(super) fn start(scenario: &Scenario) -> Self {
+    /// Starts all clients.
+    pub fn start(scenario: &Scenario) -> Self {
         let mut clients = Self { tallies: watch::Sender::default(), tasks: JoinSet::new() };
         for (cluster, service) in [("east", "solo"), ("west", "solo"), ("east", "multi")] {
             let (proxy, host) =
@@ -92,18 +94,24 @@ impl Clients {
     }
 
     /// Waits until every client has completed more calls, and fails the test if any call has failed.
-    pub(super) async fn check_progress(&self) {
+    pub async fn check_progress(&self) {
         let (before, mut tallies) = (self.tallies.borrow().clone(), self.tallies.subscribe());
         let progress =
             tallies.wait_for(|all| all.iter().all(|(name, now)| now.calls >= before[name].calls + CALLS_PER_CHANGE));
-        let is_in_time = timeout(WITHIN, progress).await.is_ok();
+        let is_in_time = timeout(PATIENCE, progress).await.is_ok();
         let all = self.tallies.borrow().clone();
         let failed: Vec<_> = all.iter().filter(|(_, tally)| !tally.errors.is_empty()).collect();
         assert!(failed.is_empty(), "calls failed: {failed:#?}");
         assert!(is_in_time, "a client stands still: {all:#?}");
     }
 
-    pub(super) async fn finish(mut self) {
+    /// The slowest call so far, and its client.
+    pub fn slowest(&self) -> (Duration, String) {
+        self.tallies.borrow().iter().map(|(name, tally)| (tally.longest, name.clone())).max().unwrap()
+    }
+
+    /// Checks them once more, and prints what each has done.
+    pub async fn finish(mut self) {
         self.check_progress().await;
         assert!(self.tasks.try_join_next().is_none(), "a client has panicked");
         for (name, tally) in self.tallies.borrow().iter() {

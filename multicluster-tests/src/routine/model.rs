@@ -13,8 +13,10 @@ pub(super) const SERVING: [&str; 2] = ["west", "north"];
 pub(super) const VERSIONS: [&str; 2] = ["blue", "green"];
 pub(super) const PODS: usize = 3;
 
+/// A kind of routine change.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Change {
+#[expect(missing_docs, reason = "the names say it")]
+pub enum Change {
     Relabel,
     SwitchSelector,
     Scale,
@@ -27,7 +29,8 @@ pub(super) enum Change {
 }
 
 impl Change {
-    pub(super) const ALL: [Self; 10] = [
+    /// The changes of one round.
+    pub const ALL: [Self; 10] = [
         Self::Relabel,
         Self::SwitchSelector,
         Self::SwitchSelector,

@@ -1,8 +1,8 @@
 //! The fleet, and the manifests of a state. Each cluster has one file, so that a change is atomic, as an update of an
 //! EndpointSlice is on Kubernetes.
 
+use crate::Scenario;
 use fleet::manifests::{MESHED, POD_LABELS, SERVICE_ACCOUNT};
-use multicluster_tests::Scenario;
 use serde_json::{Value, json};
 
 use super::model::{Cluster, Mesh, PODS, Phase, SERVING};
@@ -15,13 +15,20 @@ pub(super) fn port(owner: &str, protocol: &str) -> u16 {
     7000 + 1000 * index(&["solo", "multi", "pod"], owner) + index(&PROTOCOLS, protocol)
 }
 
-pub(super) fn fleet() -> String {
+/// The fleet file, with so many gateways in `east` and `west`. With several, their busy flows use lanes.
+pub fn fleet(gateways: u8) -> String {
     let ports = PROTOCOLS.map(|name| json!({"name": name, "port": port("pod", name), "protocol": name}));
     let app =
         json!({"name": "app", "serviceAccount": "app", "labels": {"app": "app"}, "replicas": PODS, "ports": ports});
     let web = json!({"name": "web", "serviceAccount": "web"});
     let clusters = [("east", json!([web])), ("west", json!([web, app])), ("north", json!([app]))];
-    let clusters = clusters.map(|(name, workloads)| json!({"name": name, "gateways": 1, "workloads": workloads}));
+    let mut clusters = clusters.map(|(name, workloads)| json!({"name": name, "gateways": 1, "workloads": workloads}));
+    if gateways > 1 {
+        for (cluster, other) in clusters.iter_mut().zip(["west", "east"]) {
+            cluster["gateways"] = gateways.into();
+            cluster["spliceWith"] = json!([other]);
+        }
+    }
     json!({"name": "routine", "mesh": "demo", "hub": {"nodes": 1}, "clusters": clusters}).to_string()
 }
 

@@ -1,0 +1,66 @@
+//! When a client's proxy gives up an inner connection: because a hop has stalled, or because it carries cancelled transfers.
+
+use std::time::Duration;
+
+use super::EJECT_MIN;
+
+/// What busy proxies may add to a round trip.
+const SLACK: Duration = Duration::from_millis(250);
+/// Below this round trip, windows are small, and a handshake costs more than the wait behind one.
+const FAR: Duration = Duration::from_millis(20);
+
+/// The times of the check of an inner connection.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Patience {
+    /// An answer that takes longer is late.
+    pub late_after: Duration,
+    /// The connection has stalled if nothing at all arrives for this long after a ping.
+    pub stalled_after: Duration,
+    /// Whether a cancelled transfer retires the connection at once, without a ping.
+    pub assumes_backlog: bool,
+}
+
+impl Patience {
+    /// For a path with this round trip.
+    pub fn of(round_trip: Duration) -> Self {
+        Self {
+            late_after: SLACK + round_trip * 2,
+            stalled_after: EJECT_MIN + round_trip * 4,
+            assumes_backlog: round_trip >= FAR,
+        }
+    }
+}
+
+/// What a client has sent on a connection, and may still wait in a gateway.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Uploads {
+    /// A stream has sent more than a message.
+    pub has_bulk: bool,
+    /// Such a stream was cancelled.
+    pub has_cancelled_bulk: bool,
+    /// A stream may have sent its last bytes without getting a response to them.
+    pub has_unconfirmed: bool,
+}
+
+/// What a connection without streams may drop when it closes. The gateways cannot see into it, so they deliver the bytes of
+/// cancelled streams too, unless the whole connection is reset.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Backlog {
+    /// A completed upload may still be under way.
+    Keep,
+    /// Whatever keeps arriving.
+    DropIncoming,
+    /// Also what was sent, because all uploads were answered or cancelled.
+    DropAll,
+}
+
+impl Uploads {
+    /// What may be dropped after these uploads.
+    pub fn backlog(self) -> Backlog {
+        match self {
+            Self { has_bulk: true, has_unconfirmed: true, .. } => Backlog::Keep,
+            Self { has_cancelled_bulk: true, .. } => Backlog::DropAll,
+            Self { .. } => Backlog::DropIncoming,
+        }
+    }
+}

@@ -1,0 +1,168 @@
+//! Checks an inner connection from end to end, when an answer is late or a stream was cancelled.
+//!
+//! The connection passes three hops, and perhaps lanes, of which the gateways watch only the tunnel. A ping shows whether one
+//! of them has stalled, and whether cancelled bytes wait on the way. A connection in neither doubt sends no pings.
+
+use std::fmt;
+use std::pin::pin;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use mesh::transport::Patience;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, timeout};
+
+use super::keep_alive::{LONG_SILENCE, Liveness};
+use super::meter::ConnectionMeter;
+use crate::overload::pressure::is_memory_tight;
+
+/// Silence is counted in ticks, so that time in which this process stood still does not count.
+const TICK: Duration = Duration::from_millis(100);
+/// The least time between two checks of all connections.
+const ALARM_INTERVAL: Duration = Duration::from_secs(1);
+
+/// The inner connections of one proxy.
+#[derive(Debug, Default)]
+pub(crate) struct WatchedConnections {
+    /// When one last failed or did not answer. Others use the same hops, and each would cost a request to find out.
+    alarm: watch::Sender<Option<Instant>>,
+    /// A retired connection frees the link only when its pool drops it.
+    pub(crate) retired: Notify,
+}
+
+impl WatchedConnections {
+    /// Makes all connections check themselves.
+    pub(crate) fn raise_alarm(&self) {
+        self.alarm.send_if_modified(|last| {
+            let is_due = last.is_none_or(|last| last.elapsed() >= ALARM_INTERVAL);
+            if is_due {
+                *last = Some(Instant::now());
+            }
+            is_due
+        });
+    }
+}
+
+/// The check of one connection.
+pub struct Watchdog {
+    pub(super) patience: Patience,
+    is_retired: AtomicBool,
+    pub(super) all: Arc<WatchedConnections>,
+    on_stall: Box<dyn Fn() + Send + Sync>,
+    requested: Notify,
+    /// The connection's count of reads at its last request.
+    reads_at_request: AtomicU64,
+}
+
+impl fmt::Debug for Watchdog {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Watchdog").field("patience", &self.patience).finish_non_exhaustive()
+    }
+}
+
+impl Watchdog {
+    pub(crate) fn new(
+        round_trip: Duration,
+        all: Arc<WatchedConnections>,
+        on_stall: impl Fn() + Send + Sync + 'static,
+    ) -> Arc<Self> {
+        Arc::new(Self {
+            patience: Patience::of(round_trip),
+            is_retired: AtomicBool::new(false),
+            all,
+            on_stall: Box::new(on_stall),
+            requested: Notify::new(),
+            reads_at_request: AtomicU64::new(0),
+        })
+    }
+
+    pub(super) fn note_request(&self, peer: &Liveness) {
+        self.reads_at_request.store(peer.reads(), Ordering::Relaxed);
+        self.requested.notify_one();
+    }
+
+    /// Resolves when the connection is to be closed.
+    pub(super) async fn run(&self, peer: &Liveness, meter: &ConnectionMeter) {
+        tokio::select! {
+            () = self.watch_answers(peer) => {}
+            () = self.watch_cancellations(peer, meter) => {}
+        }
+    }
+
+    async fn watch_answers(&self, peer: &Liveness) {
+        let mut alarm = self.all.alarm.subscribe();
+        loop {
+            let is_first_in_doubt = tokio::select! {
+                () = self.until_answer_is_late(peer) => true,
+                _ = alarm.changed() => false,
+            };
+            tokio::select! {
+                biased;
+                () = peer.ping() => {}
+                () = self.count_silence(peer, is_first_in_doubt) => return,
+            }
+        }
+    }
+
+    async fn until_answer_is_late(&self, peer: &Liveness) {
+        loop {
+            self.requested.notified().await;
+            let reads = self.reads_at_request.load(Ordering::Relaxed);
+            sleep(self.patience.late_after).await;
+            if peer.reads() == reads {
+                return;
+            }
+        }
+    }
+
+    async fn count_silence(&self, peer: &Liveness, mut may_raise_alarm: bool) {
+        let mut silence = Duration::ZERO;
+        while silence < LONG_SILENCE {
+            let reads = peer.reads();
+            sleep(TICK).await;
+            if peer.is_closing.load(Ordering::Relaxed) {
+                return std::future::pending().await;
+            }
+            silence = if peer.reads() == reads { silence + TICK } else { Duration::ZERO };
+            if silence >= self.patience.late_after && std::mem::take(&mut may_raise_alarm) {
+                self.all.raise_alarm();
+            }
+            // While memory is tight, this proxy may itself have stopped reading.
+            if silence >= self.patience.stalled_after && !peer.was_silent() && !is_memory_tight() {
+                self.retire();
+                (self.on_stall)();
+                peer.set_silent();
+            }
+        }
+    }
+
+    /// Never resolves.
+    async fn watch_cancellations(&self, peer: &Liveness, meter: &ConnectionMeter) {
+        loop {
+            meter.cancelled().await;
+            if self.patience.assumes_backlog && meter.has_cancelled_transfer() {
+                self.retire();
+            }
+            // A ping would overtake the reset of the stream.
+            sleep(TICK).await;
+            let mut answer = pin!(peer.ping());
+            if timeout(self.patience.late_after, &mut answer).await.is_err() {
+                self.retire();
+                answer.await;
+            }
+        }
+    }
+
+    pub(super) fn is_retired(&self) -> bool {
+        self.is_retired.load(Ordering::Relaxed)
+    }
+
+    fn retire(&self) {
+        self.is_retired.store(true, Ordering::Relaxed);
+        self.all.retired.notify_one();
+    }
+}
+
+#[cfg(test)]
+mod tests;
