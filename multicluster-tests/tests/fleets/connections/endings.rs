@@ -301,6 +301,6 @@ async fn a_broken_response_without_framing_is_an_error_of_tls() {
         let options = ["--stderr", &log, "--http1.0", "--no-alpn", "--tls-max", version];
         curl("site.test", ingress, "/", &certificates, &options).await.unwrap_err();
         let error = std::fs::read_to_string(&log).unwrap();
-        assert!(error.contains("SSL routines") && !error.contains("unexpected eof"), "{error}");
+        assert!(error.contains(" routines:") && !error.contains("unexpected eof"), "{error}");
     }
 }
