@@ -14,7 +14,7 @@ async fn only_a_complete_response_is_followed_by_close_notify() {
     let view = view(&[listener(443, &[routing])], &[ca.secret("ns/a", "a.example")]);
     let world =
         World::new(&ca, View { secrets: view.secrets.clone(), ..with_reviews(view, app.local_addr().unwrap()) });
-    for (last_chunk, expected) in [("0\r\n\r\n", None), ("", Some(std::io::ErrorKind::ConnectionReset))] {
+    for (last_chunk, expected) in [("0\r\n\r\n", None), ("", Some(std::io::ErrorKind::InvalidData))] {
         let mut client = world.dial(443, "a.example", false).await.unwrap();
         client.write_all(b"GET / HTTP/1.0\r\nhost: a.example\r\n\r\n").await.unwrap();
         let head = "HTTP/1.1 200 OK\r\nconnection: close\r\ntransfer-encoding: chunked\r\n\r\n";
