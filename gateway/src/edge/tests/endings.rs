@@ -21,6 +21,8 @@ async fn only_a_complete_response_is_followed_by_close_notify() {
         accept_request(&app).await.0.write_all(format!("{head}4\r\npart\r\n{last_chunk}").as_bytes()).await.unwrap();
         let mut response = Vec::new();
         assert_eq!(client.read_to_end(&mut response).await.err().map(|error| error.kind()), expected);
+        // The client's library reports an alert before the bytes that arrived with it.
+        let _ = std::io::Read::read_to_end(&mut client.get_mut().1.reader(), &mut response);
         assert!(response.ends_with(b"part"), "{}", response.escape_ascii());
     }
 }
