@@ -189,7 +189,7 @@ pub(crate) struct Metrics {
 impl Metrics {
     /// Makes the metrics and registers them.
     pub(crate) fn register(registry: &Registry) -> Self {
-        let buffers = "1 if the kernel granted less than the 4 MiB requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
+        let buffers = "1 if the kernel granted less than the gateway requested for each UDP buffer: raise net.core.rmem_max and net.core.wmem_max";
         Self {
             streams: registry.make("isthmus_gateway_streams", "Completed flows"),
             bytes: registry.make("isthmus_gateway_bytes", "Bytes carried by flows, counted as they pass"),

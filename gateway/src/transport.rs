@@ -6,6 +6,7 @@ mod loss_probing;
 mod min_rtt;
 mod overtaking;
 mod socket;
+mod spill;
 mod windows;
 
 use std::collections::BTreeSet;
@@ -33,6 +34,7 @@ use quinn::{
 };
 use socket::BatchingRuntime;
 use socket2::{Domain, Protocol, Socket, Type};
+use spill::SpillingSocket;
 use wan_congestion::WanCongestionConfig;
 pub(crate) use windows::Windows;
 
@@ -46,6 +48,8 @@ const KEEP_ALIVE: Duration = Duration::from_secs(10);
 const INCOMING_BUFFER: u64 = 256 << 10;
 /// The default kernel buffer for each direction of the UDP socket, in bytes.
 const SOCKET_BUFFER: usize = 4 << 20;
+/// A smaller receive buffer is extended in memory.
+const SMALL_SOCKET_BUFFER: usize = 1 << 20;
 /// Bytes of datagrams that wait to be sent on one connection, however fast it is. The oldest are dropped.
 pub(crate) const DATAGRAMS_UNSENT: usize = 256 << 10;
 /// Bytes of received datagrams that were not read; the oldest are dropped.
@@ -249,7 +253,12 @@ fn open(
     let config = endpoint_config(state_dir)?;
     let runtime: Arc<dyn Runtime> =
         if tunnel.batches { Arc::new(BatchingRuntime(min_rtt.clone())) } else { Arc::new(TokioRuntime) };
-    Ok((Endpoint::new(config, server, socket, Arc::new(JoiningRuntime(runtime))).map_err(failed)?, buffers))
+    let runtime = Arc::new(JoiningRuntime(runtime));
+    let mut wrapped = socket.try_clone().and_then(|it| runtime.wrap_udp_socket(it)).map_err(failed)?;
+    if buffers.receive < SMALL_SOCKET_BUFFER {
+        wrapped = SpillingSocket::new(wrapped, socket, SOCKET_BUFFER - buffers.receive).map_err(failed)?;
+    }
+    Ok((Endpoint::new_with_abstract_socket(config, server, wrapped, runtime).map_err(failed)?, buffers))
 }
 
 /// The configuration for dialling the gateways of one trust domain.

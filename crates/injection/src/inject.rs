@@ -85,11 +85,8 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         _ => probes::take_over(spec, native.then_some(0), &captured, &mut patch),
     };
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
-    if let Some(variable) = crate::resources::part_of_pod_memory(spec.resources.as_ref(), &resources)
-        && let Some(environment) = sidecar["env"].as_array_mut()
-    {
-        environment.push(variable);
-    }
+    containers::list(&mut sidecar, "env")
+        .extend(crate::resources::part_of_pod_memory(spec.resources.as_ref(), &resources));
     scraping.iter().for_each(|takeover| takeover.apply(&mut sidecar, &mut patch));
     warnings.extend(customize(&mut sidecar, (spec, &volumes), annotations, placeholder));
     patch.append(&["spec", "volumes"], spec.volumes.as_ref().is_none_or(Vec::is_empty), volumes);

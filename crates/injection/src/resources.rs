@@ -63,7 +63,7 @@ pub(crate) fn part_of_pod_memory(of_pod: Option<&ResourceRequirements>, own: &Va
     const LEAST_MEBIBYTES: f64 = 32.0;
     let limit = of_pod?.limits.as_ref()?.get("memory").filter(|_| own["limits"]["memory"].is_null())?;
     let mebibytes = (quantity(&limit.0)? / 4.0 / f64::from(1 << 20)).max(LEAST_MEBIBYTES);
-    Some(json!({"name": "ISTHMUS_MEMORY_LIMIT", "value": format!("{mebibytes:.0}Mi")}))
+    Some(json!({"name": "ISTHMUS_POD_MEMORY_SHARE", "value": format!("{mebibytes:.0}Mi")}))
 }
 
 /// Whether an annotation sets a request or a limit.

@@ -236,7 +236,7 @@ fn a_sidecar_leaves_most_of_the_memory_of_its_pod_to_the_application() {
     let part = |metadata: &str, limit: &str| {
         let pod = injected(pod(metadata, &format!("{{resources: {{limits: {{memory: {limit}}}}}}}"))).0;
         let variables = sidecar(&pod)["env"].as_array().unwrap().clone();
-        variables.iter().find(|it| it["name"] == "ISTHMUS_MEMORY_LIMIT").map(|it| it["value"].clone())
+        variables.iter().find(|it| it["name"] == "ISTHMUS_POD_MEMORY_SHARE").map(|it| it["value"].clone())
     };
     assert_eq!([part("{}", "1.5Gi"), part("{}", "100M")], [Some(json!("384Mi")), Some(json!("32Mi"))]);
     assert_eq!(part("{annotations: {sidecar.istio.io/proxyMemoryLimit: 200Mi}}", "1Gi"), None);

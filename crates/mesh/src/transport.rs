@@ -30,7 +30,7 @@ pub use connection::{
 pub use flow::{BULK_BYTES, ClassHints, DecayingByteCount, FlowClass};
 pub use handover::{Carrier, Handover, HandoverError, Mark, NextRead, Trailer};
 pub use health::{EJECT_MIN, Observation, PROBE_BUSY, PROBE_IDLE, PROBE_IN_USE, PathAction, PathHealth, SLOW_START};
-pub use inner_connection::{Backlog, Patience, Uploads};
+pub use inner_connection::{Backlog, BestPath, GatewayRank, Patience, Uploads};
 pub use loss::HeavyLoss;
 pub use nearness::{Nearness, PacketCounts};
 pub use open_flow::{exports_differ, withdrawn_export};

@@ -256,9 +256,9 @@ impl Inbound {
         }))
     }
 
-    /// Serves mutual TLS on one stream, which `source` opened, until its end.
-    pub fn serve_stream(&self, stream: Box<dyn Io>, source: SocketAddr) -> BoxFuture<'static, ()> {
-        Box::pin(self.0.clone().serve_mtls_stream(stream, source, None, None))
+    /// Serves mutual TLS on one stream, which `source` opened for a port of the pod, until its end.
+    pub fn serve_stream(&self, stream: Box<dyn Io>, source: SocketAddr, pod_port: u16) -> BoxFuture<'static, ()> {
+        Box::pin(self.0.clone().serve_mtls_stream(stream, source, None, None, Some(pod_port)))
     }
 
     /// Serves one port of the workload in plain text until draining.
@@ -275,7 +275,7 @@ impl Inbound {
     }
 
     /// Reports each address of the application that refuses a connection or is slow to accept it, and then drains the
-    /// connections of all clients. Only the first call counts.
+    /// connections to that port. Only the first call counts.
     pub fn on_unreached(&self, report: impl Fn(SocketAddr) + Send + Sync + 'static) {
         self.0.remote_pod.get_or_init(|| RemotePod::new(report));
     }

@@ -6,6 +6,9 @@ use std::path::{Path, PathBuf};
 /// The environment variable that overrides the memory limit of a sidecar or a gateway, such as `512Mi`.
 pub const MEMORY_LIMIT_VARIABLE: &str = "ISTHMUS_MEMORY_LIMIT";
 
+/// The injector's default for a sidecar that shares the limit of its pod.
+const POD_SHARE_VARIABLE: &str = "ISTHMUS_POD_MEMORY_SHARE";
+
 /// A smaller value lacks its unit.
 const LIMIT_MIN: u64 = 16 << 20;
 /// The limit if neither a cgroup nor the machine reports its memory.
@@ -20,19 +23,33 @@ pub struct MemoryLimit {
     pub origin: &'static str,
     /// The `memory.stat` of the process's version 2 cgroup under a limit, against which the kernel also counts socket buffers.
     statistics: Option<PathBuf>,
+    setting: Option<Setting>,
+}
+
+/// A limit from the environment.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+struct Setting {
+    variable: &'static str,
+    bytes: u64,
+}
+
+impl Setting {
+    fn from_environment(variable: &'static str) -> Option<Self> {
+        let text = std::env::var(variable).ok().filter(|text| !text.is_empty())?;
+        let Some(bytes) = parse_quantity(&text).filter(|bytes| *bytes >= LIMIT_MIN) else {
+            let hint = "expected at least 16Mi, as a number with a unit, such as 512Mi or 1.5Gi";
+            tracing::warn!(value = text, hint, "{variable} is not valid and has no effect");
+            return None;
+        };
+        Some(Self { variable, bytes })
+    }
 }
 
 impl MemoryLimit {
     /// The value of [`MEMORY_LIMIT_VARIABLE`], or else the limit of the cgroup, or else half of the machine's memory. An
     /// invalid value is reported and ignored.
     pub fn of_process() -> Self {
-        let setting = std::env::var(MEMORY_LIMIT_VARIABLE).ok().filter(|text| !text.is_empty()).and_then(|text| {
-            parse_quantity(&text).filter(|bytes| *bytes >= LIMIT_MIN).or_else(|| {
-                let hint = "expected at least 16Mi, as a number with a unit, such as 512Mi or 1.5Gi";
-                tracing::warn!(value = text, hint, "{MEMORY_LIMIT_VARIABLE} is not valid and has no effect");
-                None
-            })
-        });
+        let setting = [MEMORY_LIMIT_VARIABLE, POD_SHARE_VARIABLE].into_iter().find_map(Setting::from_environment);
         Self::read(Path::new("/"), setting)
     }
 
@@ -42,12 +59,12 @@ impl MemoryLimit {
     }
 
     fn changed_in(&self, root: &Path) -> Option<Self> {
-        let read = || Self::read(root, (self.origin == MEMORY_LIMIT_VARIABLE).then_some(self.bytes));
+        let read = || Self::read(root, self.setting);
         // A process without free descriptors reads no file, which must not look like a limit that was lifted.
         Some(read()).filter(|limit| limit != self && machine_memory(root).is_some() && *limit == read())
     }
 
-    fn read(root: &Path, setting: Option<u64>) -> Self {
+    fn read(root: &Path, setting: Option<Setting>) -> Self {
         let machine = machine_memory(root);
         let own_statistics = crate::cgroup::files(root, "memory", ("memory.stat", "memory.stat"))
             .into_iter()
@@ -58,13 +75,13 @@ impl MemoryLimit {
             .map(|(bytes, statistics)| left_by_others(bytes, &statistics, own_statistics.as_deref()))
             .min();
         let (bytes, origin) = match (setting, cgroup) {
-            (Some(bytes), _) => (bytes, MEMORY_LIMIT_VARIABLE),
+            (Some(setting), _) => (setting.bytes, setting.variable),
             (None, Some(bytes)) => (bytes, "cgroup"),
             (None, None) => (machine.map_or(LIMIT_UNKNOWN, |bytes| bytes / 2), "half of the machine"),
         };
-        // A cgroup that allows more than the setting may hold the sockets of other processes.
-        let statistics = own_statistics.filter(|_| cgroup.is_some_and(|allowed| allowed / 2 < bytes));
-        Self { bytes, origin, statistics }
+        // A cgroup that allows more than the setting may hold the sockets of other processes, unless it is a container's.
+        let is_alone = origin == POD_SHARE_VARIABLE || cgroup.is_some_and(|allowed| allowed / 2 < bytes);
+        Self { bytes, origin, statistics: own_statistics.filter(|_| is_alone), setting }
     }
 
     /// Whether the kernel's socket buffers count against the limit.
@@ -160,7 +177,10 @@ mod tests {
             fs::create_dir_all(&own).unwrap();
             fs::write(own.join("memory.stat"), "sock 0\n").unwrap();
         }
-        let limit = MemoryLimit::read(root.path(), setting.map(|mebibytes| mebibytes * MIB));
+        let limit = MemoryLimit::read(
+            root.path(),
+            setting.map(|mebibytes| Setting { variable: MEMORY_LIMIT_VARIABLE, bytes: mebibytes * MIB }),
+        );
         (limit.bytes / MIB, limit.statistics.is_some())
     }
 
@@ -222,5 +242,12 @@ mod tests {
             fs::write(&status, content).unwrap();
             assert_eq!(resident(status.path()), kibibytes << 10);
         }
+    }
+
+    #[test]
+    fn socket_buffers_count_against_a_share_of_the_pod() {
+        let root = crate::cgroup::fake_root("0::/\n", [("memory.stat", "sock 0\n".to_owned())]);
+        let limit = MemoryLimit::read(root.path(), Some(Setting { variable: POD_SHARE_VARIABLE, bytes: 64 * MIB }));
+        assert!(limit.counts_sockets());
     }
 }

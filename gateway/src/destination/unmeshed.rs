@@ -69,7 +69,7 @@ pub(super) async fn forward_flow(
     let too_slow = io.too_slow();
     io.count_in(record.count_bytes(context));
     tokio::select! {
-        () = flow.engine.serve_stream(Box::new(io), context.hbone_address) => record.closed_by = "client",
+        () = flow.engine.serve_stream(Box::new(io), context.hbone_address, flow.candidate.address.port()) => record.closed_by = "client",
         denied = when_woken(withdrawn) => (record.closed_by, record.error) = ("gateway", denied.to_string()),
         () = too_slow.cancelled() => "the server reads too slowly".clone_into(&mut record.error),
         () = context.shutdown.ended().cancelled_owned() => "the gateway shut down".clone_into(&mut record.error),

@@ -1,4 +1,5 @@
-//! When a client's proxy gives up an inner connection: because a hop has stalled, or because it carries cancelled transfers.
+//! Through which gateway a client's proxy opens an inner connection, and when it gives one up:
+//! because a hop has stalled, or because it carries cancelled transfers.
 
 use std::time::Duration;
 
@@ -8,6 +9,31 @@ use super::EJECT_MIN;
 const SLACK: Duration = Duration::from_millis(250);
 /// Below this round trip, windows are small, and a handshake costs more than the wait behind one.
 const FAR: Duration = Duration::from_millis(20);
+
+/// What a local gateway has to offer for a cluster, the best first.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub enum BestPath {
+    /// It has a usable path, or has reported nothing yet.
+    #[default]
+    Good,
+    /// All its paths lose many packets.
+    Lossy,
+    /// It has no usable path.
+    Down,
+}
+
+/// Local gateways are tried in ascending order of this. An earlier field outweighs all later ones.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct GatewayRank {
+    /// What the gateway reports.
+    pub best_path: BestPath,
+    /// It has lately failed a flow to the cluster.
+    pub has_failed: bool,
+    /// A connection to the same service has lately stalled. That can also be the fault of the server.
+    pub has_stalled: bool,
+    /// The proxy's open flows through it.
+    pub flows: u32,
+}
 
 /// The times of the check of an inner connection.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -40,6 +66,8 @@ pub struct Uploads {
     pub has_cancelled_bulk: bool,
     /// A stream may have sent its last bytes without getting a response to them.
     pub has_unconfirmed: bool,
+    /// Streams were open side by side. Otherwise the response of the last stream confirms the uploads before it.
+    pub was_shared: bool,
 }
 
 /// What a connection without streams may drop when it closes. The gateways cannot see into it, so they deliver the bytes of
@@ -58,7 +86,7 @@ impl Uploads {
     /// What may be dropped after these uploads.
     pub fn backlog(self) -> Backlog {
         match self {
-            Self { has_bulk: true, has_unconfirmed: true, .. } => Backlog::Keep,
+            Self { has_unconfirmed: true, .. } if self.has_bulk || self.was_shared => Backlog::Keep,
             Self { has_cancelled_bulk: true, .. } => Backlog::DropAll,
             Self { .. } => Backlog::DropIncoming,
         }

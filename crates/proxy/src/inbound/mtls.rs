@@ -37,16 +37,17 @@ impl Engine {
         let source = accepted.peer;
         let destination_ip = accepted.stream.local_addr().ok().map(|address| address.ip().to_canonical());
         let stream = Box::new(ReadAhead::new(accepted.stream.between_proxies()));
-        Box::pin(self.serve_mtls_stream(stream, source, destination_ip, Some(accepted.share))).await;
+        Box::pin(self.serve_mtls_stream(stream, source, destination_ip, Some(accepted.share), None)).await;
     }
 
-    /// Like `serve_mtls_connection`, but for any stream; `source` is the peer's address.
+    /// Like `serve_mtls_connection`, but for any stream; `source` is the peer's address. A gateway knows the `pod_port` for which the stream was opened.
     pub(super) async fn serve_mtls_stream(
         self: Arc<Self>,
         stream: BoxedIo,
         source: SocketAddr,
         destination_ip: Option<IpAddr>,
         share: Option<Share>,
+        pod_port: Option<u16>,
     ) {
         let limits = &self.config.limits;
         let handshake = async {
@@ -115,8 +116,8 @@ impl Engine {
             std::future::pending().await
         };
         let unreached = async {
-            if let Some(pod) = self.remote_pod.get() {
-                pod.unreached.notified().await;
+            if let Some((pod, port)) = self.remote_pod.get().zip(pod_port) {
+                pod.unreached(port).await;
                 drain.cancel();
             }
             std::future::pending().await

@@ -2,9 +2,10 @@
 //!
 //! The engine answers the pings of its clients itself, so they cannot see that this last hop is broken.
 
+use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::pin::pin;
-use std::sync::Arc;
+use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
 use tokio::sync::{Mutex, Notify};
@@ -19,14 +20,28 @@ const TEST_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(super) struct RemotePod {
     report: Box<dyn Fn(SocketAddr) + Send + Sync>,
-    /// Tells clients to connect again, perhaps through another gateway.
-    pub(super) unreached: Notify,
+    /// A closed port must not disturb the clients of the others.
+    ports: std::sync::Mutex<BTreeMap<u16, Arc<Port>>>,
+}
+
+#[derive(Default)]
+struct Port {
+    unreached: Notify,
     testing: Arc<Mutex<()>>,
 }
 
 impl RemotePod {
     pub(super) fn new(report: impl Fn(SocketAddr) + Send + Sync + 'static) -> Arc<Self> {
-        Arc::new(Self { report: Box::new(report), unreached: Notify::new(), testing: Arc::default() })
+        Arc::new(Self { report: Box::new(report), ports: std::sync::Mutex::default() })
+    }
+
+    /// Resolves when the clients of a port should connect again, perhaps through another gateway.
+    pub(super) async fn unreached(&self, port: u16) {
+        self.port(port).unreached.notified().await;
+    }
+
+    fn port(&self, number: u16) -> Arc<Port> {
+        Arc::clone(self.ports.lock().unwrap_or_else(PoisonError::into_inner).entry(number).or_default())
     }
 
     /// Waits for a connection, and reports the address if it fails or is slow.
@@ -39,7 +54,7 @@ impl RemotePod {
         let prompt = timeout(SLOW_CONNECT, &mut connecting).await;
         if !matches!(prompt, Ok(Ok(_))) {
             (self.report)(address);
-            self.unreached.notify_waiters();
+            self.port(address.port()).unreached.notify_waiters();
         }
         match prompt {
             Ok(connected) => connected,
@@ -49,7 +64,7 @@ impl RemotePod {
 
     /// Tries an empty connection to an HTTP port, whose pooled connections would each cost a request to find out.
     pub(super) fn test(self: &Arc<Self>, address: SocketAddr) {
-        let Ok(turn) = Arc::clone(&self.testing).try_lock_owned() else { return };
+        let Ok(turn) = Arc::clone(&self.port(address.port()).testing).try_lock_owned() else { return };
         let pod = Arc::clone(self);
         tokio::spawn(async move {
             let connecting = async { timeout(SLOW_CONNECT, dial::Dialer::unmarked().connect(address)).await? };
@@ -68,4 +83,17 @@ pub(super) async fn test_when_slow<T>(pod: Option<&Arc<RemotePod>>, address: Soc
         pod.test(address);
     }
     std::future::pending().await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_closed_port_does_not_disturb_the_clients_of_another() {
+        let pod = RemotePod::new(|_| {});
+        let is_told = async |port| timeout(SLOW_CONNECT, pod.unreached(port)).await.is_ok();
+        let refused = pod.watch_connect("127.0.0.1:81".parse().unwrap(), async { Err::<(), ()>(()) });
+        assert_eq!(tokio::join!(biased; is_told(80), is_told(81), refused), (false, true, Err(())));
+    }
 }

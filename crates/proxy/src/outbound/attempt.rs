@@ -219,10 +219,15 @@ impl<'a> Attempts<'a> {
     }
 
     /// Whether an idempotent request would get another attempt if it gave up this one.
-    pub(super) fn has_retry_for_stall(&self) -> bool {
-        let policy = &self.decision.retry;
-        self.counted < policy.attempts
-            && (!policy.configured || policy.retries_on(&mesh::request::Failure::PathDown))
+    pub(super) fn would_retry(&self, error: &UpstreamError) -> bool {
+        let attempt = Attempt {
+            blame: mesh::request::blame(&error.facts()),
+            attempts_made: self.counted + 1,
+            idempotent: true,
+            replayable: true,
+            response_started: false,
+        };
+        matches!(mesh::request::retry(&self.decision.retry, &attempt), RetryDecision::Again { .. })
             && (self.permit.is_some() || self.destination.circuit_breaker.admit_retry(&self.decision.policy).is_some())
     }
 

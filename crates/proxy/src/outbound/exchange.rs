@@ -378,9 +378,10 @@ async fn path_down(
 ) -> UpstreamError {
     if outgoing.idempotent {
         connection.lost().await;
+        let error = UpstreamError::path_down(connection.via.as_ref().map_or(&connection.endpoint, |via| &via.path));
         // A stall may be a short pause of the server, which must not fail the request.
-        if outgoing.body.is_replayable() && (!connection.has_stalled() || attempts.has_retry_for_stall()) {
-            return UpstreamError::path_down(connection.via.as_ref().map_or(&connection.endpoint, |via| &via.path));
+        if outgoing.body.is_replayable() && (!connection.has_stalled() || attempts.would_retry(&error)) {
+            return error;
         }
     }
     std::future::pending().await

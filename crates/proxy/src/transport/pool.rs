@@ -7,6 +7,7 @@
 pub mod dial;
 pub mod direct;
 pub(crate) mod expiry;
+mod gateway_failures;
 pub mod gateways;
 pub mod http;
 pub mod http1;

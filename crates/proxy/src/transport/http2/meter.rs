@@ -24,6 +24,7 @@ struct Counts {
     has_read_enough: Notify,
     readers: AtomicUsize,
     bulk: Mutex<Option<DecayingByteCount>>,
+    was_shared: AtomicBool,
     has_sent_bulk: AtomicBool,
     has_cancelled_upload: AtomicBool,
     has_unconfirmed_upload: AtomicBool,
@@ -34,7 +35,9 @@ struct Counts {
 impl ConnectionMeter {
     /// For the receiving direction of one stream.
     pub(super) fn reader(&self) -> StreamMeter {
-        self.0.readers.fetch_add(1, Ordering::Relaxed);
+        if self.0.readers.fetch_add(1, Ordering::Relaxed) > 0 {
+            self.0.was_shared.store(true, Ordering::Relaxed);
+        }
         StreamMeter { connection: self.clone(), is_reader: true, piece: 0, total: 0, has_ended: false }
     }
 
@@ -55,6 +58,7 @@ impl ConnectionMeter {
 
     pub(super) fn uploads(&self) -> Uploads {
         Uploads {
+            was_shared: self.0.was_shared.load(Ordering::Relaxed),
             has_bulk: self.0.has_sent_bulk.load(Ordering::Relaxed),
             has_cancelled_bulk: self.0.has_cancelled_upload.load(Ordering::Relaxed),
             has_unconfirmed: self.0.has_unconfirmed_upload.load(Ordering::Relaxed),
@@ -157,6 +161,8 @@ impl Drop for StreamMeter {
 
 #[cfg(test)]
 mod tests {
+    use mesh::transport::Backlog;
+
     use super::*;
 
     #[test]
@@ -168,6 +174,19 @@ mod tests {
             let mut large = stream(&connection);
             (0..1000).for_each(|_| large.add(100_000));
             assert!(!connection.is_light());
+        }
+    }
+
+    #[test]
+    fn a_cancelled_download_does_not_cut_off_the_last_message_of_another_flow() {
+        for (flows, expected) in [(1, Backlog::DropIncoming), (2, Backlog::Keep)] {
+            let connection = ConnectionMeter::default();
+            let readers: Vec<_> = (0..flows).map(|_| connection.reader()).collect();
+            let mut message = connection.writer();
+            message.add(100);
+            message.end_unconfirmed();
+            drop(readers);
+            assert_eq!(connection.uploads().backlog(), expected);
         }
     }
 }

@@ -159,8 +159,9 @@ pub async fn remote(
     request: &RemoteRequest<'_>,
 ) -> Result<Remote, UpstreamError> {
     wait_for_identity(credentials).await?;
-    let cluster = &request.key.cluster;
-    let order = gateways.order(view, cluster);
+    let RemoteKey { cluster, service, .. } = request.key;
+    let failures = &gateways.failures;
+    let order = gateways.order(view, cluster, service);
     let mut pending: Vec<PendingGateway<'_, Result<Remote, UpstreamError>>> = Vec::new();
     let mut last: Option<UpstreamError> = None;
     let mut left = order.iter();
@@ -180,13 +181,14 @@ pub async fn remote(
             }
             None => {}
         }
-        let is_doubtful = pending.last().is_some_and(|it| gateways.is_in_doubt(it.gateway, cluster));
+        let is_doubtful =
+            pending.last().is_some_and(|it| failures.is_in_doubt(it.gateway.hbone_address, cluster, service));
         let hedge_delay = if is_doubtful { DOUBTFUL_HEDGE_DELAY } else { GATEWAY_HEDGE_DELAY };
         let (gateway, outcome) = tokio::select! {
             answered = first_answer(&mut pending) => answered,
             () = tokio::time::sleep(hedge_delay), if left.len() > 0 => continue,
             () = over.as_mut() => {
-                pending.iter().for_each(|it| gateways.back_off(it.gateway, cluster));
+                pending.iter().for_each(|it| failures.record_stall(it.gateway.hbone_address, cluster, service));
                 let names: Vec<_> = pending.iter().map(|it| it.gateway.name.as_str()).collect();
                 return Err(UpstreamError::connect_timeout(&format!("{} through {}", request.key.cluster, names.join(", "))));
             }
@@ -195,8 +197,8 @@ pub async fn remote(
             Ok(remote) => {
                 // Only this success shows that the pods were not to blame.
                 let earlier = order.iter().take_while(|it| !Arc::ptr_eq(it, gateway));
-                earlier.for_each(|it| gateways.back_off(it, cluster));
-                gateways.record_success(gateway, cluster);
+                earlier.for_each(|it| failures.record_failure(it.hbone_address, cluster));
+                failures.record_success(gateway.hbone_address, cluster, service);
                 return Ok(remote);
             }
             Err(error) => error,
@@ -312,7 +314,13 @@ async fn open_through(
         0 => io.round_trip(),
         micros => Duration::from_micros(micros.into()),
     };
-    let watchdog = gateways.watchdog(gateway, &key.cluster, round_trip, key.udp.then(|| Arc::clone(&lost)));
+    let watchdog = gateways.watchdog(
+        Arc::clone(gateway),
+        key.cluster.clone(),
+        key.service.clone(),
+        round_trip,
+        key.udp.then(|| Arc::clone(&lost)),
+    );
     let link_rate = Some(accepted.link_rate).filter(|rate| *rate > 0);
     let mut hold = tunnel.hold;
     hold.set_accepted(&accepted, path_down);

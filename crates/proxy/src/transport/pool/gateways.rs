@@ -1,7 +1,6 @@
 //! HTTP/2 connections to the local gateways, balanced by what is in flight on them.
 //!
-//! A gateway that fails flows to a cluster is in backoff for a time that doubles with each failure; when all are, all are tried
-//! again. Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
+//! Each connection listens to the gateway's path events, so that requests that wait on a dead path are sent again.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -12,18 +11,20 @@ use api::tunnel::{Accepted, PathEvent};
 use dial::{Chooser, Dialer};
 use http::{HeaderName, HeaderValue};
 use identity::{Credentials, PeerPolicy};
-use mesh::model::{ClusterName, LocalGateway, View};
+use mesh::model::{ClusterName, LocalGateway, ServiceName, View};
+use mesh::transport::GatewayRank;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::expiry::end_with_identity;
+use super::gateway_failures::GatewayFailures;
 use super::reported_paths::{NearClusters, ReportedPaths, UsablePaths};
 use super::{Lease, Policy, Pool, Pooled};
 use crate::error::UpstreamError;
 use crate::http::body::chain;
 use crate::io::batch::ReadAhead;
 use crate::overload::{Cost, Shares, Source};
-use crate::transport::balance::{Backoff, LoadGuard, LoadTable};
+use crate::transport::balance::{LoadGuard, LoadTable};
 use crate::transport::hbone::{Connecting, HboneConnection, Settings};
 use crate::transport::http2::{IsRemoved, STREAM_WINDOW, Watchdog, WatchedConnections};
 use crate::transport::lane::{self, DialLane, LaneToken};
@@ -70,7 +71,7 @@ pub type OnPathEvent = Arc<dyn Fn(&str, &PathEvent) + Send + Sync>;
 pub struct Gateways {
     pool: Pool<SocketAddr, GatewayConnection>,
     load: LoadTable<SocketAddr>,
-    backoff: Backoff<(SocketAddr, ClusterName)>,
+    pub(super) failures: GatewayFailures,
     /// The inner connections through the gateways.
     pub(crate) watched: Arc<WatchedConnections>,
     credentials: Credentials,
@@ -126,11 +127,10 @@ impl TunnelLease {
 impl Gateways {
     /// No connection is made before one is needed. `on_path_event` gets the gateway's name and the event.
     pub fn new(credentials: Credentials, dialer: Dialer, view: CurrentView, on_path_event: OnPathEvent) -> Self {
-        let (load, backoff) = (LoadTable::default(), Backoff::default());
         Self {
             pool: Pool::new(Policy { per_worker: false, ..Policy::SHARED }),
-            load,
-            backoff,
+            load: LoadTable::default(),
+            failures: GatewayFailures::default(),
             watched: Arc::default(),
             credentials,
             dialer,
@@ -164,8 +164,8 @@ impl Gateways {
         self.near.contains(cluster.as_str())
     }
 
-    /// The gateways in the order in which to try them for a cluster: by their paths, then by their failures, then by their load.
-    pub fn order(&self, view: &View, cluster: &ClusterName) -> Vec<Arc<LocalGateway>> {
+    /// The gateways in the order in which to try them for a service in a cluster.
+    pub fn order(&self, view: &View, cluster: &ClusterName, service: &ServiceName) -> Vec<Arc<LocalGateway>> {
         let mut best_paths = BTreeMap::new();
         self.pool.for_each(|address, connection, _| {
             best_paths.insert(*address, connection.paths.best(cluster.as_str()));
@@ -173,9 +173,13 @@ impl Gateways {
         let mut gateways: Vec<_> = view.gateways.values().cloned().collect();
         gateways.sort_by_cached_key(|gateway| {
             let address = gateway.hbone_address;
-            let best_path = best_paths.get(&address).copied().unwrap_or_default();
-            let is_backing_off = self.backoff.is_backing_off(&(address, cluster.clone()));
-            (best_path, is_backing_off, self.load.active(&address), rand::random::<u32>())
+            let rank = GatewayRank {
+                best_path: best_paths.get(&address).copied().unwrap_or_default(),
+                has_failed: self.failures.has_failed(address, cluster),
+                has_stalled: self.failures.has_stalled(address, cluster, service),
+                flows: self.load.active(&address),
+            };
+            (rank, rand::random::<u32>())
         });
         gateways
     }
@@ -198,36 +202,21 @@ impl Gateways {
         Ok(Tunnel { connecting, hold })
     }
 
-    /// A gateway has failed a flow that another one forwarded, or has not answered at all.
-    pub(super) fn back_off(&self, gateway: &LocalGateway, cluster: &ClusterName) {
-        self.backoff.record_failure((gateway.hbone_address, cluster.clone()));
-    }
-
-    pub(super) fn record_success(&self, gateway: &LocalGateway, cluster: &ClusterName) {
-        self.backoff.record_success(&(gateway.hbone_address, cluster.clone()));
-    }
-
-    /// Whether a gateway has failed, and forwarded no flow to the cluster since.
-    pub(super) fn is_in_doubt(&self, gateway: &LocalGateway, cluster: &ClusterName) -> bool {
-        self.backoff.has_unresolved_failure(&(gateway.hbone_address, cluster.clone()))
-    }
-
-    /// The check of an inner connection. If it stalls, the gateway is in backoff and `lost` is cancelled.
+    /// The check of an inner connection. If it stalls, the service avoids the gateway and `lost` is cancelled.
     pub(super) fn watchdog(
         &self,
-        gateway: &LocalGateway,
-        cluster: &ClusterName,
+        gateway: Arc<LocalGateway>,
+        cluster: ClusterName,
+        service: ServiceName,
         round_trip: Duration,
         lost: Option<Arc<CancellationToken>>,
     ) -> Arc<Watchdog> {
-        let backoff = self.backoff.clone();
-        let key = (gateway.hbone_address, cluster.clone());
-        let name = gateway.name.clone();
+        let failures = self.failures.clone();
         Watchdog::new(round_trip, Arc::clone(&self.watched), move || {
-            if !backoff.is_backing_off(&key) {
-                tracing::warn!(gateway = name, cluster = %key.1, "a connection to another cluster has stalled; hint: run `hubctl check`");
+            if !failures.has_stalled(gateway.hbone_address, &cluster, &service) {
+                tracing::warn!(gateway = gateway.name, %cluster, %service, "a connection to another cluster has stalled; hint: run `hubctl check`");
             }
-            backoff.record_failure(key.clone());
+            failures.record_stall(gateway.hbone_address, &cluster, &service);
             lost.iter().for_each(|lost| lost.cancel());
         })
     }
@@ -271,7 +260,7 @@ impl Gateways {
     /// Closes unused connections; called every few seconds.
     pub fn sweep(&self) {
         self.pool.sweep();
-        self.backoff.sweep();
+        self.failures.sweep();
     }
 
     /// Every HBONE connection: the gateway's address and the flows on it.

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use api::tunnel::PathEvent;
 use foldhash::fast::RandomState;
+use mesh::transport::BestPath;
 
 /// Counts the usable paths to each cluster; clones share the counts.
 #[derive(Clone, Default)]
@@ -80,15 +81,6 @@ impl ReportedPaths {
     fn reports(&self) -> MutexGuard<'_, Reports> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
-}
-
-/// What a gateway has to offer for a cluster, the best first.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum BestPath {
-    #[default]
-    Good,
-    Lossy,
-    Down,
 }
 
 /// The usable paths that one connection to a gateway has reported. They count for their clusters until it is dropped.

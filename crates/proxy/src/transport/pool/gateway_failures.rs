@@ -1,0 +1,74 @@
+//! Which local gateways have lately let this proxy down. Each is avoided for a time that doubles with each failure.
+
+use std::net::SocketAddr;
+
+use mesh::model::{ClusterName, ServiceName};
+
+use crate::transport::balance::Backoff;
+
+/// Gateways are known by their HBONE addresses. Clones share the records.
+#[derive(Clone, Default)]
+pub(super) struct GatewayFailures {
+    failures: Backoff<(SocketAddr, ClusterName)>,
+    /// By service, because a frozen server looks the same as a stalled gateway.
+    stalls: Backoff<(SocketAddr, ClusterName, ServiceName)>,
+}
+
+impl GatewayFailures {
+    /// A gateway has failed a flow that another one forwarded.
+    pub(super) fn record_failure(&self, gateway: SocketAddr, cluster: &ClusterName) {
+        self.failures.record_failure((gateway, cluster.clone()));
+    }
+
+    /// Nothing came back through a gateway.
+    pub(super) fn record_stall(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) {
+        self.stalls.record_failure((gateway, cluster.clone(), service.clone()));
+    }
+
+    pub(super) fn record_success(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) {
+        self.failures.record_success(&(gateway, cluster.clone()));
+        self.stalls.record_success(&(gateway, cluster.clone(), service.clone()));
+    }
+
+    pub(super) fn has_failed(&self, gateway: SocketAddr, cluster: &ClusterName) -> bool {
+        self.failures.is_backing_off(&(gateway, cluster.clone()))
+    }
+
+    pub(super) fn has_stalled(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
+        self.stalls.is_backing_off(&(gateway, cluster.clone(), service.clone()))
+    }
+
+    /// Whether a gateway has failed or stalled, and forwarded no such flow since.
+    pub(super) fn is_in_doubt(&self, gateway: SocketAddr, cluster: &ClusterName, service: &ServiceName) -> bool {
+        self.failures.has_unresolved_failure(&(gateway, cluster.clone()))
+            || self.stalls.has_unresolved_failure(&(gateway, cluster.clone(), service.clone()))
+    }
+
+    pub(super) fn sweep(&self) {
+        self.failures.sweep();
+        self.stalls.sweep();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use mesh::model::Namespace;
+
+    use super::*;
+
+    #[test]
+    fn a_frozen_server_does_not_keep_other_services_from_a_gateway() {
+        let failures = GatewayFailures::default();
+        let gateway = "127.0.0.1:15008".parse().unwrap();
+        let west = ClusterName::new("west").unwrap();
+        let services =
+            ["frozen", "healthy"].map(|name| ServiceName::new(Namespace::new("shop").unwrap(), name).unwrap());
+        let in_doubt = || services.each_ref().map(|service| failures.is_in_doubt(gateway, &west, service));
+        failures.record_stall(gateway, &west, &services[0]);
+        assert_eq!(in_doubt(), [true, false]);
+        failures.record_failure(gateway, &west);
+        assert_eq!(in_doubt(), [true, true]);
+        failures.record_success(gateway, &west, &services[1]);
+        assert_eq!(in_doubt(), [true, false]);
+    }
+}
