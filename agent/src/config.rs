@@ -1,14 +1,13 @@
 //! The agent's configuration file.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::SocketAddr;
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use mesh::model::{ClusterName, MeshId, NameError};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-use settings::{ConfigError, InvalidField};
+pub use settings::agent::{Acceptance, GatewayConfig, ListenAddresses};
+use settings::agent::{Agent, File, Kubernetes, Resources, SVID_TTL, SourceSection};
+use settings::{Component as _, ConfigError, InvalidField};
 
 /// Validated configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -56,123 +55,8 @@ pub enum Source {
     Kubernetes,
 }
 
-/// Maximum number of keys in `group_labels`.
-const MAX_GROUP_LABELS: usize = 8;
-/// Lifetime of issued SVIDs by default, in seconds.
-const SVID_TTL: u64 = 3600;
-/// The shortest and the longest lifetime, in seconds.
-const SVID_TTL_RANGE: (u64, u64) = (2, 30 * 24 * 3600);
-
-/// Addresses of the listeners.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ListenAddresses {
-    /// `ip:port` that serves configuration to proxies (delta xDS with mutual TLS).
-    pub discovery: SocketAddr,
-    /// `ip:port` that issues certificates to proxies (gRPC with TLS).
-    pub ca: SocketAddr,
-    /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
-    pub admin: SocketAddr,
-    /// `ip:port` of the sidecar injection webhook (HTTPS). Requires `source.kubernetes`.
-    pub webhook: Option<SocketAddr>,
-}
-
-/// One gateway of this cluster.
-#[derive(Debug, Clone, PartialEq, Eq, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct GatewayConfig {
-    /// Name of the gateway, as set in the gateway's configuration file.
-    pub name: String,
-    /// `ip:port` at which workloads of this cluster reach the gateway's `listen.hbone`.
-    pub hbone: SocketAddr,
-    /// `host:port` at which gateways of other clusters reach the gateway's `listen.quic`, over UDP and TCP.
-    pub quic: String,
-    /// `host:port` at which they reach it over TCP, if that differs from `quic`.
-    pub tcp: Option<String>,
-}
-
-/// How a new cluster is accepted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "kebab-case")]
-pub enum Acceptance {
-    /// Every member of the hub is accepted. Later bundles must still be signed by a root of the previous bundle.
-    #[default]
-    Auto,
-    /// A cluster is accepted once the file `<data_dir>/accepted/<cluster>` contains the fingerprint of its root,
-    /// `sha256:<hex>`.
-    Manual,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawConfig {
-    /// Name with which the cluster joined the mesh.
-    cluster: String,
-    /// Mesh ID, as passed to `hubctl hub init`. Optional with `source.kubernetes`, where the agent learns the ID when
-    /// it joins.
-    mesh_id: Option<String>,
-    /// Directory that stores the cluster's CA, the proxy registrations, the membership (`hub.json`) and the last
-    /// accepted state.
-    data_dir: PathBuf,
-    /// Where the agent reads the cluster's objects from.
-    source: RawSource,
-    /// JSON file with the values from the command that `hubctl token create` printed. The agent uses the file to join
-    /// the mesh if the cluster is not a member yet.
-    join: Option<PathBuf>,
-    /// `host:port` of the hub's API listeners, for a hub that has moved. At startup, the agent tries them before the
-    /// addresses that it learned from the hub.
-    #[serde(default)]
-    #[schemars(extend("default" = []))]
-    hub_addresses: Vec<String>,
-    /// Addresses of the listeners.
-    listen: ListenAddresses,
-    /// The east-west gateways of the cluster. Without a gateway, the cluster cannot reach other clusters or be reached
-    /// by them. With `source.kubernetes`, omit this key: the agent discovers gateways from their pods.
-    #[serde(default)]
-    #[schemars(extend("default" = []))]
-    gateways: Vec<GatewayConfig>,
-    /// Lifetime of proxy certificates, in seconds.
-    #[serde(default)]
-    #[schemars(range(min = SVID_TTL_RANGE.0, max = SVID_TTL_RANGE.1), extend("default" = SVID_TTL))]
-    svid_ttl_seconds: Option<u64>,
-    /// How other clusters are accepted.
-    #[serde(default)]
-    acceptance: Acceptance,
-    /// Pod label keys that other clusters can see and select by, at most 8. Pods of an exported service that have
-    /// different values for these labels form separate endpoint groups. For a pod without `app` or `version`,
-    /// `app.kubernetes.io/name` or `app.kubernetes.io/version` is used in its place.
-    #[serde(default = "default_group_labels")]
-    group_labels: Vec<String>,
-    /// Resource requests and limits of injected sidecars, unless the pod overrides them with annotations. The defaults
-    /// are listed in `docs/install/injection.md`.
-    sidecar_resources: Option<RawResources>,
-    /// Names of image pull secrets to add to injected pods. They must exist in the namespace of each pod.
-    #[serde(default)]
-    #[schemars(extend("default" = []))]
-    sidecar_pull_secrets: Vec<String>,
-    /// Whether the CNI plugin sets up traffic capture for injected pods, instead of an init container with `NET_ADMIN`.
-    #[serde(default)]
-    cni: bool,
-    /// Whether the agent creates a ServiceAccount, a Deployment and a Service for each Gateway of the Gateway API.
-    /// Requires `source.kubernetes`, and the permissions that are listed in `docs/install/gateway-api.md`.
-    #[serde(default)]
-    managed_gateways: bool,
-    /// Name of a non-default revision. The agent injects and serves the sidecars of namespaces with that `istio.io/rev`
-    /// label, and is otherwise read-only. Requires `source.kubernetes`.
-    revision: Option<String>,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawResources {
-    /// Resource requests, such as `{cpu: 100m}`.
-    requests: BTreeMap<String, String>,
-    /// Resource limits, such as `{memory: 1Gi}`.
-    limits: BTreeMap<String, String>,
-}
-
-fn sidecar_resources(raw: Option<RawResources>) -> Result<injection::Resources, InvalidField> {
-    let resources = raw.map(|RawResources { requests, limits }| injection::Resources { requests, limits });
+fn sidecar_resources(raw: Option<Resources>) -> Result<injection::Resources, InvalidField> {
+    let resources = raw.map(|Resources { requests, limits }| injection::Resources { requests, limits });
     let resources = resources.unwrap_or_default();
     let refuse = |why: injection::ResourcesError| {
         InvalidField::new("sidecar_resources", why.to_string(), injection::Resources::HINT)
@@ -181,43 +65,10 @@ fn sidecar_resources(raw: Option<RawResources>) -> Result<injection::Resources, 
     Ok(resources)
 }
 
-fn default_group_labels() -> Vec<String> {
-    ["app", "version"].map(str::to_owned).into()
-}
-
-/// Validates the label keys. Their number is limited because every combination of values forms a separate group.
-fn group_labels(keys: Vec<String>) -> Result<BTreeSet<String>, InvalidField> {
-    let hint = "specify at most 8 label keys, such as [app, version, tier]";
-    let refuse = |why| InvalidField::new("group_labels", why, hint);
-    let allowed = |c: char| c.is_ascii_alphanumeric() || "-_./".contains(c);
-    match keys.iter().find(|key| key.is_empty() || key.len() > 317 || !key.chars().all(allowed)) {
-        Some(bad) => {
-            Err(refuse(format!("invalid label key {bad:?}: expected 1 to 317 letters, digits, '-', '_', '.' or '/'")))
-        }
-        None if keys.len() > MAX_GROUP_LABELS => {
-            Err(refuse(format!("too many label keys: found {}, expected at most 8", keys.len())))
-        }
-        None => Ok(keys.into_iter().collect()),
-    }
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawSource {
-    /// Directory of manifests. The agent detects changes within a second.
-    directory: Option<PathBuf>,
-    /// Set to `{}` to read from the Kubernetes API of the cluster in which the agent runs.
-    kubernetes: Option<RawKubernetes>,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawKubernetes {}
-
-fn source(raw: RawSource) -> Result<Source, InvalidField> {
+fn source(raw: SourceSection) -> Result<Source, InvalidField> {
     match (raw.directory, raw.kubernetes) {
         (Some(directory), None) => Ok(Source::Directory(directory)),
-        (None, Some(RawKubernetes {})) => Ok(Source::Kubernetes),
+        (None, Some(Kubernetes {})) => Ok(Source::Kubernetes),
         (None, None) => Err(InvalidField::new("source", "no source is set", "set {directory: …} or {kubernetes: {}}")),
         (Some(_), Some(_)) => Err(InvalidField::new(
             "source",
@@ -228,7 +79,7 @@ fn source(raw: RawSource) -> Result<Source, InvalidField> {
 }
 
 /// Checks the fields that are required by, or supported with, only one kind of source.
-fn check_source(source: &Source, raw: &RawConfig) -> Result<(), InvalidField> {
+fn check_source(source: &Source, raw: &File) -> Result<(), InvalidField> {
     match source {
         Source::Directory(_) if raw.mesh_id.is_none() => Err(InvalidField::new(
             "mesh_id",
@@ -257,7 +108,7 @@ fn check_source(source: &Source, raw: &RawConfig) -> Result<(), InvalidField> {
 impl Config {
     /// The keys of the file.
     pub fn reference() -> Vec<settings::Key> {
-        settings::reference::<RawConfig>()
+        settings::reference::<File>()
     }
 
     /// Reads and checks a file.
@@ -265,7 +116,7 @@ impl Config {
         settings::load(path, Self::check)
     }
 
-    fn check(mut raw: RawConfig) -> Result<Self, InvalidField> {
+    fn check(mut raw: File) -> Result<Self, InvalidField> {
         let name = |field, hint| move |error: NameError| InvalidField::new(field, error.to_string(), hint);
         let mut names = BTreeSet::new();
         for gateway in &raw.gateways {
@@ -278,15 +129,8 @@ impl Config {
         }
         check_addresses("hub_addresses", &raw.hub_addresses)?;
         let ttl = raw.svid_ttl_seconds.unwrap_or(SVID_TTL);
-        if !(SVID_TTL_RANGE.0..=SVID_TTL_RANGE.1).contains(&ttl) {
-            let why = format!("{ttl} is out of range");
-            return Err(InvalidField::new(
-                "svid_ttl_seconds",
-                why,
-                "use a value between 2 (seconds) and 2592000 (30 days)",
-            ));
-        }
-        let raw_source = std::mem::replace(&mut raw.source, RawSource { directory: None, kubernetes: None });
+        Agent::check(&raw)?;
+        let raw_source = std::mem::replace(&mut raw.source, SourceSection { directory: None, kubernetes: None });
         let source = source(raw_source)?;
         check_source(&source, &raw)?;
         let mesh_id = raw.mesh_id.as_deref().map(str::parse).transpose();
@@ -306,7 +150,7 @@ impl Config {
             gateways: raw.gateways,
             svid_ttl: Duration::from_secs(ttl),
             acceptance: raw.acceptance,
-            group_labels: group_labels(raw.group_labels)?,
+            group_labels: raw.group_labels.into_iter().collect(),
             sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
             capture: if raw.cni { injection::Capture::Cni } else { injection::Capture::InitContainer },
             managed_gateways: raw.managed_gateways,

@@ -59,7 +59,7 @@ mod transport;
 pub use config::{Config, Role};
 pub use run::{GatewayComponents, RunningGateway, run, start};
 pub use run_error::RunError;
-pub use transport::{Congestion, LaneSettings, TunnelSettings};
+pub use transport::{LaneSettings, TunnelSettings};
 pub use unmeshed_servers::IdentityProvider;
 
 #[cfg(test)]

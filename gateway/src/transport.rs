@@ -32,22 +32,17 @@ use quinn::{
     AckFrequencyConfig, ClientConfig, ConnectionId, ConnectionIdGenerator, Endpoint, EndpointConfig, IdleTimeout,
     MtuDiscoveryConfig, Runtime, ServerConfig, TokioRuntime, TransportConfig, VarInt,
 };
+use settings::gateway::{Congestion, PACKET_BYTES_MAX, PACKET_BYTES_MIN, SOCKET_BUFFER, Tunnel};
 use socket::BatchingRuntime;
 use socket2::{Domain, Protocol, Socket, Type};
 use spill::SpillingSocket;
 use wan_congestion::WanCongestionConfig;
 pub(crate) use windows::Windows;
 
-/// The largest UDP payload that is probed for, in bytes. quinn sends ten packets in one call, which holds 64 KiB.
-pub(crate) const PACKET_BYTES_MAX: u16 = 6_500;
-/// The payload that every path must carry (RFC 9000, section 14).
-pub(crate) const PACKET_BYTES_MIN: u16 = 1_200;
 /// Below the shortest time that NATs and connection tracking keep a silent UDP flow for (30 s).
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// Bytes of one handshake that are buffered until it is accepted.
 const INCOMING_BUFFER: u64 = 256 << 10;
-/// The default kernel buffer for each direction of the UDP socket, in bytes.
-const SOCKET_BUFFER: usize = 4 << 20;
 /// A smaller receive buffer is extended in memory.
 const SMALL_SOCKET_BUFFER: usize = 1 << 20;
 /// Bytes of datagrams that wait to be sent on one connection, however fast it is. The oldest are dropped.
@@ -141,18 +136,24 @@ impl TunnelSettings {
 
 impl Default for TunnelSettings {
     fn default() -> Self {
+        Self::from(&Tunnel::default())
+    }
+}
+
+impl From<&Tunnel> for TunnelSettings {
+    fn from(tunnel: &Tunnel) -> Self {
         Self {
-            connections: 3,
-            congestion: Congestion::Wan,
-            ack_every: 2,
-            fallback: true,
-            datagrams: true,
-            batches: true,
+            connections: tunnel.connections,
+            congestion: tunnel.congestion,
+            ack_every: tunnel.ack_every,
+            fallback: tunnel.fallback,
+            datagrams: tunnel.datagrams,
+            batches: tunnel.batches,
+            sharing: tunnel.sharing,
+            max_packet_bytes: tunnel.max_packet_bytes,
+            socket_buffer_bytes: tunnel.socket_buffer_bytes,
+            idle_timeout: Duration::from_secs(tunnel.idle_timeout_seconds),
             segmentation_offload: true,
-            idle_timeout: Duration::from_secs(90),
-            sharing: true,
-            max_packet_bytes: PACKET_BYTES_MAX,
-            socket_buffer_bytes: SOCKET_BUFFER,
             stream_window: mesh::transport::quic_stream_window(0),
         }
     }
@@ -171,21 +172,6 @@ impl Default for LaneSettings {
     fn default() -> Self {
         Self { sidecars: true, splice_with: BTreeSet::new() }
     }
-}
-
-/// A congestion controller: ours, or one of quinn's (docs/concepts/tunnels.md, ADR 8).
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Default, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
-#[serde(rename_all = "lowercase")]
-pub enum Congestion {
-    /// CUBIC (RFC 9438). At 1% packet loss and 80 ms, its throughput drops to a few Mbit/s.
-    Cubic,
-    /// BBR version 1. It tolerates packet loss but overfills queues.
-    Bbr,
-    /// NewReno (RFC 9002).
-    NewReno,
-    /// The Isthmus controller, based on BBRv3. It tolerates random packet loss and keeps queues short.
-    #[default]
-    Wan,
 }
 
 /// Where and how the endpoints are made.

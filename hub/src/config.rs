@@ -8,18 +8,12 @@ use std::time::Duration;
 use hub_client::{Advertised, is_host_port};
 use hub_state::FeatureLevel;
 use mesh::model::MeshId;
-use schemars::JsonSchema;
-use serde::Deserialize;
-use settings::{ConfigError, InvalidField, address};
+use settings::hub::{AdvertisedEntry, File, HEARTBEAT_INTERVAL_MS, Hub, LEASE_TTL_DEFAULT_MS, MemberEntry};
+use settings::{Component as _, ConfigError, InvalidField, address};
 
 use crate::consensus::Settings;
 use crate::raft_types::HubNode;
 use crate::timing::TimingConfig;
-
-const LEASE_TTL_DEFAULT_MS: u64 = 10_000;
-/// With less, a short pause of the leader would expire every lease.
-const LEASE_TTL_MIN_MS: u64 = 500;
-const ELECTION_TIMEOUT_MAX_MS: u64 = 20_000;
 
 /// A node's configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -65,80 +59,13 @@ impl From<&Member> for HubNode {
     }
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct Raw {
-    /// ID of this node.
-    #[schemars(range(min = 1))]
-    node_id: u64,
-    /// Mesh ID, as passed to `hubctl hub init`.
-    mesh_id: String,
-    /// Directory that `hubctl hub init` created for this node. The node stores its log, state and snapshots there.
-    data_dir: PathBuf,
-    /// Addresses of the listeners.
-    listen: RawListen,
-    /// Initial nodes of a new hub. Use the same list on every node. A node that is added later asks these nodes to
-    /// confirm that its ID is new. After that, each node reads only its own `advertised` addresses from the list.
-    members: Vec<RawMember>,
-    /// Time after which a cluster's lease expires unless its agent renews it, in milliseconds. The exports of a cluster
-    /// with an expired lease are stale.
-    #[schemars(range(min = LEASE_TTL_MIN_MS), extend("default" = LEASE_TTL_DEFAULT_MS))]
-    lease_ttl_ms: Option<u64>,
-    /// Number of Raft log entries between snapshots.
-    #[schemars(range(min = 1), extend("default" = Config::SNAPSHOT_EVERY))]
-    snapshot_every: Option<u64>,
-    /// Interval between the leader's heartbeats, in milliseconds. Use the same value on all nodes.
-    #[schemars(range(min = 10, max = 2500), extend("default" = 150))]
-    heartbeat_interval_ms: Option<u64>,
-    /// Time without a leader before a node starts an election, in milliseconds. Must be at least four heartbeat
-    /// intervals. Defaults to eight heartbeat intervals, or eight round trips to the farthest voter if that is longer.
-    #[schemars(range(max = ELECTION_TIMEOUT_MAX_MS))]
-    election_timeout_ms: Option<u64>,
-    /// Feature level of a new hub. Defaults to the highest level. Set it to 1 to allow nodes that support only level 1.
-    initial_feature_level: Option<u32>,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawListen {
-    /// `ip:port` for operators, agents and the other nodes (gRPC with mutual TLS).
-    api: String,
-    /// `ip:port` for clusters that join with a token (gRPC with TLS).
-    join: String,
-    /// `ip:port` that serves health checks, metrics and debug pages (HTTP).
-    admin: String,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawMember {
-    /// The node's `node_id`.
-    id: u64,
-    /// `host:port` at which others reach the node's `listen.api`.
-    api: String,
-    /// `host:port` at which others reach the node's `listen.join`.
-    join: String,
-    /// Addresses for agents, `hubctl` and join tokens, for use when clients cannot reach `api` and `join`. Nodes behind
-    /// one load balancer can share these addresses.
-    advertised: Option<RawAdvertised>,
-}
-
-#[derive(Debug, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct RawAdvertised {
-    /// `host:port` that forwards to the node's `listen.api`.
-    api: String,
-    /// `host:port` that forwards to the node's `listen.join`.
-    join: String,
-}
-
 impl Config {
     /// Log entries between two snapshots, by default.
-    pub const SNAPSHOT_EVERY: u64 = 5000;
+    pub const SNAPSHOT_EVERY: u64 = settings::hub::SNAPSHOT_EVERY;
 
     /// The keys of the file.
     pub fn reference() -> Vec<settings::Key> {
-        settings::reference::<Raw>()
+        settings::reference::<File>()
     }
 
     /// Reads and checks a file.
@@ -157,25 +84,12 @@ impl Config {
         }
     }
 
-    fn check(raw: Raw) -> Result<Self, InvalidField> {
-        let timing = timing(&raw)?;
-        let initial_feature_level = raw.initial_feature_level.map_or(FeatureLevel::LATEST, FeatureLevel::new);
-        if !(FeatureLevel::INITIAL..=FeatureLevel::LATEST).contains(&initial_feature_level) {
-            let what = format!("{initial_feature_level} is not between 1 and {}", FeatureLevel::LATEST);
-            return Err(InvalidField::new("initial_feature_level", what, "remove the field to use the default"));
-        }
-        let lease_ttl_ms = raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS);
-        if lease_ttl_ms < LEASE_TTL_MIN_MS {
-            return Err(InvalidField::new("lease_ttl_ms", format!("{lease_ttl_ms} is too short"), "use at least 500"));
-        }
-        let snapshot_every = raw.snapshot_every.unwrap_or(Self::SNAPSHOT_EVERY);
-        if snapshot_every == 0 {
-            return Err(InvalidField::new(
-                "snapshot_every",
-                "0 is not a valid interval",
-                "remove the field to use the default",
-            ));
-        }
+    fn check(raw: File) -> Result<Self, InvalidField> {
+        Hub::check(&raw)?;
+        let timing = TimingConfig {
+            heartbeat_interval: Duration::from_millis(raw.heartbeat_interval_ms.unwrap_or(HEARTBEAT_INTERVAL_MS)),
+            election_timeout: raw.election_timeout_ms.map(Duration::from_millis),
+        };
         let mesh_id = MeshId::new(raw.mesh_id).map_err(|error| {
             InvalidField::new("mesh_id", error.to_string(), "use the mesh ID that you passed to `hubctl hub init`")
         })?;
@@ -187,43 +101,19 @@ impl Config {
             listen_join: address("listen.join", &raw.listen.join)?,
             listen_admin: address("listen.admin", &raw.listen.admin)?,
             members: members(raw.node_id, raw.members)?,
-            lease_ttl: Duration::from_millis(lease_ttl_ms),
-            snapshot_every,
+            lease_ttl: Duration::from_millis(raw.lease_ttl_ms.unwrap_or(LEASE_TTL_DEFAULT_MS)),
+            snapshot_every: raw.snapshot_every.unwrap_or(Self::SNAPSHOT_EVERY),
             timing,
-            initial_feature_level,
+            initial_feature_level: raw.initial_feature_level.map_or(FeatureLevel::LATEST, FeatureLevel::new),
         })
     }
 }
 
-fn timing(raw: &Raw) -> Result<TimingConfig, InvalidField> {
-    let default = TimingConfig::default().heartbeat_interval;
-    let heartbeat_interval = raw.heartbeat_interval_ms.map_or(default, Duration::from_millis);
-    let heartbeat_ms = heartbeat_interval.as_millis();
-    if !(10..=2500).contains(&heartbeat_ms) {
-        let what = format!("{heartbeat_ms} is not between 10 and 2500");
-        return Err(InvalidField::new(
-            "heartbeat_interval_ms",
-            what,
-            "remove the field to use the default, which also suits distant nodes",
-        ));
-    }
-    let allowed = 4 * heartbeat_ms..=ELECTION_TIMEOUT_MAX_MS.into();
-    if let Some(timeout) = raw.election_timeout_ms.filter(|timeout| !allowed.contains(&u128::from(*timeout))) {
-        let what = format!("{timeout} is not between {} (four heartbeats) and {}", allowed.start(), allowed.end());
-        return Err(InvalidField::new(
-            "election_timeout_ms",
-            what,
-            "remove the field, so that the timeout adapts to the round-trip times",
-        ));
-    }
-    Ok(TimingConfig { heartbeat_interval, election_timeout: raw.election_timeout_ms.map(Duration::from_millis) })
-}
-
-fn members(node_id: u64, raw: Vec<RawMember>) -> Result<BTreeMap<u64, Member>, InvalidField> {
+fn members(node_id: u64, raw: Vec<MemberEntry>) -> Result<BTreeMap<u64, Member>, InvalidField> {
     let mut members = BTreeMap::new();
     let mut addresses = BTreeSet::new();
-    for RawMember { id, api, join, advertised } in raw {
-        let advertised = advertised.map(|RawAdvertised { api, join }| Advertised { api, join });
+    for MemberEntry { id, api, join, advertised } in raw {
+        let advertised = advertised.map(|AdvertisedEntry { api, join }| Advertised { api, join });
         if let Some(Advertised { api, join }) = &advertised {
             check_host_port("members[].advertised", api)?;
             check_host_port("members[].advertised", join)?;
@@ -324,5 +214,10 @@ members:
         let config = parse(&GOOD.replace("7444'}\n", &format!("{advertised}\n"))).unwrap();
         let expected = Some(Advertised { api: "lb:7443".to_owned(), join: "lb:7444".to_owned() });
         assert!(config.members.values().all(|member| member.advertised == expected), "{config:?}");
+    }
+
+    #[test]
+    fn the_file_allows_the_latest_feature_level() {
+        assert_eq!(FeatureLevel::new(settings::hub::FEATURE_LEVEL_MAX), FeatureLevel::LATEST);
     }
 }

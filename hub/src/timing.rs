@@ -20,7 +20,7 @@ pub struct TimingConfig {
 
 impl Default for TimingConfig {
     fn default() -> Self {
-        Self { heartbeat_interval: Duration::from_millis(150), election_timeout: None }
+        Self { heartbeat_interval: Duration::from_millis(settings::hub::HEARTBEAT_INTERVAL_MS), election_timeout: None }
     }
 }
 

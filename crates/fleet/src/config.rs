@@ -30,7 +30,7 @@ pub fn write_hub(layout: &Layout, plan: &Plan) -> Result<()> {
         .collect();
     for node in &plan.hub {
         let directory = layout.hub(node.id);
-        let config = json!({
+        let mut config = json!({
             "node_id": node.id,
             "mesh_id": plan.mesh.as_str(),
             "data_dir": directory,
@@ -41,6 +41,7 @@ pub fn write_hub(layout: &Layout, plan: &Plan) -> Result<()> {
             },
             "members": members,
         });
+        plan.hub_config.apply(&mut config)?;
         write_yaml(&directory.join("hub.yaml"), &config)?;
     }
     Ok(())
@@ -60,7 +61,7 @@ pub fn write_agent(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Resul
             })
         })
         .collect();
-    let config = json!({
+    let mut config = json!({
         "cluster": name,
         "mesh_id": plan.mesh.as_str(),
         "data_dir": layout.agent(name),
@@ -72,6 +73,7 @@ pub fn write_agent(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Resul
         },
         "gateways": gateways,
     });
+    cluster.config.agent.apply(&mut config)?;
     write_yaml(&layout.agent(name).join("agent.yaml"), &config)
 }
 
@@ -100,6 +102,7 @@ pub fn write_proxies(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Res
         if let Some(sidecar_lanes) = cluster.sidecar_lanes {
             config["tunnel"]["sidecar_lanes"] = json!(sidecar_lanes);
         }
+        cluster.config.gateway.apply(&mut config)?;
         write_yaml(&directory.join("gateway.yaml"), &config)?;
     }
     cluster.edges.iter().try_for_each(|edge| write_edge(layout, cluster, edge))?;
@@ -117,7 +120,7 @@ fn write_edge(layout: &Layout, cluster: &ClusterPlan, edge: &EdgePlan) -> Result
         locality: String::new(),
     };
     let credential = register_proxy(layout, cluster, enrolment, &directory)?;
-    let config = json!({
+    let mut config = json!({
         "name": edge.name,
         "role": edge.role.as_str(),
         "credential": credential,
@@ -130,13 +133,14 @@ fn write_edge(layout: &Layout, cluster: &ClusterPlan, edge: &EdgePlan) -> Result
         "dns": cluster.resolver().to_string(),
         "drain_seconds": DRAIN_SECONDS,
     });
+    cluster.config.edge_gateway.apply(&mut config)?;
     write_yaml(&directory.join("gateway.yaml"), &config)
 }
 
 fn write_dns(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Result<()> {
     let directory = layout.component(cluster.name.as_str(), "dns");
     let credential = register_proxy(layout, cluster, ProxyRegistration::system("dns", "dns"), &directory)?;
-    let config = json!({
+    let mut config = json!({
         "credential": credential,
         "cache_dir": directory.join("cache"),
         "listen": {
@@ -148,6 +152,7 @@ fn write_dns(layout: &Layout, plan: &Plan, cluster: &ClusterPlan) -> Result<()> 
         // … and workloads there have no other DNS server.
         "serve_cluster_domain": plan.ground != NetworkMode::Loopback,
     });
+    cluster.config.dns.apply(&mut config)?;
     write_yaml(&directory.join("dns.yaml"), &config)
 }
 

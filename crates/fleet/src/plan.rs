@@ -11,6 +11,8 @@ use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr, SocketAddrV4};
 
 use mesh::model::{ClusterName, MeshId, Namespace, TrustDomain};
 use serde::{Deserialize, Serialize};
+use settings::hub::Hub;
+use settings::{ClusterConfig, Overrides};
 use wan::WanSpec;
 
 use crate::file::{ClusterSpec, EdgePort, EdgeRole, EdgeSpec, Export, FleetFile, PortProtocol, PortSpec, WorkloadSpec};
@@ -61,6 +63,9 @@ pub struct Plan {
     pub block: u8,
     /// The hub's nodes.
     pub hub: Vec<HubNode>,
+    /// Keys for the configuration files of the hub's nodes.
+    #[serde(default, skip_serializing_if = "Overrides::is_empty")]
+    pub hub_config: Overrides<Hub>,
     /// The member clusters of the mesh.
     pub clusters: Vec<ClusterPlan>,
     /// Emulated links between networks.
@@ -94,6 +99,9 @@ pub struct ClusterPlan {
     /// The gateways' `tunnel.sidecar_lanes`, if it is set.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sidecar_lanes: Option<bool>,
+    /// Keys for the configuration files of its components.
+    #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
+    pub config: ClusterConfig,
     /// The ingress and egress gateways.
     #[serde(default)]
     pub edges: Vec<EdgePlan>,
@@ -212,6 +220,7 @@ impl Plan {
             ground,
             block,
             hub: (1..=file.hub_nodes).map(node).collect(),
+            hub_config: file.hub_config.clone(),
             clusters: (1..).zip(&file.clusters).map(|(k, spec)| cluster(file, block, k, spec)).collect(),
             wan: file.wan.clone(),
         }
@@ -342,6 +351,7 @@ fn cluster(file: &FleetFile, block: u8, k: u64, spec: &ClusterSpec) -> ClusterPl
         gateways: (1..=spec.gateways).map(gateway).collect(),
         splice_with: spec.splice_with.clone(),
         sidecar_lanes: spec.sidecar_lanes,
+        config: spec.config.clone(),
         edges: (10..).zip(&spec.edges).map(|(last, spec)| edge(spec, ip(last))).collect(),
         dns: ip(9),
         dns_port: match file.ground {

@@ -1,11 +1,19 @@
 //! The configuration file of a process: YAML that is parsed, then validated by the process.
 //!
-//! The configuration of the mesh is `crates/config`.
+//! The types of the files are here too, so that installers validate [`Overrides`] as the process will (ADR 33). The
+//! configuration of the mesh is `crates/config`.
 //!
 //! Invariant: every error names the file and, once the file can be read, the field; validation errors have a hint too.
 //!
 //! Start reading at [`load`].
 
+pub mod agent;
+mod cluster;
+pub mod dns;
+pub mod gateway;
+pub mod hub;
+mod invalid_field;
+mod overrides;
 mod reference;
 
 use std::net::SocketAddr;
@@ -13,6 +21,9 @@ use std::path::{Path, PathBuf};
 
 use serde::de::DeserializeOwned;
 
+pub use cluster::ClusterConfig;
+pub use invalid_field::InvalidField;
+pub use overrides::{Component, Overrides};
 pub use reference::{Key, keys_of_schema, reference, table};
 
 /// Why a configuration file cannot be used.
@@ -42,22 +53,6 @@ pub enum ConfigError {
         /// The invalid field, with a hint.
         wrong: InvalidField,
     },
-}
-
-/// A field with an invalid value.
-#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
-#[error("{field}: {why}\nhint: {hint}")]
-pub struct InvalidField {
-    field: String,
-    why: String,
-    hint: &'static str,
-}
-
-impl InvalidField {
-    /// `field` is the full path to it, such as `listen.admin`; `why` what is wrong; `hint` what to write instead.
-    pub fn new(field: impl Into<String>, why: impl Into<String>, hint: &'static str) -> Self {
-        Self { field: field.into(), why: why.into(), hint }
-    }
 }
 
 /// Reads and validates a file.

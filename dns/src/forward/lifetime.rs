@@ -27,12 +27,12 @@ impl Default for CacheConfig {
     /// advises 1 to 3 days for stale ones.
     fn default() -> Self {
         Self {
-            entries: 20_000,
-            bytes: 16 << 20,
+            entries: settings::dns::CACHE_ENTRIES,
+            bytes: settings::dns::CACHE_BYTES,
             min_ttl: Duration::ZERO,
-            max_ttl: Duration::from_secs(3600),
-            max_negative_ttl: Duration::from_secs(300),
-            stale: Duration::from_secs(86_400),
+            max_ttl: Duration::from_secs(settings::dns::MAX_TTL_SECONDS),
+            max_negative_ttl: Duration::from_secs(settings::dns::MAX_NEGATIVE_TTL_SECONDS),
+            stale: Duration::from_secs(settings::dns::SERVE_STALE_SECONDS),
         }
     }
 }

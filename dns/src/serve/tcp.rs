@@ -28,7 +28,7 @@ pub struct ConnectionCap {
 
 impl Default for ConnectionCap {
     fn default() -> Self {
-        Self { connections: 512, per_client: 64 }
+        Self { connections: settings::dns::TCP_CONNECTIONS, per_client: settings::dns::TCP_CONNECTIONS_PER_CLIENT }
     }
 }
 

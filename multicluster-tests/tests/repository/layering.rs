@@ -168,7 +168,8 @@ fn libraries_point_down_only() {
                 "isthmus-telemetry",
             ],
         ),
-        ("isthmus-settings", &[]),
+        // ADR 33.
+        ("isthmus-settings", &["isthmus-mesh"]),
         // Usable alone.
         ("isthmus-wan", &[]),
         ("isthmus-wan-congestion", &[]),

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use mesh::model::{ClusterName, MeshId, Namespace};
 use serde::{Deserialize, Serialize};
+use settings::hub::Hub;
+use settings::{ClusterConfig, Overrides};
 use wan::WanSpec;
 
 use super::edge::EdgeSpec;
@@ -26,6 +28,9 @@ pub struct FleetFile {
     pub ground: NetworkMode,
     /// Voters of the hub: 1, 3 or 5.
     pub hub_nodes: u64,
+    /// Keys for the configuration files of the hub's nodes.
+    #[serde(default, skip_serializing_if = "Overrides::is_empty")]
+    pub hub_config: Overrides<Hub>,
     /// The member clusters.
     pub clusters: Vec<ClusterSpec>,
     /// Emulated links, each between two clusters or a cluster and `hub`; all others are direct. Not on `loopback`.
@@ -45,6 +50,9 @@ pub struct ClusterSpec {
     /// Whether busy flows may move to lanes between sidecars and the gateways; `None`: the gateways' default.
     #[serde(default)]
     pub sidecar_lanes: Option<bool>,
+    /// Keys for the configuration files of its components.
+    #[serde(default, skip_serializing_if = "ClusterConfig::is_empty")]
+    pub config: ClusterConfig,
     /// Ingress and egress gateways.
     pub edges: Vec<EdgeSpec>,
     /// The workloads that run in the cluster.

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use mesh::model::{ClusterName, MeshId, Namespace};
+use serde::de::DeserializeOwned;
 use serde_json::Value;
+use settings::hub::Hub;
+use settings::{ClusterConfig, InvalidField, Overrides};
 use wan::Problem;
 
 use super::edge::edges;
@@ -32,6 +35,8 @@ pub(super) fn fleet(value: &Value, problems: &mut Problems) -> Option<FleetFile>
     let mesh = name(&reader.at("mesh"), MeshId::new(mesh), problems);
     let ground = ground(&reader, problems);
     let hub_nodes = hub(&reader, problems);
+    let hub_config =
+        config("hub", &value["hub"], |it: &Overrides<Hub>| it.check().map_err(|it| it.below("config")), problems);
     let listed = reader.list("clusters", problems);
     if listed.is_empty() {
         reader.missing("clusters", "list at least one cluster, for example `- name: east`", problems);
@@ -39,7 +44,7 @@ pub(super) fn fleet(value: &Value, problems: &mut Problems) -> Option<FleetFile>
     let clusters: Vec<_> = listed.iter().filter_map(|(path, value)| cluster(path, value, problems)).collect();
     across_clusters(&clusters, problems);
     let wan = wans::read(&reader, &clusters, problems);
-    Some(FleetFile { name: fleet_name?, mesh: mesh?, ground, hub_nodes, clusters, wan })
+    Some(FleetFile { name: fleet_name?, mesh: mesh?, ground, hub_nodes, hub_config, clusters, wan })
 }
 
 fn ground(reader: &Reader<'_>, problems: &mut Problems) -> NetworkMode {
@@ -53,7 +58,7 @@ fn ground(reader: &Reader<'_>, problems: &mut Problems) -> NetworkMode {
 
 fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
     let Some(value) = reader.get("hub") else { return 3 };
-    let Some(hub) = Reader::open(&reader.at("hub"), value, &["nodes"], problems) else { return 3 };
+    let Some(hub) = Reader::open(&reader.at("hub"), value, &["nodes", "config"], problems) else { return 3 };
     let nodes = hub.number("nodes", (1, 5), problems).unwrap_or(3);
     if nodes % 2 == 0 {
         let hint = "use 1, 3 or 5: an even number of voters tolerates no more failures than the next lower odd number"
@@ -64,7 +69,7 @@ fn hub(reader: &Reader<'_>, problems: &mut Problems) -> u64 {
 }
 
 fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<ClusterSpec> {
-    let fields = ["name", "gateways", "spliceWith", "sidecarLanes", "ingress", "egress", "workloads"];
+    let fields = ["name", "gateways", "spliceWith", "sidecarLanes", "config", "ingress", "egress", "workloads"];
     let reader = Reader::open(path, value, &fields, problems)?;
     if reader.get("name").is_none() {
         reader.missing("name", "for example `name: east`", problems);
@@ -85,7 +90,24 @@ fn cluster(path: &str, value: &Value, problems: &mut Problems) -> Option<Cluster
         |(path, value): &(String, &Value)| name(path, ClusterName::new(text(path, value, problems)?), problems);
     let splice_with = listed.iter().filter_map(cluster_name).collect();
     let sidecar_lanes = reader.flag("sidecarLanes", problems);
-    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, edges, workloads })
+    let config = config(path, value, ClusterConfig::check, problems);
+    Some(ClusterSpec { name: named?, gateways, splice_with, sidecar_lanes, config, edges, workloads })
+}
+
+/// The section `config` of the hub or a cluster.
+fn config<T: DeserializeOwned + Default>(
+    path: &str,
+    parent: &Value,
+    check: fn(&T) -> Result<(), InvalidField>,
+    problems: &mut Problems,
+) -> T {
+    let read = serde_json::from_value::<Option<T>>(parent["config"].clone()).map(Option::unwrap_or_default);
+    let read = read.map_err(|error| InvalidField::new("config", error.to_string(), "see docs/install/settings.md"));
+    read.and_then(|config| check(&config).map(|()| config)).unwrap_or_else(|error| {
+        let InvalidField { field, why, hint } = error.below(path);
+        report(problems, &field, why, hint);
+        T::default()
+    })
 }
 
 const WORKLOAD_FIELDS: [&str; 12] = [

@@ -105,6 +105,9 @@ pub async fn create_cluster(fleet: &Fleet, plan: &ClusterPlan, options: &KindOpt
 async fn install_hub(fleet: &Fleet, cluster: &KindCluster) -> Result<()> {
     let mut install = hubctl(fleet)?;
     install.args(["install", "hub", "--context", &cluster.context, "--mesh-id", fleet.plan().mesh.as_str()]);
+    if !fleet.plan().hub_config.is_empty() {
+        install.arg(values_flag(fleet, "hub", &fleet.plan().hub_config)?);
+    }
     run(install.args(["--voters", &fleet.plan().hub.len().to_string()]), "").await?;
     // To where fleets of every ground have their operator's credential.
     let root = fleet.layout.root();
@@ -121,7 +124,17 @@ pub async fn join(fleet: &Fleet, plan: &ClusterPlan) -> Result<()> {
     let mut gateways = vec![format!("--gateways={}", plan.gateways.len())];
     gateways.extend(plan.splice_with.iter().map(|cluster| format!("--gateway-splice-with={cluster}")));
     gateways.extend(plan.sidecar_lanes.map(|is_on| format!("--gateway-sidecar-lanes={is_on}")));
+    if !plan.config.is_empty() {
+        gateways.push(values_flag(fleet, plan.name.as_str(), &plan.config)?);
+    }
     run(hubctl(fleet)?.args(line.split_whitespace().skip(1)).args(gateways), "").await.map(drop)
+}
+
+/// Writes a values file with the section `config`, and returns the flag that names it.
+fn values_flag(fleet: &Fleet, name: &str, config: &impl serde::Serialize) -> Result<String> {
+    let path = fleet.layout.root().join(format!("{name}-values.json"));
+    write_atomic(&path, json!({"config": config}).to_string().as_bytes())?;
+    Ok(format!("--values={}", path.display()))
 }
 
 /// Applies the workloads of a member, and waits until they are ready.
