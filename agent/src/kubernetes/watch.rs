@@ -186,7 +186,7 @@ impl Source {
         let built_in = [Kind::Service, Kind::EndpointSlice, Kind::ConfigMap, Kind::Namespace].map(Watch::Manifests);
         let built_in = [Watch::Definitions, Watch::Nodes, Watch::Pods].into_iter().chain(built_in);
         let custom = observed.contents(&Watch::Definitions).filter_map(|(_, content)| match content {
-            Content::Definition(kind, version) => Some((Watch::Manifests(*kind), *version)),
+            Content::Definition(kind, version, _) => Some((Watch::Manifests(*kind), *version)),
             _ => None,
         });
         let secrets = self.secrets.iter().cloned().map(Watch::Secret);

@@ -24,6 +24,7 @@ mod listener;
 mod matches;
 mod material;
 mod mixed_kinds;
+mod overlaps;
 mod problem;
 mod room;
 mod route;
@@ -31,6 +32,7 @@ mod rule;
 mod rules;
 mod servers;
 mod service_parents;
+mod tls_options;
 mod tls_targets;
 
 use std::sync::Arc;
@@ -53,7 +55,9 @@ pub use crate::gateway_status::{
     ClassStatus, Condition, GatewayStatus, ListenerSetStatus, ListenerStatus, ParentStatus, Port, PresentedCertificate,
     Proxies, RouteStatus, SUPPORTED_FEATURES, Status,
 };
-pub use crate::resolve::gateway_api::{CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER};
+pub use crate::resolve::gateway_api::{
+    CLASS, CONTROLLER, GATEWAY_NAME_LABEL, ISTIO_CLASS, ISTIO_CONTROLLER, SERVICE_TYPE_ANNOTATION,
+};
 pub use crate::resolve::gateways::MANAGED_LABEL;
 pub(crate) use certificates::presented_certificates;
 pub(crate) use route::Remembered;
@@ -69,6 +73,7 @@ pub(crate) fn compile(resolved: &Resolved<'_>, memo: &mut Memo<Remembered>, comp
         gateways[set.gateway].add_listener_set(resolved, set);
     }
     conflicts::find(resolved, &mut gateways, compiled);
+    gateways.iter_mut().for_each(overlaps::mark);
 
     let mut routes: Vec<Route<'_>> =
         resolved.manifests.iter().filter_map(|it| Route::new(resolved, &entries, it, memo)).collect();

@@ -171,7 +171,7 @@ pub struct ListenerStatus {
     pub supported_kinds: Vec<&'static str>,
     /// The number of accepted routes.
     pub attached_routes: usize,
-    /// `Accepted`, `Conflicted`, `ResolvedRefs` and `Programmed`.
+    /// `Accepted`, `Conflicted`, `ResolvedRefs` and `Programmed`, and `OverlappingTLSConfig` if that is true.
     pub conditions: Vec<Condition>,
 }
 

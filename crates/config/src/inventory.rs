@@ -7,9 +7,10 @@ mod lost;
 mod shared;
 pub(crate) mod slices;
 
+use std::collections::BTreeSet;
 use std::net::IpAddr;
 
-use federation_crds::Manifest;
+use federation_crds::{Manifest, ManifestKey};
 use imbl::OrdMap;
 use mesh::model::{Labels, MtlsMode};
 
@@ -34,6 +35,8 @@ pub struct Inventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
+    /// The named Secrets and ConfigMaps that the agent is not allowed to read.
+    pub forbidden: BTreeSet<ManifestKey>,
 }
 
 /// What the mesh needs to know of a pod.

@@ -101,9 +101,11 @@ where
 pub(super) async fn definition(client: &Client, name: &str) -> Result<Read, kube::Error> {
     let Some(kind) = definitions::kind_of(name) else { return Ok(Ok(None)) };
     let definition = Api::<CustomResourceDefinition>::all(client.clone()).get_opt(name).await?;
+    let release =
+        definition.as_ref().and_then(|it| it.annotations().get("gateway.networking.k8s.io/bundle-version")).cloned();
     // One that is gone by now is reported by the watch, too.
     let version = definition.map_or(Ok(None), |definition| definitions::version(kind, &definition));
-    Ok(version.map(|version| version.map(|version| Content::Definition(kind, version))).map_err(Into::into))
+    Ok(version.map(|version| version.map(|version| Content::Definition(kind, version, release))).map_err(Into::into))
 }
 
 /// `<namespace>/<name>`, or the name of an object without a namespace.

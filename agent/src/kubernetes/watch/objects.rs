@@ -1,6 +1,6 @@
 //! What the Kubernetes source hands over.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
@@ -31,6 +31,8 @@ pub(crate) struct Objects {
     pub(crate) refused: BTreeMap<ManifestKey, String>,
     /// The kinds of the Gateway API that were listed, each with the version in which the cluster serves it.
     pub(crate) gateway_api: BTreeMap<Kind, &'static str>,
+    /// The releases of the Gateway API that its CRDs are from; `None` for a CRD that does not say.
+    pub(crate) gateway_api_releases: BTreeSet<Option<String>>,
     /// When the agent lost the ability to watch some or all objects. The last known state stays in effect.
     pub(crate) lost_since: Option<SystemTime>,
 }
@@ -64,7 +66,20 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
         false => previous.manifests.followed_by(configuration(observed)),
     };
     let cluster_domain = crate::kubernetes::cluster_domain::detected();
-    SharedInventory { manifests, slices, pods, problems: Vec::new(), lost: lost(observed), cluster_domain }
+    SharedInventory {
+        manifests,
+        slices,
+        pods,
+        problems: Vec::new(),
+        lost: lost(observed),
+        cluster_domain,
+        forbidden: forbidden(observed),
+    }
+}
+
+fn forbidden(observed: &Observed) -> BTreeSet<ManifestKey> {
+    let denied = observed.watches().filter(|(watch, watched)| watched.is_denied(watch));
+    denied.filter_map(|(watch, _)| if let Watch::Secret(key) = watch { Some(key.clone()) } else { None }).collect()
 }
 
 /// The manifests in effect, except EndpointSlices.
@@ -130,13 +145,29 @@ pub(super) fn objects(observed: &Observed, previous: &[GatewayConfig]) -> Object
     let status = observed.watches().flat_map(|(watch, watched)| status(watch, watched));
     let status: Vec<FileStatus> = status.chain(unreachable).collect();
     let (gateway_api, lost_since) = (gateway_api(observed), observed.lost_since());
-    Objects { inventory: None, gateways, refused: refused(&status), status, gateway_api, lost_since }
+    Objects {
+        inventory: None,
+        gateways,
+        refused: refused(&status),
+        status,
+        gateway_api,
+        gateway_api_releases: releases(observed),
+        lost_since,
+    }
+}
+
+fn releases(observed: &Observed) -> BTreeSet<Option<String>> {
+    let release = |(_, content): (&str, &Content)| match content {
+        Content::Definition(kind, _, release) if is_of_gateway_api(*kind) => Some(release.clone()),
+        _ => None,
+    };
+    observed.contents(&Watch::Definitions).filter_map(release).collect()
 }
 
 fn gateway_api(observed: &Observed) -> BTreeMap<Kind, &'static str> {
     let is_listed = |kind: Kind| observed.watches().any(|(watch, it)| *watch == Watch::Manifests(kind) && it.listed);
     let served = observed.contents(&Watch::Definitions).filter_map(|(_, content)| match content {
-        Content::Definition(kind, version) => Some((*kind, *version)),
+        Content::Definition(kind, version, _) => Some((*kind, *version)),
         _ => None,
     });
     served.filter(|(kind, _)| is_of_gateway_api(*kind) && is_listed(*kind)).collect()

@@ -17,8 +17,8 @@ pub(super) enum Content {
     Pod(PodRecord),
     /// The locality of a node.
     Node(String),
-    /// A CRD: the kind, and the version in which it is read.
-    Definition(Kind, &'static str),
+    /// A CRD: the kind, the version in which it is read, and the release of the Gateway API that it is from.
+    Definition(Kind, &'static str, Option<String>),
 }
 
 /// An event reported by a watch.
@@ -119,7 +119,9 @@ impl Observed {
     /// Takes over a change; returns whether anything that readers see is different.
     pub(super) fn handle(&mut self, watch: &Watch, change: Change, now: SystemTime) -> bool {
         let watched = self.watches.entry(watch.clone()).or_default();
+        let was_denied = watched.is_denied(watch);
         let (mut content, status) = watched.handle(change, now);
+        content |= watch.is_secret() && watched.is_denied(watch) != was_denied;
         if watched.is_overdue && watched.is_known(watch) {
             (watched.is_overdue, content) = (false, true);
         }
@@ -301,7 +303,7 @@ impl Watched {
         self.listed || self.is_denied(watch)
     }
 
-    fn is_denied(&self, watch: &Watch) -> bool {
+    pub(super) fn is_denied(&self, watch: &Watch) -> bool {
         // A cluster may have the CRDs of these kinds, and a role from before Isthmus read them.
         let is_recent = |kind: Kind| matches!(kind, Kind::Telemetry | Kind::ResponsePolicy) || is_of_gateway_api(kind);
         let is_optional = watch.is_secret() || matches!(watch, Watch::Manifests(kind) if is_recent(*kind));

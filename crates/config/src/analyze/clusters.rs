@@ -14,6 +14,7 @@ use crate::input::Input;
 use crate::input::{ImportedGroup, ImportedService};
 use crate::inventory::Inventory;
 use crate::local::{LocalCluster, LocalService};
+use crate::resolve::Resolved;
 
 /// One cluster of a mesh, as its manifests describe it.
 #[derive(Debug, Clone)]
@@ -70,6 +71,22 @@ impl ClusterManifests {
                 .filter(|endpoint| !gaps.partly_known.contains(&format!("{}/{}", name.namespace(), endpoint.name)));
             own.endpoints.extend(described.cloned());
         }
+    }
+
+    /// The Gateways of both APIs that are meant for Isthmus, and their ListenerSets, each with its pods as `<namespace>/<name>`.
+    pub fn gateways(&self) -> BTreeMap<ManifestKey, Vec<String>> {
+        let Self { manifests, local, mesh, .. } = self;
+        let imported = BTreeMap::new();
+        let input = Input { manifests, local, mesh, imported: &imported };
+        let resolved = Resolved::new(&input);
+        let api = &resolved.gateway_api;
+        let pods_of = |name: &str| resolved.gateways.pods_of_api_gateway(name);
+        let of_istio = resolved.gateways.iter().map(|it| (it.manifest, Some(&it.pods)));
+        let of_api = api.gateways.iter().map(|it| (it.manifest, pods_of(&it.name)));
+        let sets = api.listener_sets.iter().map(|it| (it.manifest, pods_of(&api.gateways[it.gateway].name)));
+        let all = of_istio.chain(of_api).chain(sets);
+        all.map(|(manifest, pods)| (manifest.key(), pods.into_iter().flatten().map(|pod| (*pod).to_owned()).collect()))
+            .collect()
     }
 
     /// The services that it offers to another cluster.

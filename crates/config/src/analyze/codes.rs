@@ -144,6 +144,10 @@ codes! {
     TOO_LARGE = "ISM0020", "ConfigurationTooLarge", Error:
         "An object is left out of the configuration of a gateway pod or a service, which would otherwise be too large to \
          send. It is the largest object of the namespace that uses the most.";
+    EXPIRES_SOON = "ISM0021", "CertificateExpiresSoon", Warning:
+        "The certificate of a Gateway, ListenerSet or DestinationRule expires within 14 days.";
+    GATEWAY_DOWN = "ISM0022", "GatewayNotServing", Error:
+        "A Gateway on Kubernetes has no ready pod, or its status says that it is not programmed.";
     NOT_COMPILED = "ISM0099", "NotCompiled", Error:
         "Part of an object could not be compiled into proxy configuration and has no effect. This is a bug in \
          the validator; please report it.";

@@ -7,10 +7,13 @@ use super::codes;
 use super::excerpt::Gaps;
 use super::findings::{FindingDetails, Findings};
 use crate::input::ImportedGroup;
+use crate::inventory::PROXY_CONFIG_ANNOTATION;
 use crate::local::distribution::{self, TrafficDistribution};
 use crate::mesh_config::ROOT_NAMESPACE;
 use crate::object::service_name;
 use crate::resolve::Resolved;
+use crate::resolve::gateway_api::SERVICE_TYPE_ANNOTATION;
+use crate::resolve::gateways::MANAGED_LABEL;
 
 /// The namespaces of the components of Kubernetes and of the mesh.
 const SYSTEM_NAMESPACES: [&str; 6] = [
@@ -27,6 +30,11 @@ const KNOWN_ANNOTATIONS: &[(Kind, &str)] = &[
     (Kind::Service, SERVICE_EXPORT_TO_ANNOTATION),
     (Kind::Service, TRAFFIC_DISTRIBUTION_ANNOTATION),
     (Kind::AuthorizationPolicy, "istio.io/dry-run"),
+    (Kind::ApiGateway, SERVICE_TYPE_ANNOTATION),
+    (Kind::ApiGateway, PROXY_CONFIG_ANNOTATION),
+    // The agent copies these two to the Gateway's Service.
+    (Kind::ApiGateway, SERVICE_EXPORT_TO_ANNOTATION),
+    (Kind::ApiGateway, TRAFFIC_DISTRIBUTION_ANNOTATION),
 ];
 
 pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
@@ -49,6 +57,10 @@ pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Finding
 }
 
 fn annotations(manifest: &Manifest, findings: &mut Findings) {
+    // Those of a deployed Service are copies from its Gateway.
+    if manifest.metadata().labels.as_ref().is_some_and(|labels| labels.contains_key(MANAGED_LABEL)) {
+        return;
+    }
     let annotations = manifest.metadata().annotations.iter().flatten();
     for (name, _) in annotations {
         let group = name.split_once('/').map_or("", |(group, _)| group);

@@ -14,6 +14,7 @@ use crate::resolve::gateway_api::ServedGateway;
 const MODES: [&str; 2] = ["AllowValidOnly", "AllowInsecureFallback"];
 
 /// The validation of one port. The paths of its problems are those of the Gateway.
+#[derive(Clone)]
 pub(super) struct ClientValidation {
     pub(super) mode: ServerTlsMode,
     pub(super) roots: Arc<Secret>,

@@ -3,15 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use federation_crds::gateway_api::{GROUP, GatewayListener};
+use federation_crds::gateway_api::{GROUP, GatewayListener, ListenerTls};
 use federation_crds::{Kind, Manifest};
-use mesh::model::HostPattern;
+use mesh::model::{HostPattern, ServerTlsMode};
 
 use super::certificates::ListenerCertificates;
 use super::client_validation::{ClientValidation, ClientValidations};
 use super::matches::hostname;
+use super::material::roots_beside;
 use super::problem::{Problem, without_effect};
 use super::rules::Rules;
+use super::tls_options::TlsOptions;
 use crate::finding::Finding;
 use crate::gateway_status::{Condition, ListenerStatus, Port, Proxies};
 use crate::mesh_config::NamespaceSelector;
@@ -60,6 +62,9 @@ pub(super) struct Listener<'a> {
     /// The certificates of its valid references, if it terminates TLS. Without any, it rejects handshakes.
     pub(super) certificates: Option<Vec<ResolvedSecret<'a>>>,
     pub(super) clients: Option<Arc<ClientValidation>>,
+    pub(super) options: TlsOptions,
+    /// Another TLS listener of its port matches some of its host names.
+    pub(super) overlaps: bool,
     pub(super) rejection: Option<Problem>,
     pub(super) conflict: Option<Problem>,
     unresolved: Vec<Problem>,
@@ -86,6 +91,8 @@ impl<'a> Listener<'a> {
                 kinds: Vec::new(),
                 certificates: None,
                 clients: clients.of_port(spec.port).filter(|_| spec.protocol == "HTTPS").cloned(),
+                options: TlsOptions::default(),
+                overlaps: false,
                 rejection: None,
                 conflict: None,
                 unresolved: Vec::new(),
@@ -116,13 +123,23 @@ impl<'a> Listener<'a> {
         }
         allowed_routes?;
         self.check_port(resolved, gateway)?;
+        self.options = TlsOptions::read(spec, &path)?;
         let mode = spec.tls.as_ref().map(|tls| (tls, tls.mode.as_deref().unwrap_or("Terminate")));
         let invalid = |message, hint| Err(Problem::unsupported(format!("{path}.tls"), message, hint));
         match (self.protocol, mode) {
+            (Protocol::Https, Some((_, "Terminate"))) if self.options.is_mesh() => {
+                if self.clients.is_some() {
+                    return invalid(
+                        "ISTIO_MUTUAL cannot use the roots in spec.tls.frontend",
+                        "exempt the port with perPort",
+                    );
+                }
+            }
             (Protocol::Https | Protocol::Tls, Some((tls, "Terminate"))) => {
                 let certificates = ListenerCertificates::read(resolved, self.owner, tls, &path);
                 self.unresolved.splice(..0, certificates.unresolved);
                 self.certificates = Some(certificates.found);
+                self.apply_terminate_mode(resolved, tls);
             }
             (Protocol::Tls, Some((_, "Passthrough"))) | (Protocol::Http | Protocol::Tcp | Protocol::Udp, None) => {}
             (Protocol::Https | Protocol::Tls, None) => {
@@ -134,6 +151,29 @@ impl<'a> Listener<'a> {
             (_, Some(_)) => return invalid("this protocol has no TLS", "use the protocol HTTPS or TLS"),
         }
         Ok(())
+    }
+
+    /// If the Gateway validates clients too, its roots and the stricter mode apply.
+    fn apply_terminate_mode(&mut self, resolved: &Resolved<'_>, tls: &ListenerTls) {
+        let Some(mode @ (ServerTlsMode::Mutual | ServerTlsMode::OptionalMutual)) = self.options.mode else { return };
+        if let Some(of_gateway) = &mut self.clients {
+            if of_gateway.mode != ServerTlsMode::Mutual {
+                Arc::make_mut(of_gateway).mode = mode;
+            }
+            return;
+        }
+        let Some(first) = tls.certificate_refs.first() else { return };
+        let path = format!("{}.tls.certificateRefs[0]", self.path);
+        let mut clients = ClientValidation { mode, roots: Arc::default(), rejection: None, unresolved: Vec::new() };
+        match roots_beside(resolved, self.owner, first, &path) {
+            Ok(roots) => clients.roots = Arc::new(roots),
+            Err(problem) => {
+                clients.rejection = Some(Problem { reason: "NoValidCACertificate", ..problem.clone() });
+                let is_new = self.unresolved.iter().all(|known| known.message != problem.message);
+                self.unresolved.extend(is_new.then_some(problem));
+            }
+        }
+        self.clients = Some(Arc::new(clients));
     }
 
     fn read_allowed_routes(&mut self) -> Result<(), Problem> {
@@ -234,20 +274,19 @@ impl<'a> Listener<'a> {
 
     /// Its findings, without those of the Gateway's client validation.
     pub(super) fn findings(&self) -> impl Iterator<Item = Finding> {
-        let tls = self.spec.tls.as_ref();
-        let ignored = [
-            ("options", tls.is_some_and(|it| !it.options.is_empty()), "Isthmus has no TLS options"),
-            (
-                "certificateRefs",
-                self.passes_tls_through() && self.is_open() && tls.is_some_and(|it| !it.certificate_refs.is_empty()),
-                "the backend presents the certificate if TLS is passed through",
-            ),
-        ];
-        let ignored = ignored.into_iter().filter(|(_, is_set, _)| *is_set);
+        let has_references = self.spec.tls.as_ref().is_some_and(|it| !it.certificate_refs.is_empty());
+        let why_unused = match self.options.is_mesh() {
+            true => Some("the gateway presents its mesh certificate with ISTIO_MUTUAL"),
+            false => {
+                self.passes_tls_through().then_some("the backend presents the certificate if TLS is passed through")
+            }
+        };
+        let unused = why_unused.filter(|_| has_references && self.is_open()).map(|why| ("certificateRefs", why));
+        let ignored = self.options.ignored.iter().map(|why| ("options", why.as_str())).chain(unused);
         let problems =
             self.rejection.iter().chain(&self.conflict).chain(&self.unresolved).map(|it| it.finding(self.owner));
         problems
-            .chain(ignored.map(|(field, _, why)| without_effect(self.owner, format!("{}.tls.{field}", self.path), why)))
+            .chain(ignored.map(|(field, why)| without_effect(self.owner, format!("{}.tls.{field}", self.path), why)))
     }
 
     pub(super) fn status(&self, of_gateway: Option<&Problem>) -> ListenerStatus {
@@ -263,11 +302,17 @@ impl<'a> Listener<'a> {
         let unresolved = self.unresolved.iter().chain(self.clients.iter().flat_map(|it| &it.unresolved));
         let (accepted, resolved) =
             (Condition::unless("Accepted", self.obstacles()), Condition::unless("ResolvedRefs", unresolved));
+        let overlapping = self.overlaps.then(|| Condition {
+            kind: "OverlappingTLSConfig",
+            is_true: true,
+            reason: "OverlappingHostnames",
+            message: "another listener of this port matches some of the same host names".to_owned(),
+        });
         ListenerStatus {
             name: self.spec.name.clone(),
             supported_kinds: self.kinds.iter().map(|kind| kind.as_str()).collect(),
             attached_routes: self.attached_routes,
-            conditions: vec![accepted, conflicted, resolved, programmed],
+            conditions: [accepted, conflicted, resolved, programmed].into_iter().chain(overlapping).collect(),
         }
     }
 }

@@ -6,7 +6,7 @@ use federation_crds::{Kind, Manifest, ManifestKey};
 use super::problem::Problem;
 use crate::gateways::{CredentialKind, check_secret, material};
 use crate::resolve::Resolved;
-use crate::resolve::gateway_api::{ROOT_KINDS, ReferenceError};
+use crate::resolve::gateway_api::{ROOT_KINDS, ReferenceError, separate_roots};
 use crate::resolve::secrets::ResolvedSecret;
 
 /// The most bytes of roots in one list of references. The public web's roots fit.
@@ -20,13 +20,16 @@ pub(super) fn key_pair<'a>(
     path: &str,
     invalid: &'static str,
 ) -> Result<ResolvedSecret<'a>, Problem> {
-    let invalid = |message: String, hint| Problem::new(invalid, path, message, hint);
+    let invalid = |message: String, hint: &str| Problem::new(invalid, path, message, hint);
     let key = resolved.gateway_api.follow(from, to, &[Kind::Secret]).map_err(|error| match error {
         ReferenceError::WrongKind => invalid("a certificate must be in a Secret".to_owned(), "remove group and kind"),
         ReferenceError::NotGranted(key) => not_granted(from, &key, path),
     })?;
     let found = resolved.secrets.named(&key.namespace, &key.name);
-    let hint = "create a Secret of type kubernetes.io/tls, and check that the agent may read it";
+    if let Some(forbidden) = found.forbidden {
+        return Err(invalid(forbidden.message(), &forbidden.hint()));
+    }
+    let hint = "create a Secret of type kubernetes.io/tls";
     let secret = found.secret.ok_or_else(|| invalid(format!("{key} not found"), hint))?;
     match check_secret(&material(&found.key, secret), CredentialKind::KeyPair) {
         Some(wrong) => Err(invalid(format!("{key} {wrong}"), "put a certificate and its key in PEM format into it")),
@@ -75,6 +78,38 @@ impl Roots {
     }
 }
 
+/// The roots and revocation list that Istio takes for the clients of a listener: from the Secret `<name>-cacert`, or else
+/// from the certificate's own Secret. The issuer of a server's certificate may be trusted less, so a `-cacert` Secret that
+/// cannot be read is an error.
+pub(super) fn roots_beside(
+    resolved: &Resolved<'_>,
+    from: &Manifest,
+    certificate: &Reference,
+    path: &str,
+) -> Result<mesh::model::Secret, Problem> {
+    let follow = |to: &Reference| {
+        resolved.gateway_api.follow(from, to, &[Kind::Secret]).map_err(|error| match error {
+            ReferenceError::WrongKind => {
+                Problem::new(INVALID_ROOTS, path, "roots must be in a Secret", "remove group and kind")
+            }
+            ReferenceError::NotGranted(key) => not_granted(from, &key, path),
+        })
+    };
+    let find = |key: &ManifestKey| resolved.secrets.named(&key.namespace, &key.name);
+    let own = follow(certificate)?;
+    let separate = follow(&separate_roots(certificate))?;
+    let key = match find(&separate) {
+        ResolvedSecret { secret: None, forbidden: None, .. } => own,
+        _ => separate,
+    };
+    Ok(mesh::model::Secret {
+        name: format!("{}/{}:client-roots", key.namespace, key.name),
+        ca: pem_of(resolved, &key, ROOTS_BYTES_MAX, path)?,
+        crl: find(&key).secret.map(|it| material("", it).crl).unwrap_or_default(),
+        ..mesh::model::Secret::default()
+    })
+}
+
 fn pem_of(resolved: &Resolved<'_>, key: &ManifestKey, room: usize, path: &str) -> Result<Vec<u8>, Problem> {
     let found = match key.kind {
         Kind::Secret => resolved.secrets.named(&key.namespace, &key.name).secret.map(|it| material("", it).ca),
@@ -83,7 +118,10 @@ fn pem_of(resolved: &Resolved<'_>, key: &ManifestKey, room: usize, path: &str) -
         }),
     };
     let invalid = |wrong: &str, hint| Problem::new(INVALID_ROOTS, path, format!("{key} {wrong}"), hint);
-    let ca = found.ok_or_else(|| invalid("not found", "create it, and check that the agent may read it"))?;
+    let ca = found.ok_or_else(|| match resolved.secrets.forbidden(key) {
+        Some(forbidden) => Problem::new(INVALID_ROOTS, path, forbidden.message(), forbidden.hint()),
+        None => invalid("not found", "create it"),
+    })?;
     if ca.len() > room {
         return Err(invalid("brings the roots to more than 256 KiB", "list only the roots that are needed"));
     }

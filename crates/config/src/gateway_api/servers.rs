@@ -134,6 +134,7 @@ fn tls(listener: &Listener<'_>) -> ServerTls {
     ServerTls {
         mode: match listener.passes_tls_through() {
             true => ServerTlsMode::Passthrough,
+            false if listener.options.is_mesh() => ServerTlsMode::IstioMutual,
             false => clients.map_or(ServerTlsMode::Simple, |it| it.mode),
         },
         certificates: secrets.map(|secret| TlsMaterial::Secret(secret.key.clone())).collect(),
@@ -143,7 +144,7 @@ fn tls(listener: &Listener<'_>) -> ServerTls {
         spki_hashes: Vec::new(),
         min_version: None,
         max_version: None,
-        cipher_suites: Vec::new(),
+        cipher_suites: listener.options.cipher_suites.clone(),
         ecdh_curves: Vec::new(),
     }
 }

@@ -8,6 +8,7 @@ mod listener_sets;
 mod routing;
 mod service_parents;
 mod status;
+mod tls_options;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -8,7 +8,7 @@ use super::secrets::{self, CredentialKind};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
 use crate::object;
-use crate::resolve::secrets::CA_SUFFIX;
+use crate::resolve::gateway_api::CA_SUFFIX;
 
 /// Compiles the settings of one server. A missing Secret is a finding; the server then uses its other certificates.
 pub(super) fn compile(
@@ -172,7 +172,8 @@ impl MaterialResolver<'_, '_> {
             secrets::share_checked_secret(&found, &secrets::gateway_node_id(self.context.key), kind, self.compiled);
         if let Some((code, message)) = problem {
             let path = format!("{}.{field}", self.path);
-            let hint = "create or fix the Secret; TLS handshakes that need it fail until then";
+            let hint = "create or fix the Secret; TLS handshakes that need it fail until then".to_owned();
+            let (message, hint) = found.forbidden.map_or((message, hint), |it| (it.message(), it.hint()));
             self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
         }
         TlsMaterial::Secret(found.key)

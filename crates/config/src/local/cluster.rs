@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
+use federation_crds::ManifestKey;
 use imbl::OrdMap;
 use mesh::model::{ClusterName, Endpoint, ServiceName, ServicePort, UnmeshedWorkload, Visibility, Workload};
 
@@ -29,6 +30,8 @@ pub struct LocalCluster {
     pub network: Option<String>,
     /// The cluster's DNS domain, unless it is `cluster.local`.
     pub cluster_domain: Option<String>,
+    /// The named Secrets and ConfigMaps that the agent is not allowed to read.
+    pub forbidden: BTreeSet<ManifestKey>,
     /// Objects that were left out, with the reason; part of `/debug/source`.
     pub problems: Vec<String>,
 }

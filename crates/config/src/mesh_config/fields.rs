@@ -192,6 +192,13 @@ fn default_config(config: &mut MeshConfig, value: &Value, path: &str, reader: &m
     // `tracing` is read with the other telemetry fields.
     for (name, member) in value.as_object().into_iter().flatten().filter(|(name, _)| *name != "tracing") {
         let path = format!("{path}.{name}");
+        if name == "terminationDrainDuration" {
+            config.drain = member.as_str().and_then(|text| federation_crds::istio::parse_duration(text).ok());
+            if config.drain.is_none() {
+                reader.ineffective(&path, &format!("invalid duration {member}"), "use a value such as 45s");
+            }
+            continue;
+        }
         if name != "gatewayTopology" {
             reader.without_effect(
                 &path,

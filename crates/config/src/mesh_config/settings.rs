@@ -32,6 +32,8 @@ pub struct MeshConfig {
     pub trusted_hops: u32,
     /// `defaultConfig.gatewayTopology.proxyProtocol` is set: all gateways expect the PROXY protocol.
     pub proxy_protocol: bool,
+    /// `defaultConfig.terminationDrainDuration`.
+    pub drain: Option<std::time::Duration>,
     /// `pathNormalization.normalization`.
     pub paths: PathNormalization,
     /// `isthmus.unmeshedClients`: allowed where no ClusterTrafficPolicy says.
@@ -71,6 +73,7 @@ impl Default for MeshConfig {
             locality: None,
             trusted_hops: 0,
             proxy_protocol: false,
+            drain: None,
             paths: PathNormalization::default(),
             unmeshed_clients: false,
             unmeshed_servers: false,

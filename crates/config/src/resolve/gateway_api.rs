@@ -192,7 +192,9 @@ impl<'a> GatewayApi<'a> {
 
     /// The Secrets and ConfigMaps that our Gateways may have.
     pub(super) fn material(&self) -> BTreeSet<ManifestKey> {
-        let (mut key_pairs, mut roots) = (Vec::new(), Vec::new());
+        let mut key_pairs = Vec::new();
+        let mut roots = Vec::new();
+        let mut separate = Vec::new();
         let of_sets =
             self.listener_sets.iter().filter(|it| it.is_allowed).map(|it| (it.manifest, &it.set.spec.listeners));
         for (owner, listeners) in
@@ -200,6 +202,10 @@ impl<'a> GatewayApi<'a> {
         {
             let named = listeners.iter().flat_map(|it| &it.tls).flat_map(|tls| &tls.certificate_refs);
             key_pairs.extend(named.map(|to| (owner, to)));
+            let with_mode =
+                listeners.iter().flat_map(|it| &it.tls).filter(|it| it.options.contains_key(TERMINATE_MODE));
+            let first = with_mode.filter_map(|tls| tls.certificate_refs.first());
+            separate.extend(first.map(|to| self.follow(owner, &separate_roots(to), &[Kind::Secret])));
         }
         for ServedGateway { manifest, gateway, .. } in &self.gateways {
             let Some(tls) = &gateway.spec.tls else { continue };
@@ -212,9 +218,21 @@ impl<'a> GatewayApi<'a> {
             let Manifest::BackendTlsPolicy(policy) = manifest else { continue };
             roots.extend(policy.spec.validation.iter().flat_map(|it| &it.ca_certificate_refs).map(|to| (manifest, to)));
         }
-        let key_pairs = key_pairs.into_iter().map(|(from, to)| self.follow(from, to, &[Kind::Secret]));
+        let key_pairs = key_pairs.into_iter().map(|(from, to)| self.follow(from, to, &[Kind::Secret])).chain(separate);
         key_pairs.chain(roots.into_iter().map(|(from, to)| self.follow(from, to, &ROOT_KINDS))).flatten().collect()
     }
+}
+
+/// Istio's annotation of a Gateway with the type of its Service.
+pub const SERVICE_TYPE_ANNOTATION: &str = "networking.istio.io/service-type";
+/// Istio's option of a listener that says how clients are authenticated.
+pub(crate) const TERMINATE_MODE: &str = "gateway.istio.io/tls-terminate-mode";
+/// Istio's suffix of a credential's name for the Secret with the roots for client certificates.
+pub(crate) const CA_SUFFIX: &str = "-cacert";
+
+/// The Secret in which Istio first looks for the roots that go with a certificate.
+pub(crate) fn separate_roots(certificate: &Reference) -> Reference {
+    Reference { name: format!("{}{CA_SUFFIX}", certificate.name), ..certificate.clone() }
 }
 
 /// Why a reference leads to no object.

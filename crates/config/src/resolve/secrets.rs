@@ -7,15 +7,13 @@ use federation_crds::{
 };
 use mesh::model::{SYSTEM_NAMESPACE, changed_shared_keys};
 
-use super::gateway_api::GatewayApi;
+use super::gateway_api::{CA_SUFFIX, GatewayApi};
 use super::gateways::{Gateways, Proxy};
 use super::scoping::Scoping;
 use crate::inventory::{Inventory, Pod, SharedInventory};
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::namespace_of_key;
 
-/// Istio's suffix of a credential's name for the Secret with the roots for client certificates.
-pub(crate) const CA_SUFFIX: &str = "-cacert";
 /// The Secrets with the cluster's CA. No object may name them. The agent's other Secrets are recognized by their labels.
 const OF_THE_CA: [&str; 2] = ["ca", "cacerts"];
 
@@ -28,6 +26,7 @@ pub(crate) struct Secrets<'a> {
     /// By `<namespace>/<name>`.
     found: BTreeMap<String, &'a Secret>,
     config_maps: BTreeMap<ManifestKey, &'a ConfigMap>,
+    forbidden: &'a BTreeSet<ManifestKey>,
     pub(crate) references: Vec<SecretReference<'a>>,
 }
 
@@ -44,6 +43,29 @@ pub(crate) struct ResolvedSecret<'a> {
     /// `<namespace>/<name>`; if there is no such Secret, where it is expected.
     pub(crate) key: String,
     pub(crate) secret: Option<&'a Secret>,
+    /// Set if it is unknown whether the Secret exists.
+    pub(crate) forbidden: Option<Forbidden<'a>>,
+}
+
+/// A Secret or ConfigMap that the agent is not allowed to read.
+#[derive(Clone, Copy)]
+pub(crate) struct Forbidden<'a>(&'a ManifestKey);
+
+impl Forbidden<'_> {
+    pub(crate) fn message(self) -> String {
+        format!("the agent is forbidden to read {}", self.0)
+    }
+
+    /// The command is safe to paste, because [`wanted`] has only valid names.
+    pub(crate) fn hint(self) -> String {
+        let ManifestKey { kind, namespace, name } = self.0;
+        let plural = kind.descriptor().plural;
+        let role = format!("isthmus-{plural}-{name}");
+        format!(
+            "run `kubectl -n {namespace} create role {role} --verb get --resource {plural} --resource-name {name} && \
+             kubectl -n {namespace} create rolebinding {role} --role {role} --serviceaccount {SYSTEM_NAMESPACE}:agent`"
+        )
+    }
 }
 
 /// The Secrets and ConfigMaps that the objects of a cluster name, whether they exist or not. No others need to be read, and each
@@ -109,7 +131,12 @@ fn references<'a>(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &st
 }
 
 impl<'a> Secrets<'a> {
-    pub(super) fn resolve(manifests: &[&'a Manifest], gateways: &Gateways<'a>, root: &str) -> Self {
+    pub(super) fn resolve(
+        manifests: &[&'a Manifest],
+        gateways: &Gateways<'a>,
+        root: &str,
+        forbidden: &'a BTreeSet<ManifestKey>,
+    ) -> Self {
         let secret = |manifest: &&'a Manifest| {
             let Manifest::Secret(secret) = manifest else { return None };
             Some((format!("{}/{}", manifest.namespace(), secret.metadata.name.as_deref()?), secret.as_ref()))
@@ -120,7 +147,7 @@ impl<'a> Secrets<'a> {
             _ => None,
         };
         let config_maps = manifests.iter().filter_map(config_map).collect();
-        Self { root: root.to_owned(), found, config_maps, references: references(manifests, gateways, root) }
+        Self { root: root.to_owned(), found, config_maps, forbidden, references: references(manifests, gateways, root) }
     }
 
     pub(crate) fn config_map(&self, key: &ManifestKey) -> Option<&'a ConfigMap> {
@@ -135,7 +162,13 @@ impl<'a> Secrets<'a> {
     /// A Secret by its exact name.
     pub(crate) fn named(&self, namespace: &str, name: &str) -> ResolvedSecret<'a> {
         let key = format!("{namespace}/{name}");
-        ResolvedSecret { secret: self.found.get(&key).copied(), key }
+        let secret = self.found.get(&key).copied();
+        let object = ManifestKey { kind: Kind::Secret, namespace: namespace.to_owned(), name: name.to_owned() };
+        ResolvedSecret { secret, key, forbidden: self.forbidden(&object).filter(|_| secret.is_none()) }
+    }
+
+    pub(crate) fn forbidden(&self, key: &ManifestKey) -> Option<Forbidden<'a>> {
+        self.forbidden.get(key).map(Forbidden)
     }
 
     /// The Secret of a DestinationRule: in the rule's namespace, else in the root namespace, where gateways run.
