@@ -42,6 +42,8 @@ pub struct Config {
     pub capture: injection::Capture,
     /// Whether the agent deploys pods and a Service for each Gateway of the Gateway API.
     pub managed_gateways: bool,
+    /// The only namespaces in which it does; empty for all.
+    pub managed_gateways_in: BTreeSet<String>,
     /// The agent's revision; `None` is the default revision. Only agents of the default revision write.
     pub revision: Option<injection::Revision>,
 }
@@ -93,7 +95,7 @@ fn check_source(source: &Source, raw: &File) -> Result<(), InvalidField> {
             let field = if raw.cni { "cni" } else { "revision" };
             Err(InvalidField::new(field, "only supported with `source.kubernetes`", "remove the field"))
         }
-        Source::Directory(_) if raw.managed_gateways => {
+        Source::Directory(_) if raw.managed_gateways || !raw.managed_gateways_in.is_empty() => {
             Err(InvalidField::new("managed_gateways", "only supported with `source.kubernetes`", "remove the field"))
         }
         Source::Kubernetes if !raw.gateways.is_empty() => Err(InvalidField::new(
@@ -153,7 +155,8 @@ impl Config {
             group_labels: raw.group_labels.into_iter().collect(),
             sidecar_resources: sidecar_resources(raw.sidecar_resources)?,
             capture: if raw.cni { injection::Capture::Cni } else { injection::Capture::InitContainer },
-            managed_gateways: raw.managed_gateways,
+            managed_gateways: raw.managed_gateways || !raw.managed_gateways_in.is_empty(),
+            managed_gateways_in: raw.managed_gateways_in.into_iter().collect(),
             revision: revision
                 .map_err(|why| InvalidField::new("revision", why.to_string(), injection::Revision::HINT))?,
         })

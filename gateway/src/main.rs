@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 use std::process::ExitCode;
+use std::time::Duration;
 
 use anyhow::Context;
 use clap::Parser;
@@ -16,6 +17,10 @@ struct Arguments {
     /// Override `name` from the configuration file. Replicas that share a file each need a unique name.
     #[arg(long)]
     name: Option<String>,
+    /// Override `drain_seconds` from the configuration file.
+    #[arg(long, value_name = "SECONDS", env = "ISTHMUS_DRAIN_SECONDS")]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=3600))]
+    drain_seconds: Option<u64>,
 }
 
 fn main() -> ExitCode {
@@ -28,6 +33,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     proxy::io::batch::raise_trim_threshold();
     identity::install_crypto();
     let mut config = gateway::Config::load(&arguments.config)?;
+    config.drain = arguments.drain_seconds.map_or(config.drain, Duration::from_secs);
     if let Some(name) = arguments.name {
         config = config.with_name(name)?;
     }

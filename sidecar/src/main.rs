@@ -6,6 +6,7 @@ mod command;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Parser;
@@ -41,6 +42,10 @@ struct Arguments {
     /// Override the agent host from the credential file, for example to use the agents of a revision.
     #[arg(long, value_name = "HOST")]
     agent: Option<String>,
+    /// Override `drain_seconds` from the configuration file.
+    #[arg(long, value_name = "SECONDS", env = "ISTHMUS_DRAIN_SECONDS")]
+    #[arg(value_parser = clap::value_parser!(u64).range(..=3600))]
+    drain_seconds: Option<u64>,
     #[command(subcommand)]
     command: Option<Command>,
 }
@@ -78,6 +83,7 @@ fn run(arguments: Arguments) -> anyhow::Result<()> {
     identity::install_crypto();
     let mut config = sidecar::Config::load(&config)?;
     config.bind = arguments.bind.unwrap_or(config.bind);
+    config.drain = arguments.drain_seconds.map_or(config.drain, Duration::from_secs);
     config.agent_host = arguments.agent;
     if let Some((address, port)) = config.listen_outbound.as_mut().zip(arguments.explicit_proxy_port) {
         address.set_port(port);

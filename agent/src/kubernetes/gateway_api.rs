@@ -19,9 +19,12 @@ mod mirror;
 mod parameters;
 mod programmed;
 mod requests;
+mod scaling;
 mod status;
+mod supported_version;
 mod write;
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures_util::FutureExt as _;
@@ -32,6 +35,7 @@ use super::status::InForce;
 use super::watch::Objects;
 use crate::leadership::while_leading;
 use controller::Controller;
+use mirror::Mirror;
 use requests::Requests;
 
 /// The inputs of the controller.
@@ -44,6 +48,8 @@ pub(crate) struct GatewaySources {
     pub(crate) may_write: watch::Receiver<bool>,
     /// What the pods of Gateways are made of; `None` if the agent may not deploy them.
     pub(crate) pods: Option<injection::Options>,
+    /// The only namespaces in which it may; empty for all.
+    pub(crate) namespaces: BTreeSet<String>,
 }
 
 /// Runs the controller whenever this agent leads, until the source ends.
@@ -56,11 +62,14 @@ async fn lead(client: &Client, sources: &GatewaySources) {
     let mut objects = sources.objects.clone();
     loop {
         let versions = objects.borrow_and_update().gateway_api.clone();
+        let releases = objects.borrow().gateway_api_releases.clone();
+        let has_other_crds = |now: &Arc<Objects>| now.gateway_api != versions || now.gateway_api_releases != releases;
+        let mirror = Mirror::new(sources.namespaces.clone(), releases.clone());
         let pods = sources.pods.clone().filter(|_| !versions.is_empty());
-        let controller = Controller::new(Requests { client: client.clone(), versions: versions.clone() }, pods);
+        let controller = Controller::new(Requests { client: client.clone(), versions: versions.clone() }, pods, mirror);
         tokio::select! {
             () = controller.run(sources.in_force.clone()) => return,
-            is_open = objects.wait_for(|objects| objects.gateway_api != versions).map(|found| found.is_ok()) => {
+            is_open = objects.wait_for(has_other_crds).map(|found| found.is_ok()) => {
                 if !is_open {
                     return;
                 }

@@ -200,13 +200,14 @@ impl Cluster {
         stop: &CancellationToken,
     ) {
         let (client, objects, may_write) = (self.client.clone(), self.objects(), self.replica.leads.clone());
+        let namespaces = config.managed_gateways_in.clone();
         let chosen = config.managed_gateways.then(|| proxy_options(config));
         let controller = async move {
             let pods = match chosen {
                 Some(chosen) => Some(webhook::options(&client, chosen).await),
                 None => None,
             };
-            gateway_api::run(client, GatewaySources { in_force, objects, may_write, pods }).await;
+            gateway_api::run(client, GatewaySources { in_force, objects, may_write, pods, namespaces }).await;
         };
         tokio::spawn(stop.clone().run_until_cancelled_owned(controller.boxed()));
     }

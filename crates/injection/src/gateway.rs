@@ -26,6 +26,9 @@ cache_dir: /var/lib/isthmus
 listen: {mtls: '[::]:15008', admin: '[::]:15020'}
 drain_seconds: 20
 ";
+/// The domains of the annotations that the pods and the service account of a deployed gateway may have.
+pub const HARMLESS_ANNOTATION_DOMAINS: [&str; 4] =
+    ["prometheus.io", "proxy.istio.io", "cluster-autoscaler.kubernetes.io", "karpenter.sh"];
 /// The label by which the agent and `hubctl` recognize a gateway.
 const ROLE_LABEL: &str = "gateway.isthmus.dev/role";
 /// Fields of the placeholder that the gateway keeps.
@@ -53,7 +56,8 @@ pub(crate) fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
         let resources = resources(&annotations, placeholder.resources.as_ref(), defaults)?;
         let mut gateway = container(options, &resources, placeholder);
         let Container { env, env_from, .. } = placeholder.clone();
-        warnings = overrides::apply(&mut gateway, &Container { env, env_from, ..Container::default() });
+        warnings.extend(crate::drain::apply(pod, options.drain, &mut gateway));
+        warnings.extend(overrides::apply(&mut gateway, &Container { env, env_from, ..Container::default() }));
         let index = index.to_string();
         patch.remove(&["spec", "containers", &index]);
         patch.set(&["spec", "containers", &index], gateway);

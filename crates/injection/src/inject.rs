@@ -87,6 +87,7 @@ fn plan(pod: &Pod, options: &Options) -> Result<Injection, Refusal> {
     let mut sidecar = containers::sidecar(kind, options, &resources, probes);
     containers::list(&mut sidecar, "env")
         .extend(crate::resources::part_of_pod_memory(spec.resources.as_ref(), &resources));
+    warnings.extend(crate::drain::apply(pod, options.drain, &mut sidecar));
     scraping.iter().for_each(|takeover| takeover.apply(&mut sidecar, &mut patch));
     warnings.extend(customize(&mut sidecar, (spec, &volumes), annotations, placeholder));
     patch.append(&["spec", "volumes"], spec.volumes.as_ref().is_none_or(Vec::is_empty), volumes);

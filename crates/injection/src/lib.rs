@@ -16,6 +16,7 @@
 mod annotations;
 mod canonical;
 mod containers;
+mod drain;
 mod gateway;
 #[cfg(test)]
 mod golden;
@@ -42,13 +43,14 @@ mod webhook;
 
 pub use capture_options::is_capture_annotation;
 pub use containers::{SIDECAR_CONFIG, SIGNAL_OWN_SIDECAR, capture_arguments};
-pub use gateway::{GATEWAY_CONFIG, GATEWAY_CONFIG_KEY, gateway_container};
+pub use drain::{DRAIN_VARIABLE, drain_seconds, set_drain};
+pub use gateway::{GATEWAY_CONFIG, GATEWAY_CONFIG_KEY, HARMLESS_ANNOTATION_DOMAINS, gateway_container};
 pub use inject::{Decision, inject};
 pub use json_patch::Patch;
 pub use names::{
     CAPTURE_CONTAINER, CAPTURE_DNS_VARIABLE, CLUSTER_DOMAIN_KEY, EXPLICIT_PORT_VARIABLE, INJECTED_ANNOTATION,
-    INJECTION_LABEL, ISTIO_REVISION_LABEL, MESHED_LABEL, PROBES_VARIABLE, PROXY_CONFIG_MAP, REVISION_LABEL,
-    SIDECAR_CONTAINER, VALIDATION_CONTAINER,
+    INJECTION_LABEL, ISTIO_PROXY_CONFIG, ISTIO_REVISION_LABEL, MESHED_LABEL, PROBES_VARIABLE, PROXY_CONFIG_MAP,
+    REVISION_LABEL, SIDECAR_CONTAINER, VALIDATION_CONTAINER,
 };
 pub use object::{ObjectOutcome, inject_object};
 pub use options::{Capture, Options, PROXY_USER, assigned_proxy_user};

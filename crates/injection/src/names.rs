@@ -47,7 +47,7 @@ pub(crate) const ISTIO_REWRITE_PROBES: &str = "sidecar.istio.io/rewriteAppHTTPPr
 /// Istio's annotation that overrides `enablePrometheusMerge`.
 pub(crate) const ISTIO_MERGE_METRICS: &str = "prometheus.istio.io/merge-metrics";
 /// Istio's annotation with a ProxyConfig, as YAML or JSON.
-pub(crate) const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
+pub const ISTIO_PROXY_CONFIG: &str = "proxy.istio.io/config";
 /// Istio's annotation that lets the application see the addresses of its clients.
 pub(crate) const ISTIO_INTERCEPTION_MODE: &str = "sidecar.istio.io/interceptionMode";
 /// Istio's annotation with volumes to add to the pod, as JSON.

@@ -41,6 +41,8 @@ pub struct Options {
     pub revision: Option<Revision>,
     /// MeshConfig's `enablePrometheusMerge`. A pod's annotation can choose otherwise.
     pub merge_metrics: bool,
+    /// MeshConfig's `defaultConfig.terminationDrainDuration`. A pod's annotation can choose otherwise.
+    pub drain: Option<std::time::Duration>,
 }
 
 /// Who has the kernel hand a pod's connections to its sidecar.
@@ -65,6 +67,7 @@ impl Options {
             capture: Capture::InitContainer,
             revision: None,
             merge_metrics: true,
+            drain: None,
         }
     }
 }

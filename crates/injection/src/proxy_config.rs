@@ -36,7 +36,7 @@ impl ProxyConfig {
                 let no_boolean =
                     || Refusal::ProxyConfig { why: format!("{name}: invalid value {value}: expected true or false") };
                 config.hold_application = value.as_bool().ok_or_else(no_boolean)?;
-            } else {
+            } else if !crate::drain::FIELDS.contains(&name.as_str()) {
                 config.warnings.push(format!("metadata.annotations[{ISTIO_PROXY_CONFIG}]: {name} has no effect"));
             }
         }

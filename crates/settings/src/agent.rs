@@ -114,6 +114,9 @@ pub struct File {
     /// Requires `source.kubernetes`, and the permissions that are listed in `docs/install/gateway-api.md`.
     #[serde(default)]
     pub managed_gateways: bool,
+    /// Like `managed_gateways`, but only in these namespaces. It takes precedence.
+    #[serde(default)]
+    pub managed_gateways_in: Vec<String>,
     /// Name of a non-default revision. The agent injects and serves the sidecars of namespaces with that `istio.io/rev`
     /// label, and is otherwise read-only. Requires `source.kubernetes`.
     pub revision: Option<String>,
@@ -156,7 +159,7 @@ impl Component for Agent {
             "cluster": "", "mesh_id": null, "data_dir": "/", "source": {}, "join": null, "hub_addresses": [],
             "listen": {"discovery": "[::]:0", "ca": "[::]:0", "admin": "[::]:0"}, "gateways": [], "revision": null,
             "sidecar_resources": null, "sidecar_pull_secrets": [], "cni": false,
-            "managed_gateways": false,
+            "managed_gateways": false, "managed_gateways_in": [],
         })
     }
 

@@ -63,7 +63,8 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_path_to_error",
         "thiserror",
     ];
-    const OF_INJECTION: [&str; 9] = [
+    const OF_INJECTION: [&str; 10] = [
+        "humantime",
         "ipnet",
         "isthmus-canonical-labels",
         "isthmus-capture-options",

@@ -17,7 +17,7 @@ use super::certificates::{CertificateChecks, RECHECK_INTERVAL};
 use super::infrastructure::Settings;
 use super::inputs::Inputs;
 use super::ledger::Ledger;
-use super::mirror::{Collection, Mirror, Part};
+use super::mirror::{Collection, Mirror, Part, Selection};
 use super::programmed::Outcomes;
 use super::requests::{Events, Requests, WriteError, denial};
 use super::write::Write;
@@ -41,7 +41,7 @@ pub(super) struct Controller {
     requests: Requests,
     /// `None` if the agent may not deploy gateways.
     pods: Option<injection::Options>,
-    watches: StreamMap<Collection, Events>,
+    watches: StreamMap<Selection, Events>,
     mirror: Mirror,
     deployed: Ledger,
     reported: Ledger,
@@ -51,15 +51,14 @@ pub(super) struct Controller {
 }
 
 impl Controller {
-    pub(super) fn new(requests: Requests, pods: Option<injection::Options>) -> Self {
-        let (mirror, deployed, reported) = Default::default();
+    pub(super) fn new(requests: Requests, pods: Option<injection::Options>, mirror: Mirror) -> Self {
         Self {
             requests,
             pods,
             watches: StreamMap::new(),
             mirror,
-            deployed,
-            reported,
+            deployed: Ledger::default(),
+            reported: Ledger::default(),
             certificates: CertificateChecks::default(),
             paused_until: Instant::now(),
         }
@@ -82,7 +81,7 @@ impl Controller {
                         continue;
                     }
                 }
-                Some((collection, event)) = self.watches.next() => self.handle_event(&collection, event),
+                Some((selection, event)) = self.watches.next() => self.handle_event(&selection, event),
                 () = tokio::time::sleep_until(due.max(self.paused_until)) => {
                     due = match &in_force {
                         Some(in_force) => self.reconcile(in_force).boxed().await,
@@ -95,12 +94,12 @@ impl Controller {
         }
     }
 
-    fn handle_event(&mut self, collection: &Collection, event: watcher::Result<Event<DynamicObject>>) {
+    fn handle_event(&mut self, selection: &Selection, event: watcher::Result<Event<DynamicObject>>) {
         match event {
-            Ok(event) => self.mirror.handle_event(collection, event),
+            Ok(event) => self.mirror.handle_event(selection, event),
             Err(error) => {
-                tracing::warn!(?collection, error = &error as &dyn std::error::Error, "a watch failed");
-                denial(&error).into_iter().for_each(|message| self.mirror.handle_forbidden(collection, message));
+                tracing::warn!(?selection, error = &error as &dyn std::error::Error, "a watch failed");
+                denial(&error).into_iter().for_each(|message| self.mirror.handle_forbidden(selection, message));
             }
         }
     }
@@ -110,7 +109,8 @@ impl Controller {
         self.update_watches(in_force);
         let api_version = self.requests.version(Kind::ApiGateway);
         let inputs = Inputs::new(in_force, &self.mirror);
-        let deployments = deploy::desired(&inputs, self.pods.as_ref().map(|pods| Settings { pods, api_version }));
+        let pods = self.pods.as_ref().map(|installed| in_force.proxy_options(installed));
+        let deployments = deploy::desired(&inputs, pods.as_ref().map(|pods| Settings { pods, api_version }));
         let writes = self.deployed.due(deploy::writes(&inputs, &deployments), Instant::now());
         let has_deployed = execute(&self.requests, writes, &mut self.deployed, &mut self.mirror).await;
 
@@ -136,22 +136,28 @@ impl Controller {
     /// Watches only what the present Gateways need.
     fn update_watches(&mut self, in_force: &InForce) {
         let served = status::KINDS.into_iter().filter(|kind| self.requests.versions.contains_key(kind));
-        let mut wanted: BTreeSet<Collection> = served.map(Collection::Api).collect();
+        let mirror = &self.mirror;
+        let mut wanted: BTreeSet<Selection> = served.map(|kind| mirror.selection(&Collection::Api(kind), "")).collect();
         if !in_force.gateway_api.gateways.is_empty() {
-            wanted.insert(Collection::Part(Part::Service));
+            wanted.insert(mirror.selection(&Collection::Part(Part::Service), ""));
         }
         if self.pods.is_some() {
-            wanted.extend(Part::ALL.map(Collection::Part));
-            wanted.extend(deploy::parameters(in_force).map(|target| target.collection));
+            // A Gateway of another class may still have our objects.
+            let namespaces = mirror.all(&Collection::Api(Kind::ApiGateway)).map(|it| it.metadata("namespace"));
+            for namespace in namespaces.filter(|it| mirror.covers(it)) {
+                wanted.extend(Part::ALL.map(|part| mirror.selection(&Collection::Part(part), namespace)));
+            }
+            let parameters = deploy::parameters(in_force).filter(|it| mirror.covers(&it.namespace));
+            wanted.extend(parameters.map(|it| mirror.selection(&it.collection, &it.namespace)));
         }
         for ended in self.watches.keys().filter(|it| !wanted.contains(it)).cloned().collect::<Vec<_>>() {
             self.watches.remove(&ended);
             self.mirror.remove(&ended);
         }
-        for collection in wanted {
-            if !self.watches.contains_key(&collection) {
-                let events = self.requests.watch(&collection);
-                self.watches.insert(collection, events);
+        for selection in wanted {
+            if !self.watches.contains_key(&selection) {
+                let events = self.requests.watch(&selection);
+                self.watches.insert(selection, events);
             }
         }
     }
@@ -166,7 +172,8 @@ async fn execute(requests: &Requests, lists: Vec<Vec<Write>>, ledger: &mut Ledge
         match outcome {
             Ok(object) => {
                 let version = object.as_ref().map_or(&write.version, |it| &it.metadata.resource_version).clone();
-                object.into_iter().for_each(|it| mirror.handle_event(&write.target.collection, Event::Apply(it)));
+                let selection = mirror.selection(&write.target.collection, &write.target.namespace);
+                object.into_iter().for_each(|it| mirror.handle_event(&selection, Event::Apply(it)));
                 ledger.handle_success(write, version);
             }
             Err(error) => {

@@ -11,14 +11,12 @@ use super::infrastructure::{Infrastructure, Settings};
 use super::inputs::Inputs;
 use super::metadata::{MANAGED_BY, NAME_MAX, object_name};
 use super::mirror::{Collection, Live, Mirror, Part, Progress, Target, owner, shortened};
+use super::scaling::with_present_replicas;
 use super::write::{Action, Write};
 use crate::kubernetes::status::InForce;
 
 /// No Gateway is deployed in these namespaces, whose pods are trusted as parts of the mesh.
 const OWN_NAMESPACES: [&str; 3] = [mesh::model::SYSTEM_NAMESPACE, "isthmus-hub", "isthmus-cni"];
-const DISABLED: &str = "Isthmus is not allowed to deploy gateways in this cluster; hint: run `hubctl install \
-    --managed-gateways` or set the Helm value managedGateways, or name the Service of an existing gateway in an address \
-    of type Hostname";
 
 /// The objects of each accepted Gateway that needs its own pods.
 pub(super) type Deployments = BTreeMap<ManifestKey, Result<Infrastructure, Obstacle>>;
@@ -62,13 +60,14 @@ fn parameters_of(gateway: &ApiGateway) -> Option<Target> {
 /// What should exist. `settings` is `None` if the agent may not deploy gateways.
 pub(super) fn desired(inputs: &Inputs<'_>, settings: Option<Settings<'_>>) -> Deployments {
     let of = |key: &ManifestKey, gateway: &ApiGateway, status: &GatewayStatus| {
-        let settings = settings.ok_or_else(|| Obstacle::Blocked(DISABLED.to_owned()))?;
         check_key(key).map_err(Obstacle::Blocked)?;
-        Part::ALL.into_iter().try_for_each(|part| require_listed(inputs.mirror, &Collection::Part(part)))?;
+        let settings =
+            settings.filter(|_| inputs.mirror.covers(&key.namespace)).ok_or_else(|| not_allowed(&key.namespace))?;
         let infrastructure = Infrastructure::of(gateway, status, patches(inputs.mirror, gateway)?, settings)
             .map_err(|why| Obstacle::InvalidParameters(shortened(&why)))?;
         for (part, object) in &infrastructure.objects {
             let target = part.named(&key.namespace, &infrastructure.name);
+            require_listed(inputs.mirror, &target)?;
             if inputs.mirror.get(&target).is_some_and(|live| !has_same_owner(object, &live.object)) {
                 return Err(Obstacle::Blocked(taken(&target)));
             }
@@ -76,6 +75,14 @@ pub(super) fn desired(inputs: &Inputs<'_>, settings: Option<Settings<'_>>) -> De
         Ok(infrastructure)
     };
     managed(inputs).into_iter().map(|(key, gateway, status)| (key.clone(), of(&key, gateway, status))).collect()
+}
+
+fn not_allowed(namespace: &str) -> Obstacle {
+    Obstacle::Blocked(format!(
+        "Isthmus is not allowed to deploy gateways in this namespace; hint: add {namespace} to the list of `hubctl install \
+         --managed-gateways-in` or of the Helm value managedGatewaysIn, or name the Service of an existing gateway in an \
+         address of type Hostname"
+    ))
 }
 
 fn check_key(key: &ManifestKey) -> Result<(), String> {
@@ -88,8 +95,8 @@ fn check_key(key: &ManifestKey) -> Result<(), String> {
     Ok(())
 }
 
-pub(super) fn require_listed(mirror: &Mirror, collection: &Collection) -> Result<(), Obstacle> {
-    match mirror.progress(collection) {
+pub(super) fn require_listed(mirror: &Mirror, target: &Target) -> Result<(), Obstacle> {
+    match mirror.progress(target) {
         Progress::Listed => Ok(()),
         Progress::Waiting => Err(Obstacle::NotKnownYet),
         Progress::Forbidden(why) => {
@@ -100,7 +107,7 @@ pub(super) fn require_listed(mirror: &Mirror, collection: &Collection) -> Result
 
 fn patches<'a>(mirror: &'a Mirror, gateway: &ApiGateway) -> Result<&'a Value, Obstacle> {
     let Some(target) = parameters_of(gateway) else { return Ok(&Value::Null) };
-    require_listed(mirror, &target.collection)?;
+    require_listed(mirror, &target)?;
     let missing = || format!("{target} not found; hint: create it, or remove spec.infrastructure.parametersRef");
     mirror.get(&target).map(|map| &map.object["data"]).ok_or_else(|| Obstacle::InvalidParameters(missing()))
 }
@@ -117,29 +124,51 @@ pub(super) fn taken(target: &Target) -> String {
 
 /// What differs. Each list is written in its order, and ends at its first failure.
 pub(super) fn writes(inputs: &Inputs<'_>, deployments: &Deployments) -> Vec<Vec<Write>> {
-    let of_gateway = |(key, infrastructure): (&ManifestKey, &Result<Infrastructure, Obstacle>)| {
-        let Infrastructure { name, objects, .. } = infrastructure.as_ref().ok()?;
-        let write = |(part, object): &(Part, Value)| {
-            let target = part.named(&key.namespace, name);
-            let live = inputs.mirror.get(&target);
-            let version = live.map(|live| live.metadata("resourceVersion").to_owned());
-            let is_current = live.is_some_and(|live| is_applied(object, &live.object));
-            (!is_current).then(|| Write { target, version, action: Action::Apply(object.clone()) })
-        };
-        Some(objects.iter().filter_map(write).collect())
-    };
+    let wanted = deployments.iter().filter_map(|(key, it)| Some((key, it.as_ref().ok()?)));
+    let updates = wanted.flat_map(|(key, infrastructure)| updates(inputs.mirror, &key.namespace, infrastructure));
     let deletions = Part::ALL.map(Collection::Part).into_iter().flat_map(|collection| {
         let abandoned = inputs.mirror.all(&collection).filter(|live| is_abandoned(inputs, live));
         abandoned.map(move |live| vec![Write::to(collection.clone(), live, Action::Delete)])
     });
-    deployments.iter().filter_map(of_gateway).chain(deletions).filter(|writes| !writes.is_empty()).collect()
+    updates.chain(deletions).collect()
+}
+
+/// Once the service account is the Gateway's, an object that the API server rejects holds up no other.
+fn updates(mirror: &Mirror, namespace: &str, infrastructure: &Infrastructure) -> Vec<Vec<Write>> {
+    let target = |part: Part| part.named(namespace, &infrastructure.name);
+    let write = |part: Part| {
+        let live = mirror.get(&target(part));
+        let action = action(infrastructure, part, live)?;
+        Some(Write { target: target(part), version: live.map(|it| it.metadata("resourceVersion").to_owned()), action })
+    };
+    let writes = Part::ALL.into_iter().filter_map(write);
+    match mirror.get(&target(Part::ServiceAccount)) {
+        Some(_) => writes.map(|write| vec![write]).collect(),
+        None => vec![writes.collect()],
+    }
+}
+
+fn action(infrastructure: &Infrastructure, part: Part, live: Option<&Live>) -> Option<Action> {
+    let Some((_, desired)) = infrastructure.objects.iter().find(|(own, _)| *own == part) else {
+        let (_, account) = infrastructure.objects.first()?;
+        return live.filter(|it| has_same_owner(account, &it.object) && !it.is_being_deleted()).map(|_| Action::Delete);
+    };
+    let Some(live) = live else { return Some(Action::Apply(desired.clone())) };
+    let desired = match part == Part::Deployment && infrastructure.has(Part::HorizontalPodAutoscaler) {
+        true => with_present_replicas(desired, &live.object),
+        false => desired.clone(),
+    };
+    (!is_applied(&desired, &live.object)).then_some(Action::Apply(desired))
 }
 
 /// Whether the object's Gateway has moved to another class or to existing pods. The garbage collector deletes the objects
 /// of a deleted Gateway.
 fn is_abandoned(inputs: &Inputs<'_>, live: &Live) -> bool {
     let is_ours = live.object["metadata"]["labels"][MANAGED_BY.0] == MANAGED_BY.1 && !live.is_being_deleted();
-    let Some(owner) = owner(&live.object).filter(|_| is_ours) else { return false };
+    let Some(owner) = owner(&live.object).filter(|_| is_ours && inputs.mirror.covers(live.metadata("namespace")))
+    else {
+        return false;
+    };
     let (namespace, name) = (live.metadata("namespace"), owner["name"].as_str().unwrap_or_default());
     let gateway = inputs.mirror.get(&Target::new(Collection::Api(Kind::ApiGateway), namespace, name));
     let Some(gateway) = gateway.filter(|gateway| owner["uid"] == gateway.metadata("uid")) else { return false };

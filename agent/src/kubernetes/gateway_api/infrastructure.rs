@@ -1,29 +1,33 @@
-//! The ServiceAccount, Deployment and Service of one Gateway. Pure.
+//! The objects that are deployed for one Gateway. Pure.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 use config::GATEWAY_ROLE_LABEL;
-use config::gateway_api::{GATEWAY_NAME_LABEL, GatewayStatus, MANAGED_LABEL, Port};
+use config::gateway_api::{GATEWAY_NAME_LABEL, GatewayStatus, MANAGED_LABEL, Port, SERVICE_TYPE_ANNOTATION};
 use federation_crds::Kind;
 use federation_crds::gateway_api::ApiGateway;
 use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{Service, ServiceAccount};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use mesh::model::Labels;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use super::metadata::{MANAGED_BY, digest, is_harmless, is_reserved, object_name};
+use super::metadata::{MANAGED_BY, digest, is_harmless, is_inherited, is_reserved, object_name};
 use super::mirror::Part;
-use super::parameters;
+use super::{parameters, scaling};
 
-/// Istio's annotation of a Gateway with the type of its Service.
-const SERVICE_TYPE: &str = "networking.istio.io/service-type";
+/// Istio's annotations that would give the objects another name or identity.
+const UNSUPPORTED: [&str; 2] = ["gateway.istio.io/name-override", "gateway.istio.io/service-account"];
 const SERVICE_TYPES: [&str; 3] = ["LoadBalancer", "ClusterIP", "NodePort"];
 /// The annotation with a hash of what was applied. It shows that a field was removed, which a comparison of fields does not.
 const HASH: &str = "gateway.isthmus.dev/hash";
-/// Covers the `preStop` hook and the gateway's drain time.
-const GRACE_SECONDS: i64 = 35;
+/// The drain time in [`injection::GATEWAY_CONFIG`].
+const DRAIN_SECONDS: u32 = 20;
+/// What the grace period has beyond the drain time, for the `preStop` hook and the exit.
+const GRACE_MARGIN_SECONDS: u32 = 15;
 
 /// What the objects of all Gateways have in common.
 #[derive(Debug, Clone, Copy)]
@@ -40,8 +44,8 @@ pub(super) struct Infrastructure {
     /// The name of all objects.
     pub(super) name: String,
     /// In the order of [`Part::ALL`].
-    pub(super) objects: [(Part, Value); 3],
-    /// The keys of `spec.infrastructure` that are reserved, and so on no object.
+    pub(super) objects: Vec<(Part, Value)>,
+    /// The keys of labels and annotations that are reserved or not supported.
     pub(super) ignored: BTreeSet<String>,
 }
 
@@ -55,20 +59,29 @@ impl Infrastructure {
     ) -> Result<Self, String> {
         let name = object_name(gateway.metadata.name.as_deref().unwrap_or_default(), &gateway.spec.gateway_class_name);
         let (metadata, ignored) = metadata(gateway, settings.api_version, &name);
-        let mut objects = [
+        let deployment = deployment(gateway, &metadata, settings.pods);
+        let optional = scaling::objects(&deployment);
+        let mut objects = vec![
             (Part::ServiceAccount, service_account(&metadata)),
-            (Part::Deployment, deployment(gateway, &metadata, settings.pods)),
+            (Part::Deployment, deployment),
             (Part::Service, service(gateway, status, &metadata)),
         ];
+        objects.extend(optional.into_iter().filter(|(part, _)| parameters::has_patch(patches, *part)));
         parameters::apply(patches, &mut objects)?;
         for (part, object) in &mut objects {
             check_types(*part, object).map_err(|error| format!("{part:?}: {error}; hint: correct the patch"))?;
-            if *part == Part::Service {
-                request_address(gateway, &mut object["spec"])?;
+            match part {
+                Part::Service => request_address(gateway, &mut object["spec"])?,
+                Part::Deployment => set_drain(&mut object["spec"]["template"], settings.pods)?,
+                _ => {}
             }
             object["metadata"]["annotations"][HASH] = digest(&object.to_string()).into();
         }
         Ok(Self { name, objects, ignored })
+    }
+
+    pub(super) fn has(&self, part: Part) -> bool {
+        self.objects.iter().any(|(own, _)| *own == part)
     }
 }
 
@@ -86,8 +99,10 @@ fn selector(gateway: &ApiGateway) -> Labels {
 fn metadata(gateway: &ApiGateway, api_version: &str, name: &str) -> (Value, BTreeSet<String>) {
     let chosen = gateway.spec.infrastructure.clone().map(|it| (it.labels, it.annotations));
     let (mut labels, mut annotations) = chosen.unwrap_or_default();
-    let ignored: BTreeSet<String> =
+    let mut ignored: BTreeSet<String> =
         labels.keys().chain(annotations.keys()).filter(|key| is_reserved(key)).cloned().collect();
+    let written = gateway.metadata.annotations.iter().flatten().chain(&annotations).map(|(key, _)| key);
+    ignored.extend(written.filter(|key| UNSUPPORTED.contains(&key.as_str())).cloned());
     labels.retain(|key, _| !ignored.contains(key));
     annotations.retain(|key, _| !ignored.contains(key));
     labels.extend(selector(gateway));
@@ -102,6 +117,11 @@ fn metadata(gateway: &ApiGateway, api_version: &str, name: &str) -> (Value, BTre
         "labels": labels, "annotations": annotations,
     });
     (metadata, ignored)
+}
+
+/// Of the Gateway's own labels or annotations.
+fn inherited(own: Option<&Labels>) -> impl Iterator<Item = (&str, Value)> {
+    own.into_iter().flatten().filter(|(key, _)| is_inherited(key)).map(|(key, value)| (key.as_str(), json!(value)))
 }
 
 fn harmless_annotations(metadata: &Value) -> BTreeMap<&str, Value> {
@@ -125,12 +145,17 @@ fn deployment(gateway: &ApiGateway, metadata: &Value, pods: &injection::Options)
     labels["sidecar.istio.io/inject"] = json!("false");
     labels["service.istio.io/canonical-name"] = metadata["name"].clone();
     let mut annotations = BTreeMap::from(injection::SCRAPE_ANNOTATIONS.map(|(key, value)| (key, json!(value))));
+    // A change of any other annotation of the Gateway must not restart its pods.
+    let for_pods =
+        inherited(gateway.metadata.annotations.as_ref()).filter(|(key, _)| key.contains('/') && is_harmless(key));
+    annotations.extend(for_pods);
     annotations.extend(harmless_annotations(metadata));
     let selector = json!({"matchLabels": selector(gateway)});
     json!({
         "apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata,
         "spec": {
             "selector": selector,
+            "strategy": {"type": "RollingUpdate"},
             "template": {
                 "metadata": {"labels": labels, "annotations": annotations},
                 "spec": pod(&metadata["name"], &selector, pods),
@@ -153,7 +178,6 @@ fn pod(account: &Value, selector: &Value, options: &injection::Options) -> Value
         "serviceAccountName": account,
         "automountServiceAccountToken": false,
         "enableServiceLinks": false,
-        "terminationGracePeriodSeconds": GRACE_SECONDS,
         // Lets the gateway bind ports below 1024. Pod Security counts this setting as safe.
         "securityContext": {"sysctls": [{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]},
         "nodeSelector": {"kubernetes.io/os": "linux"},
@@ -167,18 +191,38 @@ fn pod(account: &Value, selector: &Value, options: &injection::Options) -> Value
     pod
 }
 
+/// The grace period follows the drain time, unless a patch has set it.
+fn set_drain(template: &mut Value, options: &injection::Options) -> Result<(), String> {
+    let annotation = template["metadata"]["annotations"].get(injection::ISTIO_PROXY_CONFIG).and_then(Value::as_str);
+    let seconds = injection::drain_seconds(annotation, options.drain)?;
+    if let Some(seconds) = seconds {
+        injection::set_drain(&mut template["spec"]["containers"][0], seconds);
+    }
+    let grace = &mut template["spec"]["terminationGracePeriodSeconds"];
+    if grace.is_null() {
+        *grace = json!(seconds.unwrap_or(DRAIN_SECONDS) + GRACE_MARGIN_SECONDS);
+    }
+    Ok(())
+}
+
 /// It has the port of a listener that waits for its certificate, so that the load balancer is complete when that arrives.
 fn service(gateway: &ApiGateway, status: &GatewayStatus, metadata: &Value) -> Value {
     let port = |(Port { number, is_udp }, protocol): (&Port, &String)| {
         let transport = if *is_udp { "UDP" } else { "TCP" };
         json!({"name": format!("{protocol}-{number}"), "port": number, "targetPort": number, "protocol": transport})
     };
-    let of_infrastructure = gateway.spec.infrastructure.as_ref().map(|it| &it.annotations);
-    let chosen = of_infrastructure.into_iter().chain(&gateway.metadata.annotations).find_map(|it| it.get(SERVICE_TYPE));
+    let mut metadata = metadata.clone();
+    for (field, own) in [("labels", &gateway.metadata.labels), ("annotations", &gateway.metadata.annotations)] {
+        for (key, value) in inherited(own.as_ref()) {
+            if metadata[field].get(key).is_none() {
+                metadata[field][key] = value;
+            }
+        }
+    }
     json!({
         "apiVersion": "v1", "kind": "Service", "metadata": metadata,
         "spec": {
-            "type": chosen.map_or(SERVICE_TYPES[0], String::as_str),
+            "type": metadata["annotations"][SERVICE_TYPE_ANNOTATION].as_str().unwrap_or(SERVICE_TYPES[0]),
             "selector": selector(gateway),
             "ports": status.ports.iter().map(port).collect::<Vec<_>>(),
         },
@@ -202,5 +246,7 @@ fn check_types(part: Part, object: &Value) -> Result<(), serde_json::Error> {
         Part::ServiceAccount => ServiceAccount::deserialize(object).map(drop),
         Part::Deployment => Deployment::deserialize(object).map(drop),
         Part::Service => Service::deserialize(object).map(drop),
+        Part::HorizontalPodAutoscaler => HorizontalPodAutoscaler::deserialize(object).map(drop),
+        Part::PodDisruptionBudget => PodDisruptionBudget::deserialize(object).map(drop),
     }
 }

@@ -15,9 +15,17 @@ const RESERVED_DOMAINS: [&str; 5] = [
     "deployment.kubernetes.io",
 ];
 const RESERVED_KEYS: [&str; 4] = [MANAGED_BY.0, "app.kubernetes.io/part-of", "istio.io/rev", "pod-template-hash"];
-/// The domains of the annotations that pods and service accounts may have.
-const HARMLESS_DOMAINS: [&str; 4] =
-    ["prometheus.io", "proxy.istio.io", "cluster-autoscaler.kubernetes.io", "karpenter.sh"];
+/// The domains of the keys by which deployment tools recognize their objects. They would delete an object with a copy.
+const TOOL_DOMAINS: [&str; 8] = [
+    "kubectl.kubernetes.io",
+    "app.kubernetes.io",
+    "applyset.kubernetes.io",
+    "config.k8s.io",
+    "argoproj.io",
+    "fluxcd.io",
+    "helm.sh",
+    "k14s.io",
+];
 
 /// `<gateway>-<class>`. If that is not a valid name for a Service, a valid form of it that ends in a hash.
 pub(super) fn object_name(gateway: &str, class: &str) -> String {
@@ -39,17 +47,25 @@ pub(super) fn digest(text: &str) -> String {
 
 /// Whether the owner of a Gateway may not set a label or annotation on any object.
 pub(super) fn is_reserved(key: &str) -> bool {
-    let is_in = |reserved: &&str| {
-        let rest = key.split_once('/').and_then(|(domain, _)| domain.strip_suffix(*reserved));
+    RESERVED_KEYS.contains(&key) || is_in(key, &RESERVED_DOMAINS)
+}
+
+/// Whether a label or annotation in the Gateway's own metadata is copied to its Service, as in Istio.
+pub(super) fn is_inherited(key: &str) -> bool {
+    !is_reserved(key) && !is_in(key, &TOOL_DOMAINS)
+}
+
+fn is_in(key: &str, domains: &[&str]) -> bool {
+    domains.iter().any(|parent| {
+        let rest = key.split_once('/').and_then(|(domain, _)| domain.strip_suffix(parent));
         rest.is_some_and(|rest| rest.is_empty() || rest.ends_with('.'))
-    };
-    RESERVED_KEYS.contains(&key) || RESERVED_DOMAINS.iter().any(is_in)
+    })
 }
 
 /// Whether an annotation may be on a pod or a service account. There, other software reads annotations to inject containers,
 /// attach networks and grant cloud roles. No list of those is complete, but by convention they all have a domain.
 pub(super) fn is_harmless(annotation: &str) -> bool {
-    annotation.split_once('/').is_none_or(|(domain, _)| HARMLESS_DOMAINS.contains(&domain))
+    annotation.split_once('/').is_none_or(|(domain, _)| injection::HARMLESS_ANNOTATION_DOMAINS.contains(&domain))
 }
 
 #[cfg(test)]

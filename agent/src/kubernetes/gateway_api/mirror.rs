@@ -1,6 +1,6 @@
 //! The objects that the controller reads and writes, as the API server has them. Pure: watches and answers to writes feed it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use federation_crds::{Kind, parse_served};
@@ -17,17 +17,27 @@ pub(super) enum Part {
     ServiceAccount,
     Deployment,
     Service,
+    HorizontalPodAutoscaler,
+    PodDisruptionBudget,
 }
 
-/// The objects of one watch.
+/// The objects of one kind.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub(super) enum Collection {
     /// A kind of the Gateway API.
     Api(Kind),
-    /// All Services, or the ServiceAccounts or Deployments that have the controller's label.
+    /// All Services, or the objects of another kind that have the controller's label.
     Part(Part),
     /// The ConfigMap that a Gateway names, as namespace and name.
     Parameters(String, String),
+}
+
+/// The objects of one watch.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) struct Selection {
+    pub(super) collection: Collection,
+    /// Empty for the whole collection.
+    pub(super) namespace: String,
 }
 
 /// One object of a collection.
@@ -59,7 +69,13 @@ pub(super) enum Progress {
 
 /// All collections. A watch that fails keeps its objects.
 #[derive(Debug, Default)]
-pub(super) struct Mirror(BTreeMap<Collection, Objects>);
+pub(super) struct Mirror {
+    selections: BTreeMap<Selection, Objects>,
+    /// The only namespaces in which the agent may deploy; empty for all.
+    namespaces: BTreeSet<String>,
+    /// The releases of the Gateway API that its CRDs are from; `None` for a CRD that does not say.
+    pub(super) releases: BTreeSet<Option<String>>,
+}
 
 #[derive(Debug, Default)]
 struct Objects {
@@ -71,7 +87,13 @@ struct Objects {
 
 impl Part {
     /// In the order of creation. Pods must not start before it is certain that their service account is the Gateway's.
-    pub(super) const ALL: [Self; 3] = [Self::ServiceAccount, Self::Deployment, Self::Service];
+    pub(super) const ALL: [Self; 5] = [
+        Self::ServiceAccount,
+        Self::Deployment,
+        Self::Service,
+        Self::HorizontalPodAutoscaler,
+        Self::PodDisruptionBudget,
+    ];
 
     pub(super) fn named(self, namespace: &str, name: &str) -> Target {
         Target::new(Collection::Part(self), namespace, name)
@@ -152,9 +174,25 @@ pub(super) fn shortened(message: &str) -> String {
 }
 
 impl Mirror {
-    pub(super) fn handle_event(&mut self, collection: &Collection, event: Event<DynamicObject>) {
-        let objects = self.0.entry(collection.clone()).or_default();
-        let entry = |object| Live::read(collection, object).entry();
+    pub(super) fn new(namespaces: BTreeSet<String>, releases: BTreeSet<Option<String>>) -> Self {
+        Self { selections: BTreeMap::new(), namespaces, releases }
+    }
+
+    /// Whether it can have the objects that are deployed in a namespace.
+    pub(super) fn covers(&self, namespace: &str) -> bool {
+        self.namespaces.is_empty() || self.namespaces.contains(namespace)
+    }
+
+    /// The watch that reports a namespace's objects. The agent may always read all Services.
+    pub(super) fn selection(&self, collection: &Collection, namespace: &str) -> Selection {
+        let is_split =
+            !self.namespaces.is_empty() && matches!(collection, Collection::Part(part) if *part != Part::Service);
+        Selection { collection: collection.clone(), namespace: if is_split { namespace } else { "" }.to_owned() }
+    }
+
+    pub(super) fn handle_event(&mut self, selection: &Selection, event: Event<DynamicObject>) {
+        let objects = self.selections.entry(selection.clone()).or_default();
+        let entry = |object| Live::read(&selection.collection, object).entry();
         match event {
             Event::Init => objects.listing.clear(),
             Event::InitApply(object) => objects.listing.extend([entry(object)]),
@@ -167,27 +205,34 @@ impl Mirror {
         }
     }
 
-    pub(super) fn handle_forbidden(&mut self, collection: &Collection, message: &str) {
-        let progress = &mut self.0.entry(collection.clone()).or_default().progress;
+    pub(super) fn handle_forbidden(&mut self, selection: &Selection, message: &str) {
+        let progress = &mut self.selections.entry(selection.clone()).or_default().progress;
         if *progress != Progress::Listed {
             *progress = Progress::Forbidden(shortened(message));
         }
     }
 
-    /// Forgets a collection that is not watched any more.
-    pub(super) fn remove(&mut self, collection: &Collection) {
-        self.0.remove(collection);
+    /// Forgets objects that are not watched any more.
+    pub(super) fn remove(&mut self, selection: &Selection) {
+        self.selections.remove(selection);
     }
 
-    pub(super) fn progress(&self, collection: &Collection) -> Progress {
-        self.0.get(collection).map(|objects| objects.progress.clone()).unwrap_or_default()
+    /// Whether it is known if an object exists.
+    pub(super) fn progress(&self, target: &Target) -> Progress {
+        self.around(target).map(|objects| objects.progress.clone()).unwrap_or_default()
     }
 
     pub(super) fn get(&self, target: &Target) -> Option<&Live> {
-        self.0.get(&target.collection)?.known.get(&(target.namespace.clone(), target.name.clone()))
+        self.around(target)?.known.get(&(target.namespace.clone(), target.name.clone()))
     }
 
     pub(super) fn all(&self, collection: &Collection) -> impl Iterator<Item = &Live> + use<'_> {
-        self.0.get(collection).into_iter().flat_map(|objects| objects.known.values())
+        let collection = collection.clone();
+        let of_collection = self.selections.iter().filter(move |(it, _)| it.collection == collection);
+        of_collection.flat_map(|(_, objects)| objects.known.values())
+    }
+
+    fn around(&self, target: &Target) -> Option<&Objects> {
+        self.selections.get(&self.selection(&target.collection, &target.namespace))
     }
 }

@@ -6,15 +6,20 @@ use serde_json::{Map, Value};
 use super::metadata::{is_harmless, is_reserved};
 use super::mirror::Part;
 
-const KEYS: [(&str, Part); 3] =
-    [("deployment", Part::Deployment), ("service", Part::Service), ("serviceAccount", Part::ServiceAccount)];
+const KEYS: [(&str, Part); 5] = [
+    ("deployment", Part::Deployment),
+    ("service", Part::Service),
+    ("serviceAccount", Part::ServiceAccount),
+    ("horizontalPodAutoscaler", Part::HorizontalPodAutoscaler),
+    ("podDisruptionBudget", Part::PodDisruptionBudget),
+];
 /// The name of the gateway's container in Istio, which patches may use.
 const ISTIO_CONTAINER: &str = "istio-proxy";
 const CONTAINERS: &str = "deployment.spec.template.spec.containers";
 const PORTS: &str = "service.spec.ports";
 
 /// The fields that a patch may set to any value, besides labels and annotations.
-const ALLOWED: [&str; 21] = [
+const ALLOWED: [&str; 28] = [
     "deployment.spec.minReadySeconds",
     "deployment.spec.replicas",
     "deployment.spec.strategy",
@@ -25,6 +30,13 @@ const ALLOWED: [&str; 21] = [
     "deployment.spec.template.spec.terminationGracePeriodSeconds",
     "deployment.spec.template.spec.tolerations",
     "deployment.spec.template.spec.topologySpreadConstraints",
+    "horizontalPodAutoscaler.spec.behavior",
+    "horizontalPodAutoscaler.spec.maxReplicas",
+    "horizontalPodAutoscaler.spec.metrics",
+    "horizontalPodAutoscaler.spec.minReplicas",
+    "podDisruptionBudget.spec.maxUnavailable",
+    "podDisruptionBudget.spec.minAvailable",
+    "podDisruptionBudget.spec.unhealthyPodEvictionPolicy",
     "service.spec.allocateLoadBalancerNodePorts",
     "service.spec.externalTrafficPolicy",
     "service.spec.internalTrafficPolicy",
@@ -38,19 +50,29 @@ const ALLOWED: [&str; 21] = [
     "service.spec.type",
 ];
 /// The metadata that a patch may add to, and whether every annotation that is not reserved may be there.
-const METADATA: [(&str, bool); 4] = [
+const METADATA: [(&str, bool); 6] = [
     ("deployment.metadata", true),
     ("deployment.spec.template.metadata", false),
+    ("horizontalPodAutoscaler.metadata", true),
+    ("podDisruptionBudget.metadata", true),
     ("service.metadata", true),
     ("serviceAccount.metadata", false),
 ];
+
+/// Whether the `data` of a ConfigMap has a patch for an object.
+pub(super) fn has_patch(data: &Value, part: Part) -> bool {
+    KEYS.iter().any(|(key, of)| *of == part && !data[key].is_null())
+}
 
 /// Applies the patches in the `data` of a ConfigMap to the objects.
 pub(super) fn apply(data: &Value, objects: &mut [(Part, Value)]) -> Result<(), String> {
     for (key, text) in data.as_object().into_iter().flatten() {
         let part = KEYS.iter().find(|(name, _)| *name == key.as_str()).map(|(_, part)| *part);
         let Some((_, object)) = objects.iter_mut().find(|(of, _)| Some(*of) == part) else {
-            return Err(format!("the key {key:?} is not supported; hint: use deployment, service or serviceAccount"));
+            return Err(format!(
+                "the key {key:?} is not supported; hint: use {}",
+                KEYS.map(|(name, _)| name).join(", ")
+            ));
         };
         let patch: Value = serde_saphyr::from_str(text.as_str().unwrap_or_default()).map_err(|error| {
             let error = error.to_string();

@@ -12,7 +12,7 @@ use super::deploy::{Deployments, Obstacle, require_listed};
 use super::infrastructure::{Infrastructure, requested_addresses};
 use super::inputs::Inputs;
 use super::metadata::object_name;
-use super::mirror::{Collection, Live, Part, Target, owner};
+use super::mirror::{Live, Part, Target, owner};
 
 /// What became of deploying the Gateways.
 #[derive(Debug, Clone, Copy)]
@@ -42,7 +42,7 @@ pub(super) fn verdict(
     gateway: &ApiGateway,
     status: &GatewayStatus,
 ) -> Option<Verdict> {
-    if require_listed(inputs.mirror, &Collection::Part(Part::Service)) == Err(Obstacle::NotKnownYet) {
+    if require_listed(inputs.mirror, &Part::Service.named(&key.namespace, "")) == Err(Obstacle::NotKnownYet) {
         return None;
     }
     let services = services(inputs, key, gateway, status);
@@ -81,7 +81,7 @@ fn note_ignored(Infrastructure { ignored, .. }: &Infrastructure, message: &mut S
     if !ignored.is_empty() {
         let keys: Vec<&str> = ignored.iter().map(String::as_str).collect();
         let separator = if message.is_empty() { "" } else { "; " };
-        *message += &format!("{separator}reserved keys of spec.infrastructure are ignored: {}", keys.join(", "));
+        *message += &format!("{separator}these labels and annotations are ignored: {}", keys.join(", "));
     }
 }
 

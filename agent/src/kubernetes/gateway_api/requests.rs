@@ -6,7 +6,9 @@ use federation_crds::Kind;
 use futures_util::StreamExt as _;
 use futures_util::stream::BoxStream;
 use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{ConfigMap, Service, ServiceAccount};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions};
 use kube::runtime::WatchStreamExt as _;
 use kube::runtime::watcher::{self, Event, watcher};
@@ -15,7 +17,7 @@ use serde_json::{Value, json};
 
 use super::deploy::{has_same_owner, taken};
 use super::metadata::MANAGED_BY;
-use super::mirror::{Collection, Part, Target, shortened};
+use super::mirror::{Collection, Part, Selection, Target, shortened};
 use super::write::{Action, Write};
 
 /// A resource version that no object has. Server-side apply ignores it if it creates the object, and fails otherwise.
@@ -45,11 +47,12 @@ pub(super) enum WriteError {
 }
 
 impl Requests {
-    pub(super) fn watch(&self, collection: &Collection) -> Events {
+    pub(super) fn watch(&self, selection: &Selection) -> Events {
+        let Selection { collection, namespace } = selection;
         let all = watcher::Config::default();
         let (namespace, config) = match collection {
             Collection::Api(_) | Collection::Part(Part::Service) => ("", all),
-            Collection::Part(_) => ("", all.labels(&format!("{}={}", MANAGED_BY.0, MANAGED_BY.1))),
+            Collection::Part(_) => (namespace.as_str(), all.labels(&format!("{}={}", MANAGED_BY.0, MANAGED_BY.1))),
             Collection::Parameters(namespace, name) => {
                 (namespace.as_str(), all.fields(&format!("metadata.name={name}")))
             }
@@ -92,6 +95,8 @@ impl Requests {
             Collection::Part(Part::ServiceAccount) => ApiResource::erase::<ServiceAccount>(&()),
             Collection::Part(Part::Deployment) => ApiResource::erase::<Deployment>(&()),
             Collection::Part(Part::Service) => ApiResource::erase::<Service>(&()),
+            Collection::Part(Part::HorizontalPodAutoscaler) => ApiResource::erase::<HorizontalPodAutoscaler>(&()),
+            Collection::Part(Part::PodDisruptionBudget) => ApiResource::erase::<PodDisruptionBudget>(&()),
             Collection::Parameters(..) => ApiResource::erase::<ConfigMap>(&()),
         }
     }
@@ -105,7 +110,7 @@ impl Requests {
 async fn apply(api: &Api<DynamicObject>, write: &Write, object: &Value) -> Result<DynamicObject, WriteError> {
     let Write { target, version, .. } = write;
     let failed = |error| WriteError::of(target, error);
-    let version = match version {
+    let mut version = match version {
         Some(version) => Some(version.clone()),
         None => match api.get_opt(&target.name).await.map_err(failed)? {
             Some(found) if has_same_owner(object, &json!(found)) => found.metadata.resource_version,
@@ -113,6 +118,13 @@ async fn apply(api: &Api<DynamicObject>, write: &Write, object: &Value) -> Resul
             None => None,
         },
     };
+    // The API server has added defaults for a rolling update. An apply cannot remove them, and Recreate forbids them.
+    if version.is_some() && object["spec"]["strategy"]["type"] == "Recreate" {
+        let strategy = json!({"type": "Recreate", "rollingUpdate": null});
+        let patch = Patch::Merge(json!({"metadata": {"resourceVersion": version}, "spec": {"strategy": strategy}}));
+        version =
+            api.patch(&target.name, &PatchParams::default(), &patch).await.map_err(failed)?.metadata.resource_version;
+    }
     let mut object = object.clone();
     object["metadata"]["resourceVersion"] = json!(version.as_deref().unwrap_or(ONLY_IF_MISSING));
     api.patch(&target.name, &PatchParams::apply(MANAGED_BY.1).force(), &Patch::Apply(object)).await.map_err(failed)

@@ -25,8 +25,16 @@ pub(super) const KINDS: [Kind; 9] = [
     Kind::UdpRoute,
 ];
 /// The types of conditions that the controller writes. Conditions of other types belong to other software, and stay.
-const OWN_CONDITIONS: [&str; 6] =
-    ["Accepted", "Conflicted", "InsecureFrontendValidationMode", "PartiallyInvalid", "Programmed", "ResolvedRefs"];
+const OWN_CONDITIONS: [&str; 8] = [
+    "Accepted",
+    "Conflicted",
+    "InsecureFrontendValidationMode",
+    "OverlappingTLSConfig",
+    "PartiallyInvalid",
+    "Programmed",
+    "ResolvedRefs",
+    "SupportedVersion",
+];
 
 /// Dates the conditions of one object.
 #[derive(Clone, Copy)]
@@ -60,7 +68,7 @@ fn missing_classes(inputs: &Inputs<'_>) -> Vec<Write> {
     let classes = Collection::Api(Kind::GatewayClass);
     let create = |(name, controller): (&str, &str)| {
         let target = Target::new(classes.clone(), "", name);
-        let is_missing = inputs.mirror.progress(&classes) == Progress::Listed && inputs.mirror.get(&target).is_none();
+        let is_missing = inputs.mirror.progress(&target) == Progress::Listed && inputs.mirror.get(&target).is_none();
         let class = json!({
             "metadata": {"name": name, "labels": {"app.kubernetes.io/managed-by": FIELD_MANAGER}},
             "spec": {"controllerName": controller, "description": "Gateways of the Isthmus service mesh"},
@@ -76,7 +84,9 @@ fn of_class(inputs: &Inputs<'_>, key: &ManifestKey, live: &Live, stamp: Stamp<'_
         None => inputs.current(key, live).and(inputs.compiled.classes.get(&key.name))?.accepted.clone(),
     };
     let features: Vec<Value> = SUPPORTED_FEATURES.iter().map(|name| json!({"name": name})).collect();
-    Some(json!({"conditions": stamp.conditions(&[accepted], &live.object["status"]), "supportedFeatures": features}))
+    let supported = super::supported_version::condition(&inputs.mirror.releases);
+    let conditions = stamp.conditions(&[accepted, supported], &live.object["status"]);
+    Some(json!({"conditions": conditions, "supportedFeatures": features}))
 }
 
 fn of_gateway(

@@ -74,11 +74,16 @@ struct Cluster {
 
 impl Cluster {
     fn with(objects: &[Value]) -> Self {
+        Self::in_namespaces(&[], objects)
+    }
+
+    fn in_namespaces(namespaces: &[&str], objects: &[Value]) -> Self {
         let objects = [&[class("isthmus", config::gateway_api::CONTROLLER)], objects].concat();
-        let mut mirror = Mirror::default();
+        let mut mirror =
+            Mirror::new(namespaces.iter().map(|it| (*it).to_owned()).collect(), [Some("v1.6.3".to_owned())].into());
         let others = Part::ALL.map(Collection::Part).into_iter().chain([parameters()]);
         for collection in status::KINDS.map(Collection::Api).into_iter().chain(others) {
-            mirror.handle_event(&collection, Event::InitDone);
+            mirror.handle_event(&mirror.selection(&collection, "shop"), Event::InitDone);
         }
         let mut cluster =
             Self { in_force: compile(&objects), mirror, pods: Some(injection::Options::new("isthmus:1")) };
@@ -91,7 +96,7 @@ impl Cluster {
         let part = Part::ALL.into_iter().find(|part| object["kind"] == format!("{part:?}"));
         let collection = api_kind(object).map(Collection::Api).or(part.map(Collection::Part));
         let event = Event::Apply(serde_json::from_value(object.clone()).unwrap());
-        self.mirror.handle_event(&collection.unwrap_or_else(parameters), event);
+        self.mirror.handle_event(&self.mirror.selection(&collection.unwrap_or_else(parameters), "shop"), event);
     }
 
     fn deployments(&self) -> deploy::Deployments {

@@ -43,9 +43,10 @@ pub(crate) struct InForce {
 }
 
 impl InForce {
-    /// MeshConfig's `enablePrometheusMerge`.
-    pub(crate) fn merges_metrics(&self) -> bool {
-        config::mesh_config::MeshConfig::read(&self.inventory.manifests, &mut Vec::new()).merge_metrics
+    /// The options of proxies, with the defaults that MeshConfig has for them.
+    pub(crate) fn proxy_options(&self, installed: &injection::Options) -> injection::Options {
+        let config = config::mesh_config::MeshConfig::read(&self.inventory.manifests, &mut Vec::new());
+        injection::Options { merge_metrics: config.merge_metrics, drain: config.drain, ..installed.clone() }
     }
 
     /// What analysis would say about an object if it were applied now.

@@ -114,8 +114,8 @@ async fn answer(request: Request<Incoming>, webhooks: &Webhooks) -> Response<Ful
     let reviewed = match policy {
         Some(policy) => {
             let in_force = webhooks.in_force.borrow().clone();
-            let merge_metrics = in_force.is_none_or(|in_force| in_force.merges_metrics());
-            let options = Options { merge_metrics, ..webhooks.injection.clone() };
+            let installed = &webhooks.injection;
+            let options = in_force.map_or_else(|| installed.clone(), |it| it.proxy_options(installed));
             review(&body, policy, &options, webhooks.namespaces.as_ref()).await
         }
         None => webhooks.validator.review(body).await,

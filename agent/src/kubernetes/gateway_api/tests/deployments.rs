@@ -11,7 +11,7 @@ fn with_patches(data: Value) -> Cluster {
 
 #[test]
 fn a_gateway_owns_three_objects_that_are_written_once() {
-    let mut cluster = Cluster::with(&[gateway()]);
+    let mut cluster = Cluster::in_namespaces(&["shop"], &[gateway()]);
     let objects = cluster.applied();
     assert_eq!(objects.iter().map(|it| &it["kind"]).collect::<Vec<_>>(), ["ServiceAccount", "Deployment", "Service"]);
     for object in &objects {
@@ -100,7 +100,12 @@ fn any_other_patch_makes_the_parameters_invalid() {
         (json!({"service": "spec: {ports: [{port: 80, targetPort: 15020}]}"}), "targetPort cannot be changed"),
         (json!({"service": "metadata: {labels: {isthmus.dev/meshed: 'false'}}"}), "cannot be set here"),
         (json!({"serviceAccount": "metadata: {annotations: {cloud.example/role: admin}}"}), "cannot be set here"),
-        (json!({"horizontalPodAutoscaler": "spec: {}"}), "is not supported"),
+        (json!({"autoscaler": "spec: {}"}), "is not supported"),
+        (
+            json!({"horizontalPodAutoscaler": "spec: {scaleTargetRef: {name: other}}"}),
+            "scaleTargetRef cannot be changed",
+        ),
+        (json!({"podDisruptionBudget": "spec: {selector: {}}"}), "selector cannot be changed"),
     ] {
         let cluster = with_patches(data);
         let status = cluster.status("web");
@@ -123,6 +128,7 @@ fn nothing_is_deployed_without_the_option_in_our_namespace_or_over_a_foreign_ser
         json!({"apiVersion": "v1", "kind": "Service", "metadata": {"namespace": "shop", "name": "web-isthmus"}});
     for (cluster, expected) in [
         (Cluster { pods: None, ..Cluster::with(&[gateway()]) }, "--managed-gateways"),
+        (Cluster::in_namespaces(&["other"], &[gateway()]), "add shop to the list"),
         (Cluster::with(&[ours]), "use another namespace"),
         (Cluster::with(&[gateway(), foreign]), "does not belong to this Gateway"),
     ] {
@@ -148,4 +154,50 @@ fn objects_are_deleted_when_the_class_changes_and_not_for_a_mistake() {
     invalid["spec"]["listeners"][0]["protocol"] = json!("SMTP");
     assert_eq!(actions(moved), [Action::Delete, Action::Delete, Action::Delete]);
     assert_eq!(actions(invalid), []);
+}
+
+#[test]
+fn the_service_inherits_the_metadata_of_its_gateway_except_that_of_tools() {
+    const INTERNAL: &str = "networking.gke.io/load-balancer-type";
+    let plain = Cluster::with(&[gateway()]).applied();
+    let mut gateway = gateway();
+    gateway["metadata"]["labels"] = json!({"pool": "inner", "app.kubernetes.io/instance": "tracked"});
+    gateway["metadata"]["annotations"] =
+        json!({INTERNAL: "Internal", "note": "own", "argocd.argoproj.io/tracking-id": "tracked"});
+    assert_eq!(Cluster::with(&[gateway.clone()]).applied()[..2], plain[..2], "no pod restarts");
+    gateway["spec"]["infrastructure"] = json!({"annotations": {"note": "preferred"}});
+    let service = &Cluster::with(&[gateway]).applied()[2]["metadata"];
+    assert_eq!(service["annotations"][INTERNAL], "Internal");
+    assert_eq!([&service["annotations"]["note"], &service["labels"]["pool"]], ["preferred", "inner"]);
+    assert!(!service.to_string().contains("tracked"), "{service}");
+}
+
+#[test]
+fn the_grace_period_follows_the_drain_time() {
+    let mut gateway = gateway();
+    gateway["metadata"]["annotations"] = json!({"proxy.istio.io/config": "terminationDrainDuration: 110s"});
+    let pod = &Cluster::with(&[gateway]).applied()[1]["spec"]["template"]["spec"];
+    assert_eq!(pod["terminationGracePeriodSeconds"], 125);
+    let variables = pod["containers"][0]["env"].as_array().unwrap();
+    assert!(variables.contains(&json!({"name": "ISTHMUS_DRAIN_SECONDS", "value": "110"})));
+}
+
+#[test]
+fn an_autoscaler_owns_the_number_of_pods_and_goes_with_its_patch() {
+    let mut cluster = with_patches(json!({
+        "deployment": "spec: {replicas: 2}",
+        "horizontalPodAutoscaler": "spec: {minReplicas: 2, maxReplicas: 9}",
+        "podDisruptionBudget": "spec: {minAvailable: 1}",
+    }));
+    let mut objects = cluster.applied();
+    assert_eq!([&objects[3]["spec"]["maxReplicas"], &objects[4]["spec"]["minAvailable"]], [9, 1]);
+    objects[1]["spec"]["replicas"] = json!(7);
+    objects.iter().for_each(|object| cluster.observe(object));
+    assert_eq!(cluster.deploy_writes(), []);
+    let writes = Cluster::with(&[vec![gateway()], objects].concat()).deploy_writes();
+    let deleted = writes.iter().filter(|it| it.action == Action::Delete).map(|it| it.target.to_string());
+    assert_eq!(
+        Vec::from_iter(deleted),
+        ["HorizontalPodAutoscaler shop/web-isthmus", "PodDisruptionBudget shop/web-isthmus"]
+    );
 }
