@@ -2,13 +2,12 @@
 
 use clap::{Args, Subcommand};
 use injection::Revision;
-use serde::Serialize;
-use serde::de::DeserializeOwned;
+use mesh::model::Namespace;
 
 use super::duration::parse_duration;
 use crate::kubernetes::manifests::{Gateways, ServiceType};
-use crate::kubernetes::profile::read_values;
 use crate::kubernetes::settings::Workloads;
+use crate::kubernetes::values_file::{Settings, ValuesFile};
 use crate::manifests;
 
 /// The default container image, which has all binaries of this version.
@@ -45,11 +44,14 @@ pub(crate) struct InstallProfile {
     /// cluster keeps its profile
     #[arg(long = "hub-address", value_name = "HOST:PORT", value_delimiter = ',', conflicts_with = "revision")]
     pub(crate) hub_addresses: Vec<String>,
-    /// Let the agent deploy pods and a Service for each Gateway of the Gateway API; see docs/install/gateway-api.md.
+    /// Let the agent deploy pods and a Service for each Gateway of the Gateway API in every namespace; see docs/install/gateway-api.md.
     /// Without -f and --set, the cluster keeps its profile [default: the installed setting, otherwise false]
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     #[arg(conflicts_with = "revision")]
     pub(crate) managed_gateways: Option<bool>,
+    /// Like --managed-gateways, but the agent gets permissions only in these namespaces. The list replaces the installed list
+    #[arg(long, value_name = "NAMESPACE", value_delimiter = ',', conflicts_with_all = ["revision", "managed_gateways"])]
+    pub(crate) managed_gateways_in: Vec<Namespace>,
     #[command(flatten)]
     pub(crate) platform: PlatformOptions,
     /// Continue even if the preflight check finds an error
@@ -190,7 +192,7 @@ pub(crate) struct InstallOptions {
 
 #[derive(Debug, Default, Args)]
 pub(crate) struct PlatformOptions {
-    /// File with settings for pods and Services, such as tolerations and load balancer annotations; see
+    /// File with settings for pods, Services and components, such as tolerations and load balancer annotations; see
     /// docs/install/settings.md. It replaces the settings of an earlier installation [default: those settings]
     #[arg(long, value_name = "FILE")]
     pub(crate) values: Option<std::path::PathBuf>,
@@ -201,8 +203,8 @@ pub(crate) struct PlatformOptions {
 
 impl PlatformOptions {
     /// The settings in the file of `--values`.
-    pub(crate) fn read<T: DeserializeOwned + Serialize + Default>(&self) -> anyhow::Result<Option<T>> {
-        self.values.as_deref().map(|path| read_values(&manifests::read_one(path)?)).transpose()
+    pub(crate) fn read<T: Settings>(&self) -> anyhow::Result<Option<ValuesFile<T>>> {
+        self.values.as_deref().map(|path| ValuesFile::read(&manifests::read_one(path)?)).transpose()
     }
 
     /// Applies `--image-pull-secret`.

@@ -25,7 +25,7 @@ use crate::kubernetes::manifests::{HUB_NAMESPACE, ServiceType, hub_secret_name};
 use crate::kubernetes::object::to_yaml;
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::settings::HubSettings;
-use crate::kubernetes::{apply, hub_address, hub_move, hub_plan, neighbours, wait};
+use crate::kubernetes::{apply, hub_address, hub_move, hub_plan, neighbours, values_file, wait};
 use crate::output::{self, note};
 
 /// The value of `--address` that stands for the addresses of the hub's Services or nodes.
@@ -33,7 +33,7 @@ const AUTO: &str = "auto";
 
 /// `given` replaces the settings of `--values`.
 pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<HubSettings>) -> Result<u8> {
-    let given = given.map_or_else(|| options.install.platform.read(), |settings| Ok(Some(settings)))?;
+    let given = given.map_or_else(|| options.install.platform.read(), |settings| Ok(Some(settings.into())))?;
     let client = connect(&options.context).await?;
     if !options.install.helm_values {
         neighbours::refuse_helm(&client, "hub", "change it with `helm upgrade`; --helm-values prints its values")
@@ -49,7 +49,7 @@ pub(super) async fn hub(context: &Context, options: InstallHub, given: Option<Hu
         Some(installation) => installation,
         None => new_installation(&client, &home, (cluster_uid, &facts), &options).await?,
     };
-    installation.settings = given.unwrap_or(installation.settings);
+    values_file::apply(given, &mut installation.settings)?;
     options.install.platform.set_pull_secrets(&mut installation.settings.workloads);
     installation.settings.check()?;
     let voters = if is_new { voter_count(&options)?.unwrap_or(1) } else { installation.voters.len() as u64 };

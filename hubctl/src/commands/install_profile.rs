@@ -1,6 +1,5 @@
 //! `hubctl install`: brings a cluster to what a profile, IstioOperator files and `--set` describe.
 
-use std::collections::BTreeSet;
 use std::io::IsTerminal as _;
 use std::time::Duration;
 
@@ -11,9 +10,9 @@ use hint::Hint;
 use hub_client::OperatorCredential;
 use injection::Revision;
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
+use k8s_openapi::api::core::v1::{ConfigMap, Pod};
 use kube::Client;
-use kube::api::{Api, ObjectMeta};
+use kube::api::{Api, ListParams};
 use mesh::model::{ClusterName, SYSTEM_NAMESPACE};
 use tokio::time::Instant;
 
@@ -28,7 +27,7 @@ use crate::kubernetes::object::Object;
 use crate::kubernetes::preflight::Facts;
 use crate::kubernetes::profile::{self, Request};
 use crate::kubernetes::settings::{HubSettings, ServiceOptions};
-use crate::kubernetes::{apply, crds, neighbours, wait};
+use crate::kubernetes::{apply, crds, deployed_gateways, neighbours, values_file, wait};
 use crate::manifests;
 use crate::output::{self, Format, note};
 
@@ -68,8 +67,14 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
         member.revisions.insert(revision.clone(), image);
         Plan::of_revision(&client, &member, &revision).await?
     } else {
-        member.settings = given.unwrap_or(member.settings);
+        values_file::apply(given, &mut member.settings)?;
+        let cni = member.profile.cni.clone();
         update(&mut member, &options, &request, is_new);
+        if cni.enabled && !member.profile.cni.enabled && !request.names_cni && is_cni_in_use(&client).await? {
+            member.profile.cni = cni;
+            note("the CNI plugin stays, because pods use it; to remove it, pass --set components.cni.enabled=false");
+        }
+        deployed_gateways::warn_of_abandoned(&client, &member.settings).await;
         member.beside_istio = neighbours::has_istio(&client).await?;
         join::check(&facts, &mut member, options.skip_preflight || options.dry_run)?;
         Plan::of(&client, &member, is_new).await?
@@ -107,12 +112,20 @@ async fn keep_unmanaged_mesh_config(client: &Client, request: &mut Request) -> R
     Ok(())
 }
 
+async fn is_cni_in_use(client: &Client) -> Result<bool> {
+    let meshed = ListParams::default().labels(injection::MESHED_LABEL);
+    let pods = Api::<Pod>::all(client.clone()).list(&meshed).await.map_err(explain)?;
+    let mut containers = pods.iter().flat_map(|pod| &pod.spec).flat_map(|spec| &spec.init_containers).flatten();
+    Ok(containers.any(|container| container.name == injection::VALIDATION_CONTAINER))
+}
+
 /// Applies the command line to what is installed. Flags that are about something else leave the profile alone.
 fn update(member: &mut Member, options: &InstallProfile, request: &Request, is_new: bool) {
+    let changes_managed_gateways = options.managed_gateways.is_some() || !options.managed_gateways_in.is_empty();
     let is_about_else = options.image.is_some()
         || options.platform.is_given()
         || !options.hub_addresses.is_empty()
-        || options.managed_gateways.is_some();
+        || changes_managed_gateways;
     if is_new || !is_about_else || !options.files.is_empty() || !options.settings.is_empty() {
         member.profile = request.profile.clone();
     }
@@ -124,7 +137,10 @@ fn update(member: &mut Member, options: &InstallProfile, request: &Request, is_n
         settings.workloads.image_pull_secrets.clone_from(names);
     }
     options.platform.set_pull_secrets(&mut settings.workloads);
-    settings.managed_gateways = options.managed_gateways.unwrap_or(settings.managed_gateways);
+    if changes_managed_gateways {
+        settings.managed_gateways = options.managed_gateways == Some(true);
+        settings.managed_gateways_in.clone_from(&options.managed_gateways_in);
+    }
     if !options.hub_addresses.is_empty() {
         settings.hub_addresses.clone_from(&options.hub_addresses);
     }
@@ -150,7 +166,8 @@ impl Plan {
         if !is_new {
             plan.crds = changes::of_applying(client, &crds::own(client).await?).await?;
             let control_plane = apply::only_served(client, member.control_plane(None)?).await?;
-            plan.control_plane = changes::of_applying(client, &control_plane).await?;
+            let namespaces = deployed_gateways::missing_namespaces(client, &member.settings).await?;
+            plan.control_plane = changes::of_applying(client, &[namespaces, control_plane].concat()).await?;
             plan.proxies = changes::of_applying(client, &member.proxies()?).await?;
         }
         let objects = member.profile_objects()?;
@@ -161,6 +178,7 @@ impl Plan {
         plan.cni = cni;
         plan.proxies.extend::<Vec<_>>(others);
         plan.proxies.extend(changes::of_pruning(client, &objects).await?);
+        plan.proxies.extend(deployed_gateways::surplus_roles(client, &member.settings).await?);
         Ok(plan)
     }
 
@@ -217,15 +235,9 @@ impl Plan {
 /// They are the operator's: made once, never changed or deleted. Mesh-wide policies are in the root namespace.
 async fn missing_namespaces(client: &Client, objects: &[Object]) -> Result<Vec<Change>> {
     let names = objects.iter().filter_map(|object| object.namespace.as_deref()).chain([ROOT_NAMESPACE]);
-    let mut missing = Vec::new();
     let is_ours = |name: &&str| objects.iter().any(|it| it.resource.kind == "Namespace" && it.name == *name);
-    for name in BTreeSet::from_iter(names.filter(|name| !is_ours(name))) {
-        if Api::<Namespace>::all(client.clone()).get_opt(name).await.map_err(explain)?.is_none() {
-            let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
-            missing.push(Change::new(Action::Create, Object::new(&Namespace { metadata, ..Namespace::default() })?));
-        }
-    }
-    Ok(missing)
+    let missing = changes::missing_namespaces(client, names.filter(|name| !is_ours(name)).collect()).await?;
+    Ok(missing.into_iter().map(|object| Change::new(Action::Create, object)).collect())
 }
 
 fn is_confirmed(context: &str) -> Result<bool> {
@@ -296,8 +308,11 @@ async fn start_mesh(
     };
     let home = Home::of_context(name)?;
     let earlier = home.installation()?;
-    let of_hub =
-        HubSettings { workloads: member.settings.workloads.clone(), service: member.settings.gateway_service.clone() };
+    let of_hub = HubSettings {
+        workloads: member.settings.workloads.clone(),
+        service: member.settings.gateway_service.clone(),
+        ..HubSettings::default()
+    };
     // Reserved addresses are those of the gateways.
     let of_hub = earlier
         .is_none()
@@ -330,5 +345,5 @@ async fn start_mesh(
         keep_on_failure: false,
         install: install(),
     };
-    Box::pin(join::on_kubernetes(client, name.to_owned(), join, Some(member.settings.clone()))).await.map(drop)
+    Box::pin(join::on_kubernetes(client, name.to_owned(), join, Some(member.settings.clone().into()))).await.map(drop)
 }

@@ -25,7 +25,8 @@ use crate::kubernetes::object::to_yaml;
 use crate::kubernetes::preflight::{self, Facts};
 use crate::kubernetes::rollback::Rollback;
 use crate::kubernetes::settings::{MemberSettings, PlatformDefaults, WEBHOOK_PORT};
-use crate::kubernetes::{apply, changes, crds, gateway_address, hub_address, neighbours};
+use crate::kubernetes::values_file::{self, ValuesFile};
+use crate::kubernetes::{apply, changes, crds, deployed_gateways, gateway_address, hub_address, neighbours};
 use crate::output::{self, note};
 use steps::Steps;
 
@@ -74,7 +75,7 @@ pub(super) async fn on_kubernetes(
     client: &Client,
     context: String,
     options: JoinCluster,
-    given: Option<MemberSettings>,
+    given: Option<ValuesFile<MemberSettings>>,
 ) -> Result<u8> {
     let cluster = ClusterName::new(options.name)?;
     let is_new = refuse_other_name(client, &cluster).await?.is_none();
@@ -95,7 +96,7 @@ pub(super) async fn on_kubernetes(
         no_dns: options.no_dns,
         ..recorded_member(client).await?.unwrap_or(new)
     };
-    member.settings = given.unwrap_or(member.settings);
+    values_file::apply(given, &mut member.settings)?;
     options.install.platform.set_pull_secrets(&mut member.settings.workloads);
     check(&facts, &mut member, options.install.skips_preflight())?;
     let grants = Grants { secrets_in: options.secrets_in, join };
@@ -109,7 +110,9 @@ pub(super) async fn on_kubernetes(
     }
     neighbours::refuse_helm(client, "agent", "change it with `helm upgrade`; --helm-values prints values").await?;
     let crds = crds::own(client).await?;
-    let control_plane = apply::only_served(client, member.control_plane(Some(&grants))?).await?;
+    deployed_gateways::warn_of_abandoned(client, &member.settings).await;
+    let mut control_plane = deployed_gateways::missing_namespaces(client, &member.settings).await?;
+    control_plane.extend(apply::only_served(client, member.control_plane(Some(&grants))?).await?);
     let mut proxies = member.proxies()?;
     // They follow the image.
     proxies.extend(changes::of_applying(client, &member.profile_objects()?).await?.into_iter().map(|it| it.object));
@@ -155,6 +158,8 @@ pub(super) fn check(facts: &Facts, member: &mut Member, is_skipped: bool) -> Res
     /// The webhook's port in 0.1.0, and so in the NetworkPolicies that were written for it.
     const EARLIER_PORT: u16 = 15017;
     member.settings.check()?;
+    // Some settings contradict each other only in the finished objects.
+    member.proxies().and(member.profile_objects())?;
     let is_confined = facts.policies_name_port(EARLIER_PORT) && !facts.policies_name_port(WEBHOOK_PORT);
     if is_confined && member.settings.webhook_port.is_none() {
         member.settings.webhook_port = Some(EARLIER_PORT);

@@ -8,6 +8,7 @@ use crate::context::Context;
 use crate::kubernetes::client::connect;
 use crate::kubernetes::manifests::Member;
 use crate::kubernetes::preflight::{self, Facts, Severity};
+use crate::kubernetes::values_file;
 use crate::output::{self, Table, note};
 
 /// Exit code 1 if a join would fail.
@@ -23,7 +24,7 @@ pub(super) async fn run(context: &Context, options: Preflight) -> Result<u8> {
             ..Member::new("new".parse()?, IMAGE.to_owned())
         },
     };
-    member.settings = given.unwrap_or(member.settings);
+    values_file::apply(given, &mut member.settings)?;
     options.platform.set_pull_secrets(&mut member.settings.workloads);
     member.settings.check()?;
     let obstacles = preflight::of_member(&facts, &member);

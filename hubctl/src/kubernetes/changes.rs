@@ -10,7 +10,7 @@ use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Service, ServiceAccount};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, Role, RoleBinding};
-use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
+use kube::api::{Api, ApiResource, DeleteParams, DynamicObject, ListParams, ObjectMeta, Patch, PatchParams};
 use kube::{Client, ResourceExt};
 use serde::Serialize;
 use serde_json::Value;
@@ -159,6 +159,18 @@ pub(crate) async fn of_pruning(client: &Client, wanted: &[Object]) -> Result<Vec
         }
     }
     Ok(changes)
+}
+
+/// Those of the operator's namespaces that do not exist. They get no label of ours, so nothing deletes them.
+pub(crate) async fn missing_namespaces(client: &Client, names: BTreeSet<&str>) -> Result<Vec<Object>> {
+    let mut missing = Vec::new();
+    for name in names {
+        if Api::<Namespace>::all(client.clone()).get_opt(name).await.map_err(explain)?.is_none() {
+            let metadata = ObjectMeta { name: Some(name.to_owned()), ..ObjectMeta::default() };
+            missing.push(Object::new(&Namespace { metadata, ..Namespace::default() })?);
+        }
+    }
+    Ok(missing)
 }
 
 /// Makes the changes in their order.

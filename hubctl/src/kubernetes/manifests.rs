@@ -4,9 +4,11 @@ mod admission;
 mod agent;
 mod cni;
 mod dns;
+mod drain;
 mod edge;
 mod exposed;
 mod gateway;
+mod gateway_policy;
 mod hub;
 mod hub_restore;
 mod parts;
@@ -42,6 +44,7 @@ pub(crate) use hub::{
 pub(crate) use parts::{
     CNI_NAMESPACE, HUB_NAMESPACE, MANAGED_BY, NAME_LABEL, OF_GATEWAYS, OF_PROFILE, PART_OF, namespace, namespace_of,
 };
+pub(crate) use roles::{GATEWAY_MANAGER, gateway_manager};
 
 /// What a member cluster gets. It is recorded there, so that `join-cluster` and `install` each keep what the other chose.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -106,6 +109,10 @@ impl Member {
     /// What the cluster needs to join, in the order in which it is applied. CRDs come before.
     pub(crate) fn control_plane(&self, grants: Option<&Grants>) -> Result<Vec<Object>> {
         let mut objects = vec![Object::new(&namespace(mesh::model::SYSTEM_NAMESPACE))?];
+        // Before the ClusterRole loses these rules.
+        for namespace in BTreeSet::from_iter(&self.settings.managed_gateways_in) {
+            objects.extend(gateway_manager(namespace.as_str())?);
+        }
         objects.extend(self.record_and_roles()?);
         if let Some(Grants { secrets_in, join }) = grants {
             for namespace in secrets_in {
@@ -130,7 +137,7 @@ impl Member {
 
     /// What the agents of all revisions share.
     pub(crate) fn record_and_roles(&self) -> Result<Vec<Object>> {
-        let (roles, policy) = (roles::objects(&self.settings)?, admission::agent_policy(&self.settings)?);
+        let (roles, policy) = (roles::objects(&self.settings)?, admission::agent_policy(&self.image, &self.settings)?);
         Ok([vec![self.record()?], roles, roles::aggregated(self.beside_istio)?, policy].concat())
     }
 
@@ -151,14 +158,15 @@ impl Member {
     /// What starts once the cluster is a member: the agent writes the credentials that these pods mount.
     pub(crate) fn proxies(&self) -> Result<Vec<Object>> {
         let settings = self.effective_settings();
-        Ok([self.gateways.objects(&self.image, &settings)?, dns::objects(&self.image, &settings)?].concat())
+        Ok([self.gateways.objects(&self.image, &self.profile, &settings)?, dns::objects(&self.image, &settings)?]
+            .concat())
     }
 
     /// The CNI plugin; and MeshConfig, ingress and egress gateways, in namespaces that belong to the operator.
     pub(crate) fn profile_objects(&self) -> Result<Vec<Object>> {
         let Profile { mesh_config, edge_gateways, cni, .. } = &self.profile;
-        let all = self.effective_settings().workloads;
-        let mut objects = if cni.enabled { cni::objects(cni, &self.image, &all)? } else { Vec::new() };
+        let settings = self.effective_settings();
+        let mut objects = if cni.enabled { cni::objects(cni, &self.image, &settings.workloads)? } else { Vec::new() };
         if !mesh_config.is_empty() {
             let data = Some([("mesh".to_owned(), serde_saphyr::to_string(mesh_config)?)].into());
             let metadata = parts::profile_metadata("agent", ROOT_NAMESPACE, "istio");
@@ -168,7 +176,7 @@ impl Member {
             objects.extend(secret_reader::for_gateways(namespace)?);
         }
         for gateway in edge_gateways {
-            objects.extend(edge::objects(gateway, &self.image, &all)?);
+            objects.extend(edge::objects(gateway, &self.image, &self.profile, &settings)?);
         }
         Ok(objects)
     }

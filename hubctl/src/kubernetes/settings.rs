@@ -5,15 +5,20 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use hint::Hint;
+use mesh::model::Namespace;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use settings::hub::Hub;
+use settings::{ClusterConfig, InvalidField, Overrides};
 
-use super::profile::PodOptions;
+use super::profile::{DNS_LABEL, PodOptions};
 
 /// The port of the webhooks in the agent's pod. The firewalls of private GKE and EKS clusters let the API server reach it.
 pub(crate) const WEBHOOK_PORT: u16 = 10250;
 /// The agent's other ports.
 const AGENT_PORTS: [u16; 3] = [15010, 15012, 15020];
+/// Their pods and Secrets are trusted as parts of the mesh.
+pub(crate) const OWN_NAMESPACES: [&str; 3] = [mesh::model::SYSTEM_NAMESPACE, "isthmus-hub", "isthmus-cni"];
 const OBJECT_NAME: &str = r"^[a-z0-9]([-.a-z0-9]{0,251}[a-z0-9])?$";
 
 /// What every workload of an installation gets.
@@ -78,8 +83,15 @@ pub(crate) struct MemberSettings {
     /// Whether each gateway has one load balancer for UDP and another for TCP. It has no effect on node ports.
     pub(crate) separate_tcp_service: Option<bool>,
     /// Whether the agent deploys pods and a Service for each Gateway of the Gateway API. It can then create Deployments
-    /// and read Secrets and ConfigMaps in every namespace.
+    /// and read Secrets and ConfigMaps in every namespace. If this and `managedGatewaysIn` are omitted, they stay as installed.
     pub(crate) managed_gateways: bool,
+    /// The same with permissions only in these namespaces. It takes precedence over `managedGateways`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schemars(with = "Vec<String>", inner(pattern(DNS_LABEL)))]
+    pub(crate) managed_gateways_in: Vec<Namespace>,
+    /// Keys for the configuration files of the components; see docs/install/settings.md.
+    #[serde(skip_serializing_if = "ClusterConfig::is_empty")]
+    pub(crate) config: ClusterConfig,
     /// The port of the webhooks in the agent's pod. The default is 10250.
     #[schemars(range(min = 1024))]
     pub(crate) webhook_port: Option<u16>,
@@ -102,6 +114,9 @@ pub(crate) struct HubSettings {
     pub(crate) workloads: Workloads,
     /// Settings for the hub nodes' Services.
     pub(crate) service: ServiceOptions,
+    /// Keys for the configuration file of the hub's nodes; see docs/install/settings.md.
+    #[serde(skip_serializing_if = "Overrides::is_empty")]
+    pub(crate) config: Overrides<Hub>,
 }
 
 /// What a platform needs unless the operator chooses otherwise. It is recorded at the first installation and never
@@ -157,8 +172,7 @@ impl ServiceOptions {
 
 impl Workloads {
     fn check(&self) -> Result<()> {
-        let is_name =
-            |name: &String| name.len() <= 253 && name.split('.').all(|it| mesh::model::Namespace::new(it).is_ok());
+        let is_name = |name: &String| name.len() <= 253 && name.split('.').all(|it| Namespace::new(it).is_ok());
         if let Some(name) = self.image_pull_secrets.iter().find(|name| !is_name(name)) {
             return Err(Hint::error(format!("imagePullSecrets: invalid name {name:?}"), "list the names of Secrets"));
         }
@@ -171,13 +185,32 @@ fn refuse_replicas(path: &str, pods: &PodOptions) -> Result<()> {
     pods.replicas.map_or(Ok(()), |_| Err(Hint::error(format!("{path}.replicas: it cannot be set here"), hint)))
 }
 
+/// The error of a component's setting, as `hubctl` reports errors.
+pub(crate) fn explain_field(invalid: InvalidField) -> anyhow::Error {
+    Hint::error(format!("{}: {}", invalid.field, invalid.why), invalid.hint)
+}
+
 impl MemberSettings {
+    /// Whether the agent may deploy gateways in some namespace.
+    pub(crate) fn deploys_gateways(&self) -> bool {
+        self.managed_gateways || !self.managed_gateways_in.is_empty()
+    }
+
+    /// Whether it may in every namespace.
+    pub(crate) fn deploys_gateways_everywhere(&self) -> bool {
+        self.managed_gateways && self.managed_gateways_in.is_empty()
+    }
+
     /// Rejects what the API server would accept, or would reject only after other objects have changed.
     pub(crate) fn check(&self) -> Result<()> {
         self.workloads.check()?;
         self.gateway_service.check("gatewayService")?;
         refuse_replicas("gatewayPods", &self.gateway_pods)?;
         let invalid = |what: String, hint: &str| Err(Hint::error(what, hint));
+        self.config.check().map_err(explain_field)?;
+        if let Some(own) = self.managed_gateways_in.iter().find(|it| OWN_NAMESPACES.contains(&it.as_str())) {
+            return invalid(format!("managedGatewaysIn: no gateway is deployed in {own}"), "use another namespace");
+        }
         if self.dns_pods.replicas == Some(0) {
             return invalid("dnsPods.replicas: a cluster needs a DNS shim".to_owned(), "use 1 or more");
         }
@@ -219,6 +252,7 @@ impl HubSettings {
     /// Like [`MemberSettings::check`].
     pub(crate) fn check(&self) -> Result<()> {
         self.workloads.check()?;
+        self.config.check().map_err(|it| explain_field(it.below("config")))?;
         self.service.check("service")
     }
 
@@ -241,7 +275,8 @@ mod tests {
     use crate::manifests::SourceText;
 
     fn read(text: &str) -> Result<MemberSettings> {
-        let settings: MemberSettings = read_values(&SourceText { source: "file".to_owned(), text: text.to_owned() })?;
+        let (settings, _): (MemberSettings, _) =
+            read_values(&SourceText { source: "file".to_owned(), text: text.to_owned() })?;
         settings.check().map(|()| settings)
     }
 
@@ -255,6 +290,9 @@ mod tests {
             ("pods: {replicas: 3}", "pods.replicas"),
             ("imagePullSecrets: ['a b']", "imagePullSecrets"),
             ("gatewayService: {externalTrafficPolicy: local}", "gatewayService.externalTrafficPolicy"),
+            ("managedGatewaysIn: [isthmus-hub]", "managedGatewaysIn"),
+            ("config: {gateways: {drain_seconds: 1}}", "gateways"),
+            ("config: {gateway: {tunnel: {connections: 0}}}", "config.gateway.tunnel.connections"),
             ("webhookPort: 15020", "webhookPort"),
             ("hubProxy: proxy:3128", "hubProxy"),
             ("hubAddresses: [hub]", "hubAddresses"),

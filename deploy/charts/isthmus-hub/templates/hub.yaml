@@ -7,7 +7,8 @@
 
 {{- /* Each node has a file with its id, what all share, and all members. */}}
 {{- $parts := get $configMap.data "hub-1.yaml" | trimPrefix "node_id: 1\n" | splitList "members:\n" }}
-{{- $shared := print (first $parts | replace "the-mesh" .Values.meshId) "members:\n" }}
+{{- $own := first $parts | replace "the-mesh" .Values.meshId }}
+{{- $shared := print (include "isthmus.override" (dict "text" $own "overrides" .Values.config)) "members:\n" }}
 {{- $members := "" }}
 {{- range $index, $node := .Values.nodes }}
   {{- $member := last $parts | replace "id: 1" (printf "id: %d" (int64 .id)) | replace "hub-1." (printf "hub-%d." (add1 $index)) }}

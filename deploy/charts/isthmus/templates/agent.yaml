@@ -8,7 +8,19 @@
   {{- end }}
 {{- end }}
 
-{{- $variant := .Values.managedGateways | empty | ternary "" " with managed gateways" }}
+{{- $managed := include "isthmus.managedGateways" . | fromJson }}
+{{- range $namespace := uniq $managed.namespaces }}
+  {{- if has $namespace (list "isthmus-system" "isthmus-hub" "isthmus-cni") }}
+    {{- fail (printf "managedGatewaysIn: no gateway is deployed in %s\nhint: use another namespace" $namespace) }}
+  {{- end }}
+  {{- range list "Role" "RoleBinding" }}
+    {{- $object := get $objects (print . " isthmus-gateway-manager") }}
+    {{- $_ := set $object.metadata "namespace" $namespace }}
+    {{- include "isthmus.print" $object }}
+  {{- end }}
+{{- end }}
+
+{{- $variant := $managed.everywhere | empty | ternary "" " with managed gateways" }}
 {{- range list "ServiceAccount agent" (print "ClusterRole isthmus-agent" $variant) "ClusterRoleBinding isthmus-agent" "Role agent" "RoleBinding agent" }}
   {{- include "isthmus.print" (get $objects .) }}
 {{- end }}
@@ -18,9 +30,14 @@
 {{- end }}
 
 {{- if semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version }}
-  {{- range list (print "ValidatingAdmissionPolicy isthmus-agent" $variant) "ValidatingAdmissionPolicyBinding isthmus-agent" }}
-    {{- include "isthmus.print" (get $objects .) }}
+  {{- $policy := get $objects "ValidatingAdmissionPolicy isthmus-agent" }}
+  {{- if or $managed.everywhere $managed.namespaces }}
+    {{- $policy = get $objects "ValidatingAdmissionPolicy isthmus-agent with managed gateways" }}
+    {{- $_ := set (index $policy.spec.variables 0) "expression" (toJson .Values.image) }}
+    {{- $_ = set (index $policy.spec.variables 1) "expression" (toJson $managed.namespaces | printf "dyn(%s)") }}
   {{- end }}
+  {{- include "isthmus.print" $policy }}
+  {{- include "isthmus.print" (get $objects "ValidatingAdmissionPolicyBinding isthmus-agent") }}
 {{- end }}
 
 {{- range $namespace := uniq .Values.secretsIn }}
@@ -46,6 +63,7 @@
 {{- $webhookPort = .Values.webhookPort | default $webhookPort | int }}
 {{- if has $webhookPort (list 15010 15012 15020) }}{{ fail "webhookPort: the agent uses this port for something else\nhint: use a port such as 9443" }}{{ end }}
 {{- $shared = replace ":10250'" (printf ":%d'" $webhookPort) $shared }}
+{{- $shared = include "isthmus.override" (dict "text" $shared "overrides" (.Values.config).agent) }}
 {{- with .Values.sidecarResources }}
   {{- $shared = printf "%ssidecar_resources: {\"requests\":%s,\"limits\":%s}\n" $shared (.requests | default dict | toJson) (.limits | default dict | toJson) }}
 {{- end }}
@@ -62,7 +80,8 @@
 {{- range $revision, $image := set (deepCopy .Values.revisions) "" .Values.image }}
   {{- $name := list "agent" $revision | compact | join "-" }}
   {{- $config := $shared }}
-  {{- if and $.Values.managedGateways (not $revision) }}{{ $config = print $config "managed_gateways: true\n" }}{{ end }}
+  {{- if and $managed.namespaces (not $revision) }}{{ $config = printf "%smanaged_gateways_in: %s\n" $config (toJson $managed.namespaces) }}{{ end }}
+  {{- if and $managed.everywhere (not $revision) }}{{ $config = print $config "managed_gateways: true\n" }}{{ end }}
   {{- if $revision }}{{ $config = printf "%srevision: '%s'\n" $config $revision }}{{ end }}
   {{- range $kind := list "ConfigMap" "Service" "PodDisruptionBudget" "Deployment" }}
     {{- $label := printf `"app.kubernetes.io/name":"isthmus-%s"` $name }}

@@ -40,6 +40,7 @@
   {{- $_ = set $container "ports" (concat $sorted $container.ports) }}
   {{- $_ = merge (set $spec.template.metadata.labels "gateway.isthmus.dev/role" .role) .labels }}
   {{- if .hostPorts }}{{ $_ = set $spec.strategy "rollingUpdate" (dict "maxSurge" 0 "maxUnavailable" 1) }}{{ end }}
+  {{- include "isthmus.configureGateway" (dict "root" $ "overrides" ($.Values.config).edgeGateway "pods" .pods "configMap" $own.ConfigMap "workload" $own.Deployment) }}
   {{- include "isthmus.setPods" (dict "root" $ "workload" $own.Deployment "image" $.Values.image "config" (get $own.ConfigMap.data "gateway.yaml") "pods" .pods) }}
   {{- with .autoscaling }}
     {{- $_ = mergeOverwrite $own.HorizontalPodAutoscaler.spec . }}

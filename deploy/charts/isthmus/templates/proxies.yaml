@@ -33,6 +33,10 @@
   {{- $data := (get $objects "ConfigMap gateway").data }}
   {{- $_ := set $data "gateway.yaml" (printf "%stunnel: {%s}\n" (get $data "gateway.yaml") (join ", " .)) }}
 {{- end }}
+{{- $gateway := dict "configMap" (get $objects "ConfigMap gateway") "workload" (get $objects "StatefulSet gateway") }}
+{{- include "isthmus.configureGateway" (dict "root" $ "overrides" (.Values.config).gateway "pods" .Values.gatewayPods "configMap" $gateway.configMap "workload" $gateway.workload) }}
+{{- $dns := (get $objects "ConfigMap dns").data }}
+{{- $_ = set $dns "dns.yaml" (include "isthmus.override" (dict "text" (get $dns "dns.yaml") "overrides" (.Values.config).dns)) }}
 {{- range $name, $kind := dict "gateway" "StatefulSet" "dns" "Deployment" }}
   {{- $config := get (get $objects (print "ConfigMap " $name)).data (print $name ".yaml") }}
   {{- include "isthmus.setPods" (dict "root" $ "pods" (get $.Values (print $name "Pods")) "workload" (get $objects (print $kind " " $name)) "image" $.Values.image "config" $config) }}

@@ -11,7 +11,7 @@ use crate::failure::describe;
 use crate::kubernetes::cluster_dns::Forwarders;
 use crate::kubernetes::manifests::Member;
 use crate::kubernetes::object::Object;
-use crate::kubernetes::{admission_probe, apply, changes, crds, gateway_address, wait};
+use crate::kubernetes::{admission_probe, apply, changes, crds, deployed_gateways, gateway_address, wait};
 use crate::output::note;
 
 /// How long a join waits for the cluster's DNS. A mounted ConfigMap takes up to a minute, and a reload half of one.
@@ -44,6 +44,7 @@ impl Steps<'_> {
         // The cluster's DNS takes its time to load it, so the other steps run meanwhile.
         let pointed = if forwards { self.dns.point_at_shim(client).await } else { Ok(()) };
         wait::until_ready(client, &["agent"], deadline).await?;
+        changes::execute(client, &deployed_gateways::surplus_roles(client, &self.member.settings).await?).await?;
         apply::apply(client, &self.proxies).await?;
         until_proxies_are_ready(client, self.member, deadline).await?;
         let loaded = match pointed {

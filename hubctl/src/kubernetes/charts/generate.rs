@@ -7,7 +7,7 @@ use serde_json::{Map, json};
 
 use super::*;
 use crate::cli::IMAGE;
-use crate::kubernetes::manifests::{JoinSecret, MANAGED_BY, all_crds, tests::hub};
+use crate::kubernetes::manifests::{JoinSecret, MANAGED_BY, all_crds, gateway_manager, tests::hub};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
 
@@ -73,6 +73,7 @@ fn member_prototypes() -> Map<String, Value> {
             all.insert(object.title() + suffix, for_helm(&object));
         }
     }
+    all.extend(prototypes(gateway_manager("the-namespace").unwrap()));
     member.settings.managed_gateways = true;
     for object in member.record_and_roles().unwrap() {
         if ["ClusterRole isthmus-agent", "ValidatingAdmissionPolicy isthmus-agent"].contains(&object.title().as_str()) {
@@ -130,10 +131,12 @@ fn files<T: JsonSchema + Serialize>(
     let mut defaults = json!(values);
     remove_nulls(&mut defaults);
     defaults.as_object_mut().unwrap().retain(|key, _| !required.contains(&key.as_str()));
+    // The templates must see whether it is omitted.
+    defaults.as_object_mut().unwrap().shift_remove("managedGateways");
     let mut schema = schema::<T>(&defaults);
-    // Pods are described once.
+    // Pods are described once, and configuration files have their own reference.
     let mut keys = settings::keys_of_schema(&schema);
-    keys.retain(|key| !key.path.to_lowercase().contains("pods."));
+    keys.retain(|key| !key.path.to_lowercase().contains("pods.") && !key.path.starts_with("config."));
     // Helm adds it to the values of a subchart.
     schema["properties"]["global"] = json!({"type": "object"});
     let version = env!("CARGO_PKG_VERSION");

@@ -143,6 +143,15 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
     assert_same_member(member.clone(), Some(grants.clone()));
     (member.beside_istio, member.profile.cni.pods) = (true, Default::default());
     (member.settings.separate_tcp_service, member.settings.hub_proxy_secret) = (Some(true), Some("proxy".to_owned()));
+    member.settings.managed_gateways_in = ["shop", "7", "shop"].map(|name| name.parse().unwrap()).into();
+    member.settings.config = from_value(json!({
+        "agent": {"svid_ttl_seconds": 600, "group_labels": []},
+        "gateway": {"drain_seconds": 0, "tunnel": {"socket_buffer_bytes": 8_388_608, "sharing": false, "splice_with": []}},
+        "dns": {"tcp": {"max_connections": 9}, "cache": {"max_entries": 0}},
+    })).unwrap();
+    member.profile.mesh_config["defaultConfig"]["terminationDrainDuration"] = json!("1m30.5s");
+    let annotations = &mut member.profile.edge_gateways[0].pods.annotations;
+    annotations.insert("proxy.istio.io/config".to_owned(), "terminationDrainDuration: 2h".to_owned());
     grants.join.trust_domain = "east.example".parse().ok();
     assert_same_member(member, Some(grants));
 }
@@ -152,8 +161,11 @@ fn the_chart_of_a_member_has_the_objects_of_hubctl() {
 fn the_chart_of_the_hub_has_the_objects_of_hubctl() {
     let mut large = Hub { service_type: ServiceType::LoadBalancer, storage_class: Some("fast".to_owned()), ..hub(5) };
     (large.voters[1].id, large.voters[1].advertised.api) = (12, "[fd00::1]:7443".to_owned());
-    large.settings =
-        HubSettings { workloads: from_value(workloads()).unwrap(), service: from_value(service()).unwrap() };
+    large.settings = HubSettings {
+        workloads: from_value(workloads()).unwrap(),
+        service: from_value(service()).unwrap(),
+        config: from_value(json!({"snapshot_every": 10_000_000})).unwrap(),
+    };
     for hub in [hub(1), hub(3), large] {
         assert_same("isthmus-hub", &HubValues::new(&hub), &hub.objects().unwrap());
     }
@@ -222,6 +234,14 @@ fn mistakes_in_values_are_refused_with_their_key() {
         ("isthmus", "{cluster: a, pods: {replicas: 3}}", "pods.replicas"),
         ("isthmus", "{cluster: a, gatewayService: {loadBalancerKlass: b}}", "loadBalancerKlass"),
         ("isthmus", "{cluster: a, podMonitor: {interval: often}}", "/podMonitor/interval"),
+        ("isthmus", "{cluster: a, managedGatewaysIn: [isthmus-hub]}", "managedGatewaysIn"),
+        (
+            "isthmus",
+            "{cluster: a, config: {gateway: {tunnel: {connections: 9}}}}",
+            "/config/gateway/tunnel/connections",
+        ),
+        ("isthmus", "{cluster: a, config: {gateway: {tunnel: {ackEvery: 4}}}}", "ackEvery"),
+        ("isthmus", "{cluster: a, config: {agent: {data_dir: /}}}", "data_dir"),
         ("isthmus-hub", "{meshId: a}", "nodes"),
         ("isthmus-hub", "{meshId: a, nodes: [{id: 1, api: \"a':1\", join: 'a:2'}]}", "/nodes/0/api"),
     ] {

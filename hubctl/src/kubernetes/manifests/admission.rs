@@ -8,7 +8,8 @@ use k8s_openapi::api::admissionregistration::v1::{ValidatingAdmissionPolicy, Val
 use mesh::model::SYSTEM_NAMESPACE;
 use serde_json::{Value, from_value, json};
 
-use super::parts::{CNI_NAMESPACE, HUB_NAMESPACE, OF_GATEWAYS, cluster_metadata};
+use super::gateway_policy;
+use super::parts::cluster_metadata;
 use crate::kubernetes::object::Object;
 use crate::kubernetes::settings::MemberSettings;
 
@@ -25,7 +26,7 @@ pub(super) fn validator(scope: &Scope) -> Result<Object> {
 /// A role can only allow all Services and EndpointSlices or none. This narrows it to those that the agent derives from
 /// imports, and keeps those from taking the traffic of another Service. If the agent deploys Gateways, it may also
 /// write their objects.
-pub(super) fn agent_policy(settings: &MemberSettings) -> Result<Vec<Object>> {
+pub(super) fn agent_policy(image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
     let rule = |group: &str, resource: &str| {
         let operations = ["CREATE", "UPDATE", "DELETE"];
         json!({"apiGroups": [group], "apiVersions": ["*"], "resources": [resource], "operations": operations})
@@ -46,45 +47,21 @@ pub(super) fn agent_policy(settings: &MemberSettings) -> Result<Vec<Object>> {
     let mut rules = vec![rule("", "services"), rule("discovery.k8s.io", "endpointslices")];
     let of_imports = [is_own("oldObject"), is_own("object"), is_derived.to_owned()];
     let mut validations: Vec<Value> = of_imports.iter().map(|expression| validation(expression)).collect();
-    if settings.managed_gateways {
-        rules.extend([rule("apps", "deployments"), rule("", "serviceaccounts")]);
+    if settings.deploys_gateways() {
+        rules.extend(gateway_policy::RESOURCES.map(|(group, resource)| rule(group, resource)));
         let of_imports = of_imports.map(|expression| format!("({expression})")).join(" && ");
         let of_imports = format!("request.resource.resource in ['services', 'endpointslices'] && {of_imports}");
-        let message = "the agent may write only the objects of imports, and unprivileged objects of Gateways";
-        let expression = format!("({of_imports}) || ({})", is_of_a_gateway());
-        validations = vec![json!({"expression": expression, "message": message, "reason": "Forbidden"})];
+        validations = gateway_policy::validations(&of_imports);
     }
     let spec = from_value(json!({
         "failurePolicy": "Fail",
         "matchConstraints": {"resourceRules": rules},
         "matchConditions": [{"name": "agent", "expression": is_agent}],
+        "variables": settings.deploys_gateways().then(|| gateway_policy::variables(image, settings)),
         "validations": validations,
     }))?;
     let metadata = cluster_metadata("agent", POLICY);
     let policy = ValidatingAdmissionPolicy { metadata: metadata.clone(), spec, status: None };
     let spec = from_value(json!({"policyName": POLICY, "validationActions": ["Deny"]}))?;
     Ok(vec![Object::new(&policy)?, Object::new(&ValidatingAdmissionPolicyBinding { metadata, spec })?])
-}
-
-/// The expression for a write to an object of a Gateway. Its pods have their own service account and no access to the node.
-fn is_of_a_gateway() -> String {
-    let (label, value) = OF_GATEWAYS;
-    let is_labelled =
-        |it: &str| format!("({it} == null || {it}.metadata.?labels[?'{label}'].orValue('') == '{value}')");
-    let is_unprivileged = "[object.spec.template.spec].all(pod, pod.serviceAccountName == object.metadata.name \
-        && !pod.?hostNetwork.orValue(false) && !pod.?hostPID.orValue(false) && !pod.?hostIPC.orValue(false) \
-        && pod.volumes.all(it, has(it.projected) || has(it.emptyDir)) \
-        && (pod.containers + pod.?initContainers.orValue([])).all(it, it.securityContext.runAsNonRoot \
-        && !it.securityContext.allowPrivilegeEscalation && !has(it.securityContext.capabilities.add)))";
-    let conditions = [
-        is_labelled("oldObject"),
-        is_labelled("object"),
-        format!("!(request.namespace in ['{SYSTEM_NAMESPACE}', '{HUB_NAMESPACE}', '{CNI_NAMESPACE}'])"),
-        format!(
-            "(object == null || request.resource.resource == 'serviceaccounts' \
-             || (request.resource.resource == 'services' && size(object.spec.?externalIPs.orValue([])) == 0) \
-             || (request.resource.resource == 'deployments' && {is_unprivileged}))"
-        ),
-    ];
-    conditions.join(" && ")
 }

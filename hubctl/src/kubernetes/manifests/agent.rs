@@ -18,7 +18,7 @@ use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, mounted, port, sc
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
 use crate::kubernetes::profile::{PodOptions, Profile};
-use crate::kubernetes::settings::{MemberSettings, WEBHOOK_PORT};
+use crate::kubernetes::settings::{MemberSettings, WEBHOOK_PORT, explain_field};
 
 const NAME: &str = "agent";
 const DISCOVERY: u16 = 15010;
@@ -54,7 +54,9 @@ pub(super) fn objects(
     profile: &Profile,
     settings: &MemberSettings,
 ) -> Result<Vec<Object>> {
-    let (name, mut config) = (injection::agent_name(revision), config(cluster, webhook_port(settings)));
+    let name = injection::agent_name(revision);
+    let mut config =
+        settings.config.agent.apply_to_text(&config(cluster, webhook_port(settings))).map_err(explain_field)?;
     if let Some(resources) = &profile.sidecar_resources {
         config.push_str(&format!("sidecar_resources: {}\n", serde_json::to_string(resources)?));
     }
@@ -67,8 +69,11 @@ pub(super) fn objects(
         config.push_str(&format!("{key}: {}\n", serde_json::to_string(list)?));
     }
     // Agents of other revisions never write, and may be too old to know the key.
-    if settings.managed_gateways && revision.is_none() {
-        config.push_str("managed_gateways: true\n");
+    if settings.deploys_gateways() && revision.is_none() {
+        config.push_str(&match settings.deploys_gateways_everywhere() {
+            true => "managed_gateways: true\n".to_owned(),
+            false => format!("managed_gateways_in: {}\n", serde_json::to_string(&settings.managed_gateways_in)?),
+        });
     }
     config.extend(revision.map(|revision| format!("revision: '{revision}'\n")));
     let ports = vec![

@@ -8,7 +8,7 @@ use super::parts::{self, config_map, metadata, selector, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
 use super::rollout::{PROPAGATION_SECONDS, disruption_budget, placed, replaceable};
 use crate::kubernetes::object::Object;
-use crate::kubernetes::settings::MemberSettings;
+use crate::kubernetes::settings::{MemberSettings, explain_field};
 
 /// Name of the DNS shim's Deployment and Service.
 const NAME: &str = "dns";
@@ -20,7 +20,7 @@ pub(super) fn service() -> Service {
 }
 
 pub(super) fn objects(image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
-    let config = config();
+    let config = settings.config.dns.apply_to_text(&config()).map_err(explain_field)?;
     Ok(vec![
         Object::new(&config_map(NAME, "dns.yaml", &config))?,
         Object::new(&disruption_budget(NAME))?,

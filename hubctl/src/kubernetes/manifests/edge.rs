@@ -14,26 +14,33 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 
+use super::drain::{DRAIN_SECONDS, GatewayConfig};
 use super::parts::{PART_OF, config_map, name_label, profile_metadata, selector, service_account, to_map};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
 use super::rollout::{disruption_budget, placed, replaceable, strategy};
 use crate::kubernetes::object::Object;
-use crate::kubernetes::profile::{Autoscaling, EdgeGateway};
-use crate::kubernetes::settings::Workloads;
+use crate::kubernetes::profile::{Autoscaling, EdgeGateway, Profile};
+use crate::kubernetes::settings::{MemberSettings, Workloads};
 
 /// The label of its pods, with `ingress` or `egress`.
 pub(crate) const ROLE_LABEL: &str = config::GATEWAY_ROLE_LABEL;
 const MTLS: u16 = 15008;
-/// Open connections may continue for so long while a gateway ends.
-const DRAIN_SECONDS: i64 = 20;
 
-pub(super) fn objects(gateway: &EdgeGateway, image: &str, all: &Workloads) -> Result<Vec<Object>> {
-    let (name, config) = (gateway.name.as_str(), config(gateway));
+pub(super) fn objects(
+    gateway: &EdgeGateway,
+    image: &str,
+    profile: &Profile,
+    settings: &MemberSettings,
+) -> Result<Vec<Object>> {
+    let name = gateway.name.as_str();
+    let all = &settings.workloads;
+    let overrides = settings.config.edge_gateway.clone();
+    let config = GatewayConfig::new(&config(gateway), overrides, &gateway.pods.over(&all.pods), profile)?;
     let metadata = || profile_metadata(name, gateway.namespace.as_str(), name);
     let account = ObjectMeta { name: Some(account_name(gateway)), ..metadata() };
     let mut objects = vec![
         Object::new(&ServiceAccount { metadata: account, ..service_account(name) })?,
-        Object::new(&ConfigMap { metadata: metadata(), ..config_map(name, "gateway.yaml", &config) })?,
+        Object::new(&ConfigMap { metadata: metadata(), ..config_map(name, "gateway.yaml", &config.text) })?,
         Object::new(&service(gateway, metadata()))?,
         Object::new(&PodDisruptionBudget { metadata: metadata(), ..disruption_budget(name) })?,
         Object::new(&deployment(gateway, metadata(), template(gateway, image, &config, all)))?,
@@ -72,17 +79,17 @@ fn service(gateway: &EdgeGateway, mut metadata: ObjectMeta) -> Service {
     Service { metadata, spec: Some(spec), ..Service::default() }
 }
 
-fn template(gateway: &EdgeGateway, image: &str, config: &str, all: &Workloads) -> PodTemplateSpec {
+fn template(gateway: &EdgeGateway, image: &str, config: &GatewayConfig, all: &Workloads) -> PodTemplateSpec {
     let pod = ProgramPod {
         component: "gateway",
         image,
-        config,
+        config: &config.text,
         arguments: vec!["--config".to_owned(), format!("{CONFIG_DIR}/gateway.yaml")],
         ports: container_ports(gateway),
         mounted: proxy_files(&gateway.name),
         cpu: "100m",
         memory: "64Mi",
-        grace_seconds: DRAIN_SECONDS + 10,
+        grace_seconds: config.grace_seconds,
         calls_api_server: false,
     };
     let mut template = placed(replaceable(&gateway.name, pod.template()), all, &gateway.pods);

@@ -11,11 +11,13 @@ use k8s_openapi::api::apps::v1::{StatefulSet, StatefulSetSpec};
 use k8s_openapi::api::core::v1::{Service, ServicePort};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
+use super::drain::{DRAIN_SECONDS, GatewayConfig};
 use super::exposed::{ExposedPod, ServiceType};
 use super::parts::{config_map, metadata, selector, service_port};
 use super::pod::{ADMIN_PORT, CONFIG_DIR, DATA_DIR, ProgramPod, port, proxy_files};
 use super::rollout::{PROPAGATION_SECONDS, disruption_budget, placed, replaceable};
 use crate::kubernetes::object::Object;
+use crate::kubernetes::profile::Profile;
 use crate::kubernetes::settings::{MemberSettings, ServiceOptions};
 
 const NAME: &str = "gateway";
@@ -24,8 +26,6 @@ const HBONE: u16 = 15008;
 const TUNNEL: u16 = 15443;
 /// The port of the nodes that leads to `gateway-0`.
 const FIRST_NODE_PORT: u16 = 31443;
-/// How long open flows may continue while a gateway shuts down.
-const DRAIN_SECONDS: i64 = 20;
 
 /// Settings of the east-west gateways.
 #[derive(Debug, Clone, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
@@ -91,10 +91,11 @@ impl Gateways {
         (self.service_type == ServiceType::LoadBalancer).then_some(&self.annotations)
     }
 
-    pub(super) fn objects(&self, image: &str, settings: &MemberSettings) -> Result<Vec<Object>> {
-        let config = config(self);
+    pub(super) fn objects(&self, image: &str, profile: &Profile, settings: &MemberSettings) -> Result<Vec<Object>> {
+        let pods = settings.gateway_pods.over(&settings.workloads.pods);
+        let config = GatewayConfig::new(&config(self), settings.config.gateway.clone(), &pods, profile)?;
         let others = vec![
-            Object::new(&config_map(NAME, "gateway.yaml", &config))?,
+            Object::new(&config_map(NAME, "gateway.yaml", &config.text))?,
             Object::new(&disruption_budget(NAME))?,
             Object::new(&stateful_set(image, &config, self.replicas, settings))?,
         ];
@@ -148,11 +149,11 @@ drain_seconds: {DRAIN_SECONDS}
     )
 }
 
-fn stateful_set(image: &str, config: &str, replicas: u16, settings: &MemberSettings) -> StatefulSet {
+fn stateful_set(image: &str, config: &GatewayConfig, replicas: u16, settings: &MemberSettings) -> StatefulSet {
     let pod = ProgramPod {
         component: NAME,
         image,
-        config,
+        config: &config.text,
         arguments: ["--config", &format!("{CONFIG_DIR}/gateway.yaml"), "--name", "$(POD_NAME)"]
             .map(str::to_owned)
             .into(),
@@ -160,7 +161,7 @@ fn stateful_set(image: &str, config: &str, replicas: u16, settings: &MemberSetti
         mounted: proxy_files(NAME),
         cpu: "100m",
         memory: "64Mi",
-        grace_seconds: DRAIN_SECONDS + 10,
+        grace_seconds: config.grace_seconds,
         calls_api_server: false,
     };
     let spec = StatefulSetSpec {

@@ -101,12 +101,12 @@ impl Hub {
         for service in voter_services(self.service_type, &self.settings.service, voters) {
             objects.push(Object::new(&service)?);
         }
-        objects.push(Object::new(&self.config_map())?);
+        objects.push(Object::new(&self.config_map()?)?);
         objects.push(Object::new(&peers())?);
         if voters > 1 {
             objects.push(Object::new(&disruption_budget(NAME))?);
         }
-        objects.push(Object::new(&self.stateful_set())?);
+        objects.push(Object::new(&self.stateful_set()?)?);
         Ok(objects)
     }
 
@@ -128,18 +128,18 @@ impl Hub {
     /// The objects that make a pod another node.
     pub(crate) fn files_of(&self, pod: u64) -> Result<Vec<Object>> {
         let secret = self.voters.iter().filter(|voter| voter.pod == pod).map(|voter| Object::new(&tls_secret(voter)));
-        secret.chain([Object::new(&self.config_map())]).collect()
+        secret.chain([Object::new(&self.config_map()?)]).collect()
     }
 
     /// One file for each voter: they differ by `node_id`.
-    fn config_map(&self) -> ConfigMap {
-        let file = |voter: &Voter| (format!("{}.yaml", pod_name(voter.pod)), self.config(voter.id, &self.voters));
-        let data = Some(self.voters.iter().map(file).collect());
-        ConfigMap { metadata: metadata(NAME, NAME), data, ..ConfigMap::default() }
+    fn config_map(&self) -> Result<ConfigMap> {
+        let file = |voter: &Voter| Ok((format!("{}.yaml", pod_name(voter.pod)), self.config(voter.id, &self.voters)?));
+        let data = Some(self.voters.iter().map(file).collect::<Result<_>>()?);
+        Ok(ConfigMap { metadata: metadata(NAME, NAME), data, ..ConfigMap::default() })
     }
 
-    fn config(&self, id: u64, members: &[Voter]) -> String {
-        let mut text = format!(
+    fn config(&self, id: u64, members: &[Voter]) -> Result<String> {
+        let own = format!(
             "node_id: {id}
 mesh_id: {}
 data_dir: {DATA_DIR}
@@ -147,10 +147,10 @@ listen:
   api: '[::]:{API_PORT}'
   join: '[::]:{JOIN_PORT}'
   admin: '[::]:{ADMIN_PORT}'
-members:
 ",
             self.mesh_id
         );
+        let mut text = self.settings.config.apply_to_text(&own)? + "members:\n";
         for Voter { pod, id, advertised, .. } in members {
             let host = pod_host(*pod);
             text.push_str(&format!(
@@ -164,11 +164,11 @@ members:
                 advertised.api, advertised.join
             ));
         }
-        text
+        Ok(text)
     }
 
-    fn stateful_set(&self) -> StatefulSet {
-        let config = self.config(0, &[]);
+    fn stateful_set(&self) -> Result<StatefulSet> {
+        let config = self.config(0, &[])?;
         let pod = ProgramPod {
             component: NAME,
             image: &self.image,
@@ -205,7 +205,7 @@ members:
             volume_claim_templates: Some(vec![self.volume_claim()]),
             ..StatefulSetSpec::default()
         };
-        StatefulSet { metadata: metadata(NAME, NAME), spec, ..StatefulSet::default() }
+        Ok(StatefulSet { metadata: metadata(NAME, NAME), spec, ..StatefulSet::default() })
     }
 
     /// A replaced pod finds the log of its voter again.

@@ -7,6 +7,7 @@ use federation_crds::Kind;
 use federation_crds::about::{CLUSTER_ID, CLUSTERSET_ID};
 use federation_crds::descriptor::{ApiOwner, Descriptor};
 use k8s_openapi::api::rbac::v1::{ClusterRole, ClusterRoleBinding, PolicyRule, Role, RoleBinding, RoleRef, Subject};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::parts::{cluster_metadata, metadata, namespace_of, service_account};
 use crate::kubernetes::object::Object;
@@ -15,6 +16,8 @@ use crate::kubernetes::settings::MemberSettings;
 const AGENT: &str = "agent";
 /// Roles of the cluster are named after the product, for they share one space with everybody's.
 const CLUSTER_ROLE: &str = "isthmus-agent";
+/// The name of the objects of [`gateway_manager`].
+pub(crate) const GATEWAY_MANAGER: &str = "isthmus-gateway-manager";
 pub(super) const READ: &[&str] = &["get", "list", "watch"];
 pub(super) const WRITE: &[&str] = &["create", "patch", "update", "delete"];
 
@@ -132,16 +135,37 @@ fn gateway_api_rules(settings: &MemberSettings) -> Vec<PolicyRule> {
         // The agent's own class, if it is missing.
         rule(group, &["gatewayclasses"], &["create"]),
     ];
-    if settings.managed_gateways {
-        let manage = [READ, &["create", "patch", "delete"]].concat();
-        rules.extend([
-            rule("apps", &["deployments"], &manage),
-            rule("", &["serviceaccounts"], &manage),
-            // A Gateway can be in any namespace, and so can its certificates and parameters.
-            rule("", &["configmaps", "secrets"], READ),
-        ]);
+    if settings.deploys_gateways_everywhere() {
+        rules.extend(gateway_manager_rules());
     }
     rules
+}
+
+fn gateway_manager_rules() -> Vec<PolicyRule> {
+    let manage = [READ, &["create", "patch", "delete"]].concat();
+    vec![
+        rule("apps", &["deployments"], &manage),
+        rule("", &["serviceaccounts"], &manage),
+        // The certificates and parameters of Gateways.
+        rule("", &["configmaps", "secrets"], READ),
+        rule("autoscaling", &["horizontalpodautoscalers"], &manage),
+        rule("policy", &["poddisruptionbudgets"], &manage),
+    ]
+}
+
+/// The Role and the RoleBinding that let the agent deploy gateways in one namespace.
+pub(crate) fn gateway_manager(namespace: &str) -> Result<[Object; 2]> {
+    let metadata = ObjectMeta { namespace: Some(namespace.to_owned()), ..cluster_metadata(AGENT, GATEWAY_MANAGER) };
+    for_agent(metadata, gateway_manager_rules())
+}
+
+/// A Role, and its binding to the agent.
+pub(super) fn for_agent(metadata: ObjectMeta, rules: Vec<PolicyRule>) -> Result<[Object; 2]> {
+    let role_ref = role_ref("Role", metadata.name.as_deref().unwrap_or_default());
+    Ok([
+        Object::new(&Role { metadata: metadata.clone(), rules: Some(rules) })?,
+        Object::new(&RoleBinding { metadata, role_ref, subjects: Some(vec![account(AGENT)]) })?,
+    ])
 }
 
 /// In our own namespace: the cluster's CA, the agent's state, and the lease of the agent that writes.

@@ -1,12 +1,11 @@
 //! The agent's permission to read Secrets in a namespace: the certificates that Gateways and DestinationRules name.
 
 use anyhow::Result;
-use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use mesh::model::Namespace;
 
 use super::parts::{cluster_metadata, profile_metadata};
-use super::roles::{READ, account, role_ref, rule};
+use super::roles::{READ, for_agent, rule};
 use crate::kubernetes::object::Object;
 
 /// In a namespace of `join-cluster --secrets-in`.
@@ -20,9 +19,5 @@ pub(super) fn for_gateways(namespace: &Namespace) -> Result<[Object; 2]> {
 }
 
 fn objects(metadata: ObjectMeta) -> Result<[Object; 2]> {
-    let role_ref = role_ref("Role", metadata.name.as_deref().unwrap_or_default());
-    Ok([
-        Object::new(&Role { metadata: metadata.clone(), rules: Some(vec![rule("", &["secrets"], READ)]) })?,
-        Object::new(&RoleBinding { metadata, role_ref, subjects: Some(vec![account("agent")]) })?,
-    ])
+    for_agent(metadata, vec![rule("", &["secrets"], READ)])
 }

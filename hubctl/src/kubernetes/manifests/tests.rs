@@ -1,3 +1,5 @@
+mod settings;
+
 use super::*;
 use crate::kubernetes::home::Address;
 use crate::kubernetes::object::to_yaml;
@@ -80,7 +82,7 @@ fn a_load_balancer_of_a_gateway_has_what_the_operator_gave() {
         annotations: [("cloud.example/scheme".to_owned(), "internal".to_owned())].into(),
         ..Gateways::default()
     };
-    let objects = gateways.objects("isthmus:1", &Default::default()).unwrap();
+    let objects = gateways.objects("isthmus:1", &Default::default(), &Default::default()).unwrap();
     let service = &objects.iter().find(|object| object.title() == "Service gateway-1").unwrap().content;
     assert_eq!(service["spec"]["type"], "LoadBalancer");
     assert!(service["spec"]["ports"][0]["nodePort"].is_null());
@@ -97,7 +99,7 @@ fn the_tunnel_settings_reach_the_configuration_of_the_gateways() {
         sidecar_lanes: Some(false),
         ..Gateways::default()
     }
-    .objects("isthmus:1", &Default::default())
+    .objects("isthmus:1", &Default::default(), &Default::default())
     .unwrap();
     let config_map = &objects.iter().find(|object| object.title() == "ConfigMap gateway").unwrap().content;
     let config: serde_json::Value =
@@ -214,4 +216,17 @@ fn every_workload_takes_the_common_settings() {
             && pod["affinity"].as_object().is_some_and(|kinds| kinds.len() == 2);
         assert_eq!(is_placed, name != "cni", "{name}: {pod}");
     }
+}
+
+#[test]
+fn listed_namespaces_get_roles_before_the_cluster_role_loses_its_rules() {
+    let settings = serde_json::json!({"managedGateways": true, "managedGatewaysIn": ["shop"]});
+    let objects = member_with(serde_json::from_value(settings).unwrap(), false);
+    let place = |name: &str| objects.iter().position(|object| object.full_name() == name).expect(name);
+    let text = |name: &str| objects[place(name)].content.to_string();
+    for resource in ["\"deployments\"", "\"serviceaccounts\"", "\"secrets\""] {
+        assert!(text("Role shop/isthmus-gateway-manager").contains(resource));
+        assert!(!text("ClusterRole isthmus-agent").contains(resource));
+    }
+    assert!(place("RoleBinding shop/isthmus-gateway-manager") < place("ClusterRole isthmus-agent"));
 }

@@ -106,8 +106,8 @@ impl Fields {
     }
 }
 
-/// Reads a file of `--values`.
-pub(crate) fn read_values<T: DeserializeOwned + Serialize + Default>(file: &SourceText) -> Result<T> {
+/// Reads a file of `--values`. Also returns it as it was written.
+pub(crate) fn read_values<T: DeserializeOwned + Serialize + Default>(file: &SourceText) -> Result<(T, Value)> {
     let hint = "docs/install/settings.md lists the supported keys";
     let mut value: Value =
         serde_saphyr::from_str_with_options(&file.text, federation_crds::yaml_options()).map_err(|error| {
@@ -116,8 +116,9 @@ pub(crate) fn read_values<T: DeserializeOwned + Serialize + Default>(file: &Sour
     for kind in value.as_object_mut().into_iter().flatten().filter_map(|(_, pods)| pods.get_mut("resources")) {
         kind.as_object_mut().into_iter().flatten().for_each(|(_, quantities)| quote_numbers(quantities));
     }
-    let values = Fields { path: "values".to_owned(), value }.parse_with_hint(hint);
-    Ok(values.with_context(|| format!("{} cannot be used", file.source))?.unwrap_or_default())
+    let written = Fields { path: "values".to_owned(), value };
+    let values = written.parse_with_hint(hint).with_context(|| format!("{} cannot be used", file.source))?;
+    Ok((values.unwrap_or_default(), written.value))
 }
 
 /// People write quantities as numbers.

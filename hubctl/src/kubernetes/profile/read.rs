@@ -52,6 +52,8 @@ pub(crate) struct Request {
     pub(crate) mesh_id: Option<MeshId>,
     /// `values.global.imagePullSecrets`.
     pub(crate) image_pull_secrets: Option<Vec<String>>,
+    /// Whether it has `components.cni.enabled`.
+    pub(crate) names_cni: bool,
     /// Fields without effect, each with a hint.
     pub(crate) without_effect: Vec<(String, String)>,
 }
@@ -77,6 +79,7 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
         }
     }
     let (mut unused, mut without_effect) = (Vec::new(), Vec::new());
+    let names_cni = !spec.value["components"]["cni"]["enabled"].is_null();
     let mut pilot = spec.take("components.pilot");
     let profile = Profile {
         mesh_config: mesh_config(&mut spec, &mut without_effect)?,
@@ -92,7 +95,7 @@ pub(crate) fn read(files: &[SourceText], settings: &[(String, String)]) -> Resul
     let image_pull_secrets = spec.get("values.global.imagePullSecrets")?;
     unused.extend([pilot.leaves(), spec.leaves()].concat());
     without_effect.extend(unused.into_iter().map(with_hint));
-    Ok(Request { profile, cluster, mesh_id, image_pull_secrets, without_effect })
+    Ok(Request { profile, cluster, mesh_id, image_pull_secrets, names_cni, without_effect })
 }
 
 fn refuse_unknown(value: &Value, path: &str, known: &[&str]) -> Result<()> {

@@ -1,0 +1,54 @@
+//! What an installation must look up in the cluster when the namespaces of deployed gateways change.
+
+use anyhow::Result;
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::rbac::v1::Role;
+use kube::api::{Api, ListParams};
+use kube::{Client, ResourceExt as _};
+
+use super::changes::{self, Action, Change};
+use super::client::explain;
+use super::manifests::{GATEWAY_MANAGER, OF_GATEWAYS, gateway_manager};
+use super::object::Object;
+use super::settings::MemberSettings;
+use crate::output::note;
+
+/// The listed namespaces that must be created for their roles.
+pub(crate) async fn missing_namespaces(client: &Client, settings: &MemberSettings) -> Result<Vec<Object>> {
+    changes::missing_namespaces(client, settings.managed_gateways_in.iter().map(|it| it.as_str()).collect()).await
+}
+
+/// Deletes the roles in namespaces that are not listed any more.
+pub(crate) async fn surplus_roles(client: &Client, settings: &MemberSettings) -> Result<Vec<Change>> {
+    let named = ListParams::default().fields(&format!("metadata.name={GATEWAY_MANAGER}"));
+    let roles = Api::<Role>::all(client.clone()).list_metadata(&named).await.map_err(explain)?;
+    let mut deletions = Vec::new();
+    for namespace in roles.iter().filter(|it| changes::is_ours(*it)).filter_map(|it| it.namespace()) {
+        if !is_listed(settings, &namespace) {
+            deletions.extend(gateway_manager(&namespace)?.into_iter().rev().map(|it| Change::new(Action::Delete, it)));
+        }
+    }
+    Ok(deletions)
+}
+
+/// Names the running gateways that the agent will not manage with these settings, if the operator may list them.
+pub(crate) async fn warn_of_abandoned(client: &Client, settings: &MemberSettings) {
+    if settings.deploys_gateways_everywhere() {
+        return;
+    }
+    let deployed = ListParams::default().labels(&format!("{}={}", OF_GATEWAYS.0, OF_GATEWAYS.1));
+    for gateway in Api::<Deployment>::all(client.clone()).list_metadata(&deployed).await.into_iter().flatten() {
+        let namespace = gateway.namespace().unwrap_or_default();
+        if !is_listed(settings, &namespace) {
+            note(&format!(
+                "warning: the gateway {namespace}/{} is not updated any more, and may lose its certificates\n  \
+                 hint: add {namespace} to --managed-gateways-in, or delete its Gateway",
+                gateway.name_any()
+            ));
+        }
+    }
+}
+
+fn is_listed(settings: &MemberSettings, namespace: &str) -> bool {
+    settings.managed_gateways_in.iter().any(|it| it.as_str() == namespace)
+}
