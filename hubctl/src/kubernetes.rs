@@ -14,6 +14,7 @@ pub(crate) mod crd_removal;
 pub(crate) mod crds;
 pub(crate) mod deployed_gateways;
 pub(crate) mod gateway_address;
+mod gateway_status;
 pub(crate) mod health;
 pub(crate) mod home;
 pub(crate) mod hub_address;

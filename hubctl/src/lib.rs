@@ -16,6 +16,7 @@ mod credential;
 mod demo;
 mod failure;
 mod findings;
+mod gateway_health;
 mod hub_nodes;
 mod installation;
 mod kubernetes;

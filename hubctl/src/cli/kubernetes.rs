@@ -272,4 +272,7 @@ pub(crate) struct BugReport {
     /// Archive to write [default: isthmus-<context>.tar.gz]
     #[arg(long, value_name = "FILE")]
     pub(crate) file: Option<std::path::PathBuf>,
+    /// Also collect the logs and metrics of the sidecars in this namespace, or of one pod
+    #[arg(long, value_name = "NAMESPACE[/POD]", value_delimiter = ',')]
+    pub(crate) sidecars: Vec<String>,
 }

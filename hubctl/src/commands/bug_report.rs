@@ -3,37 +3,52 @@
 //! **Invariant:** no secrets. Of Secrets there are names alone, and of users' configuration, whose headers may hold
 //! credentials, only what the agent reported about it.
 
+use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use admin_api::Route as _;
 use admin_api::agent::{GetClients, GetExports, GetImports, GetSource};
 use anyhow::{Context as _, Result};
+use federation_crds::Kind;
+use federation_crds::descriptor::ApiOwner;
 use flate2::Compression;
 use flate2::write::GzEncoder;
+use hint::Hint;
 use k8s_openapi::api::apps::v1::{DaemonSet, Deployment, StatefulSet};
 use k8s_openapi::api::core::v1::{ConfigMap, Event, Node, PersistentVolumeClaim, Pod, Secret, Service};
-use kube::api::{Api, DynamicObject, ListParams, LogParams};
-use kube::core::discovery::ApiResource;
+use kube::api::{Api, ListParams, LogParams};
 use kube::{Client, ResourceExt as _};
-use mesh::model::SYSTEM_NAMESPACE;
+use mesh::model::{Namespace, SYSTEM_NAMESPACE};
 use serde_json::{Value, json};
 
 use crate::cli::BugReport;
 use crate::kubernetes::client::{connect, explain};
-use crate::kubernetes::manifests::{CNI_NAMESPACE, HUB_NAMESPACE, all_crds};
+use crate::kubernetes::manifests::{CNI_NAMESPACE, EDGE_ROLE_LABEL, HUB_NAMESPACE, all_crds};
+use crate::kubernetes::removal::objects_of;
 use crate::output::note;
 
 /// Number of lines collected from the end of each log.
 const LOG_LINES: i64 = 20_000;
+/// A NetworkPolicy may drop the API server's requests for a page.
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+const PROXY_CONTAINERS: [&str; 4] =
+    ["isthmus-gateway", injection::SIDECAR_CONTAINER, injection::CAPTURE_CONTAINER, injection::VALIDATION_CONTAINER];
 /// Pages of every program, and those of the agent. Its snapshot has keys of gateways and is not among them.
 const PAGES: [&str; 2] = ["/readyz", "/metrics"];
 const AGENT_PAGES: [&str; 4] = [GetSource::PATH, GetExports::PATH, GetImports::PATH, GetClients::PATH];
 
 pub(super) async fn run(options: BugReport) -> Result<u8> {
     let client = connect(&options.context).await?;
-    let report = collect(&client).await?;
+    let mut sidecars = Vec::new();
+    for selected in &options.sidecars {
+        sidecars.extend(pods_with_sidecars(&client, selected).await?);
+    }
+    let mut report = collect(&client).await?;
+    add_gateways(&client, &mut report).await?;
+    add_proxies(&client, "sidecars", Ok(sidecars), &mut report).await?;
     let path = options.file.unwrap_or_else(|| default_path(&options.context));
     write(&path, &report).with_context(|| format!("{} cannot be written", path.display()))?;
     note(&format!("wrote {} with {} files and no secrets", path.display(), report.files.len()));
@@ -103,56 +118,109 @@ async fn collect(client: &Client) -> Result<Report> {
     report.add_objects("nodes", nodes.list(&all).await.map(|list| list.items), without_noise);
     add_custom_objects(client, &mut report).await;
     for namespace in [SYSTEM_NAMESPACE, HUB_NAMESPACE, CNI_NAMESPACE] {
-        add_pods(client, namespace, &mut report).await?;
+        for pod in Api::<Pod>::namespaced(client.clone(), namespace).list(&all).await.map_err(explain)? {
+            let containers = pod.spec.iter().flat_map(|spec| &spec.containers).map(|it| it.name.as_str());
+            add_pod(client, "", &pod, containers.collect(), &mut report).await?;
+        }
     }
     Ok(report)
 }
 
 /// What the agent says about each object that it reads.
 async fn add_custom_objects(client: &Client, report: &mut Report) {
-    for crd in all_crds() {
-        let Some(version) = crd.spec.versions.iter().find(|version| version.storage) else { continue };
-        let (group, names) = (crd.spec.group, crd.spec.names);
-        let resource = ApiResource {
-            api_version: format!("{group}/{}", version.name),
-            version: version.name.clone(),
-            kind: names.kind,
-            plural: names.plural.clone(),
-            group: group.clone(),
-        };
-        let api: Api<DynamicObject> = Api::all_with(client.clone(), &resource);
-        let objects = api.list(&ListParams::default()).await.map(|list| list.items);
-        report.add_objects(&format!("objects/{}.{group}", names.plural), objects, status_only);
+    let read = Kind::ALL.iter().map(|kind| kind.descriptor()).filter(|it| it.api.owner != ApiOwner::Kubernetes);
+    let installed = all_crds().into_iter().filter_map(|crd| crd.metadata.name);
+    for name in read.map(|it| it.definition_name()).chain(installed).collect::<BTreeSet<_>>() {
+        let file = format!("objects/{name}");
+        match objects_of(client, &name, &ListParams::default()).await {
+            Ok(found) => {
+                report.add_objects(&file, Ok(found.map(|(_, objects)| objects).unwrap_or_default()), status_only)
+            }
+            Err(error) => report.add(format!("{file}.json"), format!("{error:#}\n")),
+        }
     }
 }
 
-/// Logs and debug pages of our pods.
-async fn add_pods(client: &Client, namespace: &str, report: &mut Report) -> Result<()> {
-    let pods: Api<Pod> = Api::namespaced(client.clone(), namespace);
-    for pod in pods.list(&ListParams::default()).await.map_err(explain)? {
-        let name = pod.name_any();
-        let containers = pod.spec.as_ref().map(|spec| spec.containers.as_slice()).unwrap_or_default();
-        for container in containers {
-            for (previous, suffix) in [(false, ""), (true, ".previous")] {
-                let parameters = LogParams {
-                    container: Some(container.name.clone()),
-                    previous,
-                    tail_lines: Some(LOG_LINES),
-                    ..LogParams::default()
-                };
-                // Most containers have no run before the present one.
-                if let Ok(log) = pods.logs(&name, &parameters).await {
-                    report.add(format!("logs/{name}.{}{suffix}.log", container.name), log);
-                }
+/// Ingress and egress gateways, in all namespaces.
+async fn add_gateways(client: &Client, report: &mut Report) -> Result<()> {
+    let labelled = ListParams::default().labels(EDGE_ROLE_LABEL);
+    let deployments = Api::<Deployment>::all(client.clone()).list(&labelled).await;
+    report.add_objects("gateways/deployments", deployments.map(|list| list.items), status_only);
+    let services = Api::<Service>::all(client.clone()).list(&labelled).await;
+    report.add_objects("gateways/services", services.map(|list| list.items), without_noise);
+    let pods = Api::<Pod>::all(client.clone()).list(&labelled).await;
+    add_proxies(client, "gateways", pods.map(|list| list.items), report).await
+}
+
+/// `selected` is `<namespace>` or `<namespace>/<pod>`.
+async fn pods_with_sidecars(client: &Client, selected: &str) -> Result<Vec<Pod>> {
+    let (namespace, name) =
+        selected.split_once('/').map_or((selected, None), |(namespace, name)| (namespace, Some(name)));
+    let namespace = Namespace::new(namespace).context("--sidecars")?;
+    let api = Api::<Pod>::namespaced(client.clone(), namespace.as_str());
+    let mut pods = api.list(&ListParams::default()).await.map_err(explain)?.items;
+    pods.retain(|pod| injection::has_sidecar(pod) && name.is_none_or(|name| pod.name_any() == name));
+    if pods.is_empty() {
+        return Err(Hint::error(
+            format!("--sidecars: no pod with a sidecar matches {selected:?}"),
+            "`hubctl proxy-status` lists them",
+        ));
+    }
+    Ok(pods)
+}
+
+/// Pods in the namespaces of users. Their specifications, annotations and other containers may hold credentials.
+async fn add_proxies(
+    client: &Client,
+    directory: &str,
+    pods: kube::Result<Vec<Pod>>,
+    report: &mut Report,
+) -> Result<()> {
+    for pod in pods.iter().flatten() {
+        let all = pod.spec.iter().flat_map(|spec| spec.init_containers.iter().flatten().chain(&spec.containers));
+        let own = all.map(|it| it.name.as_str()).filter(|name| PROXY_CONTAINERS.contains(name));
+        let directory = format!("{directory}/{}/", pod.namespace().unwrap_or_default());
+        add_pod(client, &directory, pod, own.collect(), report).await?;
+    }
+    report.add_objects(&format!("{directory}/pods"), pods, |mut pod| {
+        pod["metadata"]["annotations"].take();
+        status_only(pod)
+    });
+    Ok(())
+}
+
+/// The debug pages of a pod, and the logs of these containers.
+async fn add_pod(
+    client: &Client,
+    directory: &str,
+    pod: &Pod,
+    containers: Vec<&str>,
+    report: &mut Report,
+) -> Result<()> {
+    let name = pod.name_any();
+    let namespace = pod.namespace().unwrap_or_default();
+    let pods: Api<Pod> = Api::namespaced(client.clone(), &namespace);
+    for container in containers {
+        for (previous, suffix) in [(false, ""), (true, ".previous")] {
+            let parameters = LogParams {
+                container: Some(container.to_owned()),
+                previous,
+                tail_lines: Some(LOG_LINES),
+                ..LogParams::default()
+            };
+            // Most containers have no run before the present one.
+            if let Ok(log) = pods.logs(&name, &parameters).await {
+                report.add(format!("{directory}logs/{name}.{container}{suffix}.log"), log);
             }
         }
-        let agent_pages = if name.starts_with("agent-") { AGENT_PAGES.as_slice() } else { &[] };
-        for page in PAGES.iter().chain(agent_pages) {
-            let path = format!("/api/v1/namespaces/{namespace}/pods/{name}:15020/proxy{page}");
-            let request = http::Request::get(path).body(Vec::new())?;
-            let text = client.request_text(request).await.unwrap_or_else(|error| format!("{:#}\n", explain(error)));
-            report.add(format!("pages/{name}/{}", page.trim_start_matches('/').replace('/', "-")), text);
-        }
+    }
+    let agent_pages = if directory.is_empty() && name.starts_with("agent-") { AGENT_PAGES.as_slice() } else { &[] };
+    for page in PAGES.iter().chain(agent_pages) {
+        let path = format!("/api/v1/namespaces/{namespace}/pods/{name}:15020/proxy{page}");
+        let request = client.request_text(http::Request::get(path).body(Vec::new())?);
+        let text = tokio::time::timeout(PAGE_TIMEOUT, request).await.unwrap_or_else(|_| Ok("timed out\n".to_owned()));
+        let text = text.unwrap_or_else(|error| format!("{:#}\n", explain(error)));
+        report.add(format!("{directory}pages/{name}/{}", page.trim_start_matches('/').replace('/', "-")), text);
     }
     Ok(())
 }

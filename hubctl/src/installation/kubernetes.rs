@@ -1,6 +1,7 @@
 //! Clusters behind contexts of the kubeconfig as an installation: the labels of pods say what they are, and their listeners
 //! are reached through the API server.
 
+mod gateways;
 mod imports;
 mod namespace;
 mod objects;
@@ -207,17 +208,22 @@ pub(super) async fn manifests(
     let mut all = Vec::new();
     for cluster in clusters {
         let Some(client) = clients.0.get(&cluster.name) else { continue };
-        let inventory = objects::inventory(client).await;
-        let (mut inventory, found) =
-            inventory.with_context(|| format!("the objects of {} cannot be read", cluster.name))?;
         let newer = if of.is_none_or(|name| name.as_str() == cluster.name) { newer } else { &[] };
-        inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
-        let mesh = mesh_info(cluster)?;
-        let local = config::local::build(&inventory, &mesh.trust_domain);
-        let (manifests, gaps) = (inventory.manifests, Default::default());
-        all.push(ClusterManifests { mesh, manifests, local, gaps, found: Vec::new() }.with_found(found, newer));
+        let read = Box::pin(stored_manifests(client, mesh_info(cluster)?, newer)).await;
+        all.push(read.with_context(|| format!("the objects of {} cannot be read", cluster.name))?);
     }
     Ok(all)
+}
+
+/// What the agent of one cluster reads, with `newer` on top.
+pub(crate) async fn stored_manifests(client: &Client, mesh: MeshInfo, newer: &[Manifest]) -> Result<ClusterManifests> {
+    let objects::Objects { mut inventory, mut findings, gateways } = objects::read_all(client).await?;
+    inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
+    let local = config::local::build(&inventory, &mesh.trust_domain);
+    let cluster =
+        ClusterManifests { mesh, manifests: inventory.manifests, local, gaps: Default::default(), found: Vec::new() };
+    findings.extend(gateways.outages(&cluster.gateways()));
+    Ok(cluster.with_found(findings, newer))
 }
 
 /// A cluster that has not joined yet can be analyzed, too.

@@ -3,11 +3,15 @@
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
+use federation_crds::Kind;
 use federation_crds::about::ClusterProperty;
+use federation_crds::descriptor::StatusShape;
 use hint::Hint;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::autoscaling::v2::HorizontalPodAutoscaler;
 use k8s_openapi::api::core::v1::{ConfigMap, Namespace, Pod, Service, ServiceAccount};
 use k8s_openapi::api::discovery::v1::EndpointSlice;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::api::rbac::v1::{Role, RoleBinding};
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use k8s_openapi::jiff::Timestamp;
@@ -21,6 +25,7 @@ use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
 
 use super::client::explain;
+use super::gateway_status::OwnStatus;
 use super::manifests::{OF_GATEWAYS, PART_OF};
 use super::wait;
 use crate::output::note;
@@ -40,6 +45,7 @@ pub(crate) async fn remove_member(client: &Client) -> Result<()> {
     }
     let of_agent = ListParams::default().labels(OF_AGENT);
     delete_imports(client, &of_agent).await?;
+    remove_gateway_status(client).await?;
     delete_gateways(client, &of_agent).await?;
     delete_everywhere::<EndpointSlice>(client, &of_agent).await?;
     delete_everywhere::<Service>(client, &of_agent).await?;
@@ -72,7 +78,10 @@ pub(crate) async fn objects_of(
 }
 
 fn api_of(client: &Client, resource: &ApiResource, object: &DynamicObject) -> Api<DynamicObject> {
-    Api::namespaced_with(client.clone(), &object.namespace().unwrap_or_default(), resource)
+    match object.namespace() {
+        Some(namespace) => Api::namespaced_with(client.clone(), &namespace, resource),
+        None => Api::all_with(client.clone(), resource),
+    }
 }
 
 async fn delete_imports(client: &Client, of_agent: &ListParams) -> Result<()> {
@@ -84,10 +93,39 @@ async fn delete_imports(client: &Client, of_agent: &ListParams) -> Result<()> {
     Ok(())
 }
 
+/// The objects of the Gateway API belong to users and stay, but must not say that they are in effect.
+async fn remove_gateway_status(client: &Client) -> Result<()> {
+    let mut all = Vec::new();
+    for kind in Kind::ALL.iter().copied().filter(|kind| kind.descriptor().status == StatusShape::GatewayApi) {
+        let found = objects_of(client, &kind.descriptor().definition_name(), &ListParams::default()).await?;
+        all.extend(found.map(|(resource, objects)| (kind, resource, objects)));
+    }
+    let of_kind = |wanted: Kind| all.iter().find(|(kind, ..)| *kind == wanted).map_or(&[][..], |(.., objects)| objects);
+    let own = OwnStatus::new(of_kind(Kind::GatewayClass), of_kind(Kind::ApiGateway));
+    for (kind, resource, objects) in &all {
+        for object in objects {
+            let api = api_of(client, resource, object);
+            let mut current = Some(object.clone());
+            while let Some(patch) = current.take().and_then(|it| own.removal(*kind, &it, Timestamp::now())) {
+                match api.patch_status(&object.name_any(), &PatchParams::default(), &Patch::Merge(patch)).await {
+                    // Another controller has written its own entry meanwhile.
+                    Err(kube::Error::Api(status)) if status.code == 409 => {
+                        current = api.get_opt(&object.name_any()).await.map_err(explain)?;
+                    }
+                    outcome => deleted(outcome)?,
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
 /// The pods and Services of the Gateway API's Gateways, and the classes that the agent created. The Gateways stay.
 async fn delete_gateways(client: &Client, of_agent: &ListParams) -> Result<()> {
     let deployed = ListParams::default().labels(&format!("{}={}", OF_GATEWAYS.0, OF_GATEWAYS.1));
     delete_everywhere::<Service>(client, &deployed).await?;
+    delete_everywhere::<HorizontalPodAutoscaler>(client, &deployed).await?;
+    delete_everywhere::<PodDisruptionBudget>(client, &deployed).await?;
     delete_everywhere::<Deployment>(client, &deployed).await?;
     delete_everywhere::<ServiceAccount>(client, &deployed).await?;
     let found = objects_of(client, "gatewayclasses.gateway.networking.k8s.io", of_agent).await?;

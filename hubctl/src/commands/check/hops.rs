@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 use ::mesh::transport::Transport;
 use admin_api::agent::GetImports;
 use admin_api::gateway::{GetPaths, PathRow};
+use futures_util::future::join_all;
 
 use super::super::mesh::standing::Standing;
 use super::probe::{Check, PROBE_TIMEOUT, Verdict, unanswered};
-use super::{hub, requests, source, states, versions};
+use super::{gateways, hub, requests, source, states, versions};
 use crate::context::Context;
 use crate::installation::{Cluster, Import, Installation, Listener, Process};
 
-/// Every check: hub, then per cluster its components and its paths, then requests.
+/// Every check: hub, then per cluster its components and its paths, then requests, then ingress and egress gateways.
 pub(super) async fn checks(context: &Context, installation: &Installation) -> Vec<Check> {
     let mut checks = hub::checks(context);
     for cluster in &installation.clusters {
@@ -25,6 +26,25 @@ pub(super) async fn checks(context: &Context, installation: &Installation) -> Ve
     let (standing, imports) = tokio::join!(Box::pin(states::standing(context, installation)), installation.imports());
     checks.extend(states::checks(context, installation, &standing));
     checks.extend(between_clusters(&installation.clusters, &imports, &standing));
+    let of_gateways = join_all(installation.clusters.iter().map(|it| gateways::checks(installation, it))).await;
+    for (cluster, of_gateways) in installation.clusters.iter().zip(of_gateways) {
+        checks.extend(edges(installation, cluster));
+        checks.extend(of_gateways);
+    }
+    checks
+}
+
+/// Kubernetes sends no traffic to a pod that is not ready, so there only the row of its Gateway can fail.
+fn edges(installation: &Installation, cluster: &Cluster) -> Vec<Check> {
+    let when_unready = if installation.client(cluster).is_some() { Verdict::Warn } else { Verdict::Fail };
+    let mut checks = Vec::new();
+    for edge in &cluster.edges {
+        let probe = ready(edge.process.admin.clone());
+        checks.push(Check::judged(format!("{}: {}/{}", cluster.name, edge.namespace, edge.process.name), async move {
+            let (verdict, seen) = probe.await;
+            (if verdict == Verdict::Fail { when_unready } else { verdict }, seen)
+        }));
+    }
     checks
 }
 

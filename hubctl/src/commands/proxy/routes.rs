@@ -3,7 +3,7 @@
 use admin_api::view::View;
 use mesh::model::{
     AttachedRoutes, GatewayConfig, HostRoutes, HttpAction, HttpMatch, HttpRule, MESH_GATEWAY, Namespace, StringMatch,
-    TcpMatch, TlsMatch,
+    TcpMatch, TlsMatch, WeightedDestination,
 };
 use serde::Serialize;
 
@@ -16,6 +16,16 @@ pub(in crate::commands) struct RouteRow {
     pub(super) rule: String,
     pub(super) matches: String,
     pub(super) action: String,
+    /// The services that it sends traffic to, as `<namespace>/<name>`.
+    #[serde(skip)]
+    pub(in crate::commands) backends: Vec<String>,
+}
+
+impl RouteRow {
+    /// Whether it is a sidecar's rule for any port of a service.
+    pub(in crate::commands) fn is_for(&self, service: &str) -> bool {
+        self.host.strip_prefix(service).is_some_and(|rest| rest.is_empty() || rest.starts_with([':', ' ']))
+    }
 }
 
 /// All rules that the proxy would evaluate, in its order.
@@ -67,26 +77,33 @@ fn host_rows(
             rule: "(default)".to_owned(),
             matches: "everything".to_owned(),
             action: "to the host itself".to_owned(),
+            backends: Vec::new(),
         }),
     }
 }
 
 fn object_rows(host: &str, routes: &HostRoutes) -> Vec<RouteRow> {
-    let row = |rule: String, matches: Vec<String>, action: String| {
+    let row = |rule: String, matches: Vec<String>, action: String, to: &[WeightedDestination]| {
         let matches = if matches.is_empty() { "everything".to_owned() } else { matches.join(" or ") };
-        RouteRow { host: host.to_owned(), rule, matches, action }
+        let backends = to.iter().filter_map(|it| it.destination.host.service()).map(ToString::to_string).collect();
+        RouteRow { host: host.to_owned(), rule, matches, action, backends }
     };
-    let http = routes
-        .http
-        .iter()
-        .map(|rule| row(rule.origin.to_string(), rule.matches.iter().map(http_match).collect(), action(rule)));
+    let http = routes.http.iter().map(|rule| {
+        let to = if let HttpAction::Route(to) = &rule.action { &to[..] } else { &[] };
+        row(rule.origin.to_string(), rule.matches.iter().map(http_match).collect(), action(rule), to)
+    });
     let tls = routes.tls.iter().map(|rule| {
-        row(rule.origin.to_string(), rule.matches.iter().map(tls_match).collect(), destinations(&rule.destinations))
+        row(
+            rule.origin.to_string(),
+            rule.matches.iter().map(tls_match).collect(),
+            destinations(&rule.destinations),
+            &rule.destinations,
+        )
     });
     let tcp = routes.tcp.iter().map(|rule| {
         // An invalid backend has no status to answer a connection with.
         let action = destinations(&rule.destinations).replace("500 (", "reject (");
-        row(rule.origin.to_string(), rule.matches.iter().map(tcp_match).collect(), action)
+        row(rule.origin.to_string(), rule.matches.iter().map(tcp_match).collect(), action, &rule.destinations)
     });
     http.chain(tls).chain(tcp).collect()
 }
@@ -103,6 +120,7 @@ fn gateway_rows(gateway: &GatewayConfig) -> Vec<RouteRow> {
                 rule: server.origin.to_string(),
                 matches: format!("{}{tls}", if server.protocol.is_http() { "Http" } else { transport }),
                 action: if server.https_redirect { "redirect to https" } else { "" }.to_owned(),
+                backends: Vec::new(),
             });
             for host in &server.routes {
                 rows.extend(object_rows(&format!(":{} {}", listener.port, host.host), &host.routes));
@@ -215,7 +233,9 @@ mod tests {
                 {"origin": origin("spec.http[1]"), "action": {"route": [to("v1", 90), to("v2", 10)]}},
             ],
         });
-        serde_json::from_value::<HostRoutes>(routes.clone()).expect("routes");
+        let at_a_port = object_rows("default/reviews:9080", &from_value(routes.clone()).unwrap()).remove(0);
+        assert!(at_a_port.is_for("default/reviews") && !at_a_port.is_for("default/review"));
+        assert_eq!(at_a_port.backends, ["default/reviews"]);
         let view = from_value(json!({"workload": {"namespace": "default", "config": {}}, "services": {
             "default/ratings": {"config": {}}, "default/reviews": {"config": {"routes": [routes]}}}}))
         .unwrap();

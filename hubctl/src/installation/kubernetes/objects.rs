@@ -4,11 +4,14 @@ use anyhow::{Context as _, Result};
 use config::analyze::{not_in_effect, rejected};
 use config::{Finding, Inventory, reference_of};
 use federation_crds::descriptor::ApiOwner;
-use federation_crds::{Kind, Manifest, parse_served};
+use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
+use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
 use k8s_openapi::api::core::v1::{ConfigMap, Pod};
-use kube::api::{DynamicObject, ListParams};
+use kube::api::{DynamicObject, ListParams, PostParams};
 use kube::{Api, Client};
+use mesh::model::SYSTEM_NAMESPACE;
 
+use super::gateways::LiveGateways;
 use super::pods;
 use crate::kubernetes::client;
 use crate::output::note;
@@ -16,9 +19,18 @@ use crate::output::note;
 /// The labels of Isthmus; Kubernetes copies those of a Service to its EndpointSlices, where they mean nothing.
 const OWN_PREFIX: &str = "isthmus.dev/";
 
+/// What the API server has.
+pub(super) struct Objects {
+    pub(super) inventory: Inventory,
+    pub(super) findings: Vec<Finding>,
+    pub(super) gateways: LiveGateways,
+}
+
 /// Every object that the agent of a cluster would read. One that it rejects is left out, and is a finding.
-pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding>)> {
-    let (mut manifests, mut findings) = (Vec::new(), Vec::new());
+pub(super) async fn read_all(client: &Client) -> Result<Objects> {
+    let mut manifests = Vec::new();
+    let mut findings = Vec::new();
+    let mut gateways = LiveGateways::default();
     for kind in Kind::ALL.iter().copied().filter(|kind| *kind != Kind::Secret) {
         // Only MeshConfig counts, and other ConfigMaps can be many and large.
         let selected = match kind {
@@ -26,13 +38,17 @@ pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding
             _ => ListParams::default(),
         };
         let objects = list(client, kind, &selected).await?;
+        if kind == Kind::ApiGateway {
+            gateways.objects.clone_from(&objects);
+        }
         manifests.extend(objects.into_iter().filter_map(|object| read(kind, object, &mut findings)));
     }
     let all = Api::<Pod>::all(client.clone()).list(&ListParams::default()).await.map_err(client::explain)?;
     let pods = pods::in_use(all.items.iter()).into_iter().map(pods::describe).collect();
-    let maps = Api::<ConfigMap>::namespaced(client.clone(), mesh::model::SYSTEM_NAMESPACE);
+    let maps = Api::<ConfigMap>::namespaced(client.clone(), SYSTEM_NAMESPACE);
     // Whoever may not read it analyzes the cluster as if it had the usual domain.
     let of_proxies = maps.get_opt(injection::PROXY_CONFIG_MAP).await.ok().flatten();
+    let has_agent = of_proxies.is_some();
     let cluster_domain = of_proxies.and_then(|map| map.data?.remove(injection::CLUSTER_DOMAIN_KEY));
     let mut inventory = Inventory { manifests, pods, cluster_domain, ..Inventory::default() };
     for key in config::resolve::secrets::wanted(&inventory) {
@@ -43,9 +59,39 @@ pub(super) async fn inventory(client: &Client) -> Result<(Inventory, Vec<Finding
         );
         let found =
             api.get_opt(&key.name).await.map_err(client::explain).with_context(|| format!("{key} cannot be read"))?;
+        if has_agent && is_forbidden_to_agent(client, &key).await {
+            // A missing object is reported as missing. Only for optional roots must the agent be able to tell.
+            if found.is_some() || key.name.ends_with("-cacert") {
+                inventory.forbidden.insert(key);
+            }
+            continue;
+        }
         inventory.manifests.extend(found.and_then(|object| read(key.kind, object, &mut findings)));
     }
-    Ok((inventory, findings))
+    gateways.pods = all.items;
+    Ok(Objects { inventory, findings, gateways: if has_agent { gateways } else { LiveGateways::default() } })
+}
+
+/// A running agent keeps what it once read, so only the API server knows. False if the operator may not ask.
+async fn is_forbidden_to_agent(client: &Client, key: &ManifestKey) -> bool {
+    let resource = ResourceAttributes {
+        verb: Some("get".to_owned()),
+        resource: Some(key.kind.descriptor().plural.to_owned()),
+        namespace: Some(key.namespace.clone()),
+        name: Some(key.name.clone()),
+        ..ResourceAttributes::default()
+    };
+    let groups =
+        ["system:authenticated", "system:serviceaccounts", &format!("system:serviceaccounts:{SYSTEM_NAMESPACE}")];
+    let spec = SubjectAccessReviewSpec {
+        user: Some(format!("system:serviceaccount:{SYSTEM_NAMESPACE}:agent")),
+        groups: Some(groups.map(str::to_owned).into()),
+        resource_attributes: Some(resource),
+        ..SubjectAccessReviewSpec::default()
+    };
+    let review = SubjectAccessReview { spec, ..SubjectAccessReview::default() };
+    let reviewed = Api::all(client.clone()).create(&PostParams::default(), &review).await;
+    reviewed.is_ok_and(|it| it.status.is_some_and(|status| !status.allowed))
 }
 
 /// The objects of a kind; none if the cluster does not know the kind.
@@ -76,7 +122,7 @@ fn read(kind: Kind, mut object: DynamicObject, findings: &mut Vec<Finding>) -> O
     if kind == Kind::EndpointSlice {
         object.metadata.labels.iter_mut().for_each(|labels| labels.retain(|key, _| !key.starts_with(OWN_PREFIX)));
     }
-    let name = reference_of(federation_crds::ManifestKey::of(kind, &object.metadata));
+    let name = reference_of(ManifestKey::of(kind, &object.metadata));
     let object = serde_json::to_value(object).ok()?;
     let condition = not_in_effect(&name, &object).filter(|_| kind.descriptor().is_configuration());
     let parsed = parse_served(kind, object, "the cluster");

@@ -55,16 +55,16 @@ pub(super) async fn details(installation: &Installation, name: &str) -> Value {
     let ((mut services, mut problems), views) = tokio::join!(Box::pin(presences(installation)), join_all(views));
     problems.extend(traffic.problems.iter().cloned());
     let (mut ports, mut route_rows, mut policy_rows) = (Vec::new(), Vec::new(), Vec::new());
-    let hosts = [name.to_owned(), format!("{name} (clusterset)")];
     for (cluster, client, server) in successes(views, &mut problems) {
         if let Some(view) = client {
             let own = view.destinations().filter(|(host, _)| *host == name);
             ports.extend(own.flat_map(|(_, it)| &it.ports).map(|port| (port.number, port.protocol.clone())));
-            let rows = routes::rows(&view).into_iter().filter(|row| hosts.contains(&row.host));
+            let rows = routes::rows(&view).into_iter().filter(|row| row.is_for(name));
             route_rows.extend(rows.map(|row| InCluster { cluster, row }));
         }
         policy_rows.extend(server.iter().flat_map(policies::rows).map(|row| InCluster { cluster, row }));
     }
+    route_rows.extend(Box::pin(gateway_routes(installation, name, &mut problems)).await);
     ports.sort();
     ports.dedup();
     json!({
@@ -75,6 +75,26 @@ pub(super) async fn details(installation: &Installation, name: &str) -> Value {
         "policies": policy_rows,
         "problems": problems,
     })
+}
+
+/// The rules of ingress and egress gateways that lead to a service, whatever their kind. One pod of each gateway is asked.
+async fn gateway_routes<'a>(
+    installation: &'a Installation,
+    name: &str,
+    problems: &mut Vec<Problem>,
+) -> Vec<InCluster<'a, routes::RouteRow>> {
+    let mut reads = Vec::new();
+    for cluster in &installation.clusters {
+        let mut asked = BTreeSet::new();
+        for edge in cluster.edges.iter().filter(|it| asked.insert((&it.namespace, &it.workload))) {
+            reads.push(part(&cluster.name, "a gateway's configuration", async move {
+                let view = Box::pin(edge.process.admin.get_document(&GetView, PART_TIMEOUT)).await?.view.read()?;
+                let rows = routes::rows(&view).into_iter().filter(|row| row.backends.iter().any(|it| it == name));
+                Ok(rows.map(|row| InCluster { cluster: &cluster.name, row }).collect::<Vec<_>>())
+            }));
+        }
+    }
+    successes(join_all(reads).await, problems).into_iter().flatten().collect()
 }
 
 /// The sidecar of a recent client. Only such a sidecar has the service's routes.
