@@ -231,3 +231,48 @@ async fn gateways_verify_clients_and_backends() {
     assert!(!as_user(&foreign, "a.shop.test", inner).await.expect("a response").contains("user.test"));
     assert_eq!(answer(curl("a.shop.test", inner, "/", &ours, &[]).await).whoami.cluster, "east");
 }
+
+const ISTIO_OPTION_FLEET: &str = "
+name: istio-options
+hub: {nodes: 1, config: {lease_ttl_ms: 20000}}
+clusters:
+  - name: east
+    config: {edgeGateway: {drain_seconds: 1}}
+    ingress: [{name: inner, labels: {app: inner}}]
+    workloads: [{name: shop, ports: [{name: http, port: 9080, protocol: http}]}]
+";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn istios_option_decides_which_clients_are_admitted_and_check_sees_a_typo() {
+    require_tool("curl", "curl");
+    let scenario = Scenario::up(ISTIO_OPTION_FLEET).await;
+    let written = std::fs::read_to_string(scenario.fleet.layout.component("east", "inner").join("gateway.yaml"));
+    assert!(written.expect("its file").contains("drain_seconds: 1\n"));
+    let at = SocketAddr::from((scenario.fleet.cluster("east").expect("east").edges[0].ip, 8443));
+    let ours = Certificates::new(&["server=*.shop.test", "user=user.test"]);
+    let foreign = Certificates::new(&["user=user.test"]);
+    scenario.apply("east", &ours.secret("server", "server", true)).await;
+    let is_admitted = async |issuer: Option<&Certificates>| {
+        let files = issuer.map(|it| [it.file("user.crt"), it.file("user.key")]);
+        let arguments: Vec<&str> = files.iter().flat_map(|[chain, key]| ["--cert", chain, "--key", key]).collect();
+        curl("a.shop.test", at, "/", &ours, &arguments).await.is_ok()
+    };
+    let plain: String = INNER.split_inclusive('\n').filter(|line| !line.contains("frontend")).collect();
+    for (mode, expected) in [
+        ("MUTUAL", [true, false, false]),
+        ("ISTIO_MUTUAL", [false; 3]),
+        ("OPTIONAL_MUTUAL", [true, false, true]),
+        ("MUTAUL", [false; 3]),
+    ] {
+        let option = format!("tls: {{options: {{gateway.istio.io/tls-terminate-mode: {mode}}}, ");
+        scenario.apply("east", &plain.replace("tls: {", &option)).await;
+        eventually(mode, WAIT, async || {
+            let seen = [is_admitted(Some(&ours)).await, is_admitted(Some(&foreign)).await, is_admitted(None).await];
+            if seen == expected { Ok(()) } else { Err(format!("{seen:?}")) }
+        })
+        .await;
+    }
+    let checked = scenario.hubctl(&["check"]).await;
+    let rows = String::from_utf8_lossy(&checked.stdout);
+    assert!(!checked.status.success() && rows.contains("did you mean MUTUAL?"), "{rows}");
+}

@@ -1,5 +1,8 @@
 //! The Gateway API: the upstream conformance suite, and the life of a deployed Gateway.
 
+mod confinement;
+mod operations;
+
 use std::collections::BTreeSet;
 
 use fleet::kind::{base_image, run};
@@ -13,6 +16,7 @@ const REPORT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/conformance/g
 const PAGE: &str = include_str!("../../../docs/install/gateway-api.md");
 const FLEET: &str = "{name: test, mesh: demo, hub: {nodes: 1}, clusters: [
   {name: east, gateways: 1, workloads: [{name: web}, {name: unmeshed, mesh: false}]}]}";
+const SERVER: &str = "{name: server, ports: [{name: http, port: 9080, protocol: http}]}";
 
 #[tokio::test]
 async fn the_upstream_suite_passes_every_listed_test() {
@@ -64,12 +68,12 @@ fn tests_with<'a>(outcome: &str, log: &'a str) -> BTreeSet<&'a str> {
 
 #[tokio::test]
 async fn a_gateway_is_deployed_changed_and_removed() {
-    let scenario = KindScenario::up(FLEET, Default::default()).await;
+    let scenario = KindScenario::up(&FLEET.replace("workloads: [", &format!("workloads: [{SERVER}, ")), Default::default()).await;
     let conditions = "east -n shop get gateways.gateway.networking.k8s.io web -o \
         'jsonpath={range .status.conditions[*]}{.type}={.status} {.reason} {.message};{end}'";
     step("the CRDs arrive after Isthmus, which may not deploy gateways");
     scenario.sh(&format!("hubctl analyze --cluster east; {} standard", script("crds.sh").await)).await;
-    scenario.until("east get gatewayclass isthmus -o yaml", "reason: Accepted").await;
+    scenario.until("east get gatewayclass isthmus -o yaml", "reason: SupportedVersion").await;
     scenario
         .sh("east create namespace shop; east label namespace shop pod-security.kubernetes.io/enforce=restricted")
         .await;
@@ -112,22 +116,20 @@ async fn a_gateway_is_deployed_changed_and_removed() {
     scenario.sh(&patch("spec: {replicas: 2}")).await;
     scenario.until("east -n shop get deployment web-isthmus -o 'jsonpath={.status.readyReplicas}'", "2").await;
 
-    step("the agent may write no other Deployment, and no privileged one");
-    let agent = "east --as system:serviceaccount:isthmus-system:agent";
-    let privileged = r#"'{"spec": {"template": {"spec": {"hostPID": true}}}}'"#;
-    for change in ["-n default delete deployment web", &format!("-n shop patch deployment web-isthmus -p {privileged}")]
-    {
-        scenario
-            .assert_fails(&format!("{agent} {change} --dry-run=server"), &["unprivileged objects of Gateways"])
-            .await;
-    }
+    confinement::assert_only_gateways_can_be_written(&scenario).await;
+    confinement::grant_a_forbidden_secret(&scenario).await;
+    operations::change_parameters(&scenario).await;
+    operations::drain_a_slow_request(&scenario).await;
+    operations::find_an_outage(&scenario).await;
 
     step("uninstall");
     scenario.sh("hubctl uninstall --context kind-east --hub").await;
     scenario.until("east -n shop get pods -o 'jsonpath=[{.items[*].metadata.name}]'", "[]").await;
     assert_nothing_is_left(&scenario, "east").await;
+    assert_eq!(scenario.sh("east -n shop get httproute moved -o 'jsonpath={.status.parents}'").await, "[]");
+    scenario.until(conditions, "Programmed=Unknown").await;
     assert_eq!(
-        scenario.sh("east get gatewayclasses -o name; east -n shop get serviceaccounts -o name").await,
+        scenario.sh("east get gatewayclasses -o name; east -n shop get serviceaccounts,roles,hpa,pdb -o name").await,
         "serviceaccount/default\n"
     );
 }

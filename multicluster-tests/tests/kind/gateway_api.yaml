@@ -6,13 +6,13 @@ data:
 ---
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
-metadata: {name: web, namespace: shop}
+metadata: {name: web, namespace: shop, annotations: {networking.istio.io/service-type: ClusterIP}}
 spec:
   gatewayClassName: isthmus
   infrastructure:
     parametersRef: {group: "", kind: ConfigMap, name: web}
   listeners:
-    - {name: http, port: 80, protocol: HTTP}
+    - {name: http, port: 80, protocol: HTTP, allowedRoutes: {namespaces: {from: All}}}
     - {name: https, port: 443, protocol: HTTPS, tls: {certificateRefs: [{name: web}]}}
 ---
 apiVersion: gateway.networking.k8s.io/v1

@@ -162,6 +162,10 @@ pub(crate) fn page() -> String {
          The default is a gateway's CPU limit, rounded up, and otherwise 2 |\n\
          | `{}` | sidecar, gateway | The [memory that the proxy stays below](../concepts/overload.md#the-memory-limit), \
          such as `512Mi`. The default is the limit of its cgroup |\n\
+         | `ISTHMUS_POD_MEMORY_SHARE` | sidecar | The default of `ISTHMUS_MEMORY_LIMIT` in a pod with pod-level \
+         resources. The injector sets it |\n\
+         | `ISTHMUS_DRAIN_SECONDS` | sidecar, gateway | Overrides `drain_seconds`. The agent sets it from \
+         [`terminationDrainDuration`](../install/settings.md#drain-time) |\n\
          | `ISTHMUS_CLUSTER_PROFILES` | hub | Namespace in which the hub publishes member clusters as \
          [ClusterProfiles](../conformance/README.md#clusterprofiles) |\n\
          | `SSL_CERT_FILE`, `SSL_CERT_DIR` | sidecar, gateway | Root certificates for servers outside the mesh, \
