@@ -73,12 +73,7 @@ impl Compiler {
         let whole = &sources.content.local;
         let (services, cluster_domain) = (whole.services.clone(), whole.cluster_domain.clone());
         let mut compiler = Self {
-            local: LocalCluster {
-                services,
-                cluster_domain,
-                forbidden: whole.forbidden.clone(),
-                ..LocalCluster::default()
-            },
+            local: LocalCluster { services, cluster_domain, unread: whole.unread.clone(), ..LocalCluster::default() },
             imported: Arc::new(imported(&sources)),
             sources,
             configured: Compiled::default(),

@@ -106,7 +106,7 @@ mod tests {
             (good, "forward: [dns.example]", "forward[0]: invalid name server \"dns.example\""),
             (good, "forwards: []", "forwards"),
             (good, "cache: {min_ttl_seconds: 9, max_ttl_seconds: 8}", "cache.min_ttl_seconds: must not be greater"),
-            (good, "cache: {serve_stale_seconds: 99999999}", "cache.serve_stale_seconds: 99999999 s is too long"),
+            (good, "cache: {serve_stale_seconds: 99999999}", "cache.serve_stale_seconds: 99999999 is out of range"),
             (good, "tcp: {max_connections: 0}", "tcp.max_connections: must be at least 1"),
             ("{dns: localhost, admin: 127.0.0.1:1}", "", "listen.dns: \"localhost\" is not an address"),
         ];

@@ -198,7 +198,7 @@ members:
         check("id: 2", "id: 1", "members: id 1 is listed twice");
         check("node_id: 1", "node_id: 1\nnode_name: x", "node_name");
         check("node_id: 1", "node_id: 1\nlease_ttl_ms: 1", "lease_ttl_ms: 1 is too short");
-        check("node_id: 1", "node_id: 1\nheartbeat_interval_ms: 0", "heartbeat_interval_ms: 0 is not between");
+        check("node_id: 1", "node_id: 1\nheartbeat_interval_ms: 0", "heartbeat_interval_ms: 0 is out of range");
         check("node_id: 1", "node_id: 1\nelection_timeout_ms: 200", "election_timeout_ms: 200 is not between 600");
         check("node_id: 1", "node_id: 1\ninitial_feature_level: 99", "initial_feature_level: 99");
         check("node_id: 1\n", "", "node_id");

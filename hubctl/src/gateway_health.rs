@@ -2,9 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::Result;
 use config::analyze::{ClusterManifests, codes};
 use config::{Finding, Severity, key_of};
 use federation_crds::ManifestKey;
+use kube::Client;
+
+use crate::installation::stored_manifests;
 
 /// One Gateway or ListenerSet.
 pub(crate) struct GatewayHealth {
@@ -12,6 +16,29 @@ pub(crate) struct GatewayHealth {
     /// Of its worst problem.
     pub(crate) severity: Option<Severity>,
     pub(crate) detail: String,
+}
+
+impl GatewayHealth {
+    /// The row that says why the others are missing or incomplete.
+    pub(crate) fn unchecked(error: &anyhow::Error) -> Self {
+        Self {
+            name: "Gateways".to_owned(),
+            severity: Some(Severity::Warning),
+            detail: format!("not fully checked: {error:#}"),
+        }
+    }
+}
+
+/// An operator who may not read the certificates still learns what the pods and the status show.
+pub(crate) async fn on_kubernetes(client: &Client) -> Result<Vec<GatewayHealth>> {
+    // No finding about a Gateway depends on the names of the cluster and the mesh.
+    let mesh = crate::manifests::single_cluster(Vec::new(), &[])?.mesh;
+    let (cluster, secrets) = stored_manifests(client, mesh).await?;
+    let Err(error) = secrets else { return Ok(of_cluster(&cluster)) };
+    let outages = cluster.found.iter().filter(|it| it.code == codes::GATEWAY_DOWN).filter_map(|it| {
+        Some(GatewayHealth { name: name(&key_of(&it.object)?), severity: Some(it.severity), detail: describe(it, 1) })
+    });
+    Ok(outages.chain([GatewayHealth::unchecked(&error)]).collect())
 }
 
 pub(crate) fn of_cluster(cluster: &ClusterManifests) -> Vec<GatewayHealth> {
@@ -32,7 +59,7 @@ pub(crate) fn of_cluster(cluster: &ClusterManifests) -> Vec<GatewayHealth> {
         }
     }
     let judge = |(key, pods): (ManifestKey, Vec<String>)| {
-        let name = format!("{} {}/{}", key.kind.as_str(), key.namespace, key.name);
+        let name = name(&key);
         let own = problems.remove(&Some(key)).unwrap_or_default();
         let worst = own.iter().max_by_key(|it| it.severity);
         let detail = match worst {
@@ -42,6 +69,10 @@ pub(crate) fn of_cluster(cluster: &ClusterManifests) -> Vec<GatewayHealth> {
         GatewayHealth { name, severity: worst.map(|it| it.severity), detail }
     };
     gateways.into_iter().map(judge).collect()
+}
+
+fn name(key: &ManifestKey) -> String {
+    format!("{} {}/{}", key.kind.as_str(), key.namespace, key.name)
 }
 
 fn describe(Finding { path, message, hint, .. }: &Finding, count: usize) -> String {

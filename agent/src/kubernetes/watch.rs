@@ -156,9 +156,13 @@ impl Source {
             return;
         }
         self.revision = observed.revision();
-        let inventory = objects::inventory(observed, &self.inventory);
+        let mut inventory = objects::inventory(observed, &self.inventory);
         if may_want_others(&self.inventory, &inventory) {
             self.secrets = wanted(&inventory.to_inventory());
+        }
+        let before = std::mem::take(&mut inventory.unread);
+        for key in &self.secrets {
+            inventory.unread.extend(observed.why_unread(key, before.get(key).copied()).map(|why| (key.clone(), why)));
         }
         // Readers compile only if it is another one.
         if inventory != *self.inventory {

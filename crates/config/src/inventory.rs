@@ -7,7 +7,7 @@ mod lost;
 mod shared;
 pub(crate) mod slices;
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use federation_crds::{Manifest, ManifestKey};
@@ -35,8 +35,17 @@ pub struct Inventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// The named Secrets and ConfigMaps that the agent is not allowed to read.
-    pub forbidden: BTreeSet<ManifestKey>,
+    /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
+    pub unread: BTreeMap<ManifestKey, Unread>,
+}
+
+/// Why a named object was not read.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Unread {
+    /// The agent is not allowed to read it.
+    Forbidden,
+    /// The API server has not answered yet.
+    Pending,
 }
 
 /// What the mesh needs to know of a pod.

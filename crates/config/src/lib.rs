@@ -46,7 +46,7 @@ pub use compile::compile;
 pub use compiled::{Compiled, SharedSecret};
 pub use finding::{Code, Finding, Severity};
 pub use input::{ImportedGroup, ImportedService, Input};
-pub use inventory::{Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, is_route};
+pub use inventory::{Configuration, Inventory, LostObject, Outline, Pod, SharedInventory, Slices, Unread, is_route};
 pub use local::{InvalidExport, LocalCluster, LocalExport, LocalService};
 pub use object::{key_of, reference_of};
 pub use resolve::gateways::GATEWAY_ROLE_LABEL;

@@ -43,7 +43,7 @@ const AFFINITY_SECONDS: u32 = 10_800;
 pub fn build(inventory: &Inventory, trust_domain: &TrustDomain) -> LocalCluster {
     let pod_addresses = PodAddresses::of(&inventory.pods);
     let local = build_part(inventory, &Pods::new(&inventory.pods, &pod_addresses, trust_domain));
-    LocalCluster { pods: inventory.pods.clone(), pod_addresses, forbidden: inventory.forbidden.clone(), ..local }
+    LocalCluster { pods: inventory.pods.clone(), pod_addresses, unread: inventory.unread.clone(), ..local }
 }
 
 /// Compiles some objects and pods of a cluster. Their endpoints may refer to any of `pods`.

@@ -93,7 +93,7 @@ impl<'a> Resolved<'a> {
         let policies = Policies::resolve(&manifests, local, &gateways, root, &mut findings);
         let hosts = Hosts::new(&manifests, local, imported, &scoping);
         calls::resolve_collectors(&mut mesh_config, Calls { hosts: &hosts, local, root }, &mut findings);
-        let secrets = Secrets::resolve(&manifests, &gateways, root, &local.forbidden);
+        let secrets = Secrets::resolve(&manifests, &gateways, root, &local.unread);
         Self {
             gateway_ports: GatewayPorts::new(&manifests, local),
             owners: Owners::new(local),

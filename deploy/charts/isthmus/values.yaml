@@ -41,5 +41,4 @@ gatewayService:
   labels: {}
   loadBalancerSourceRanges: []
   perPod: []
-managedGateways: false
 hubAddresses: []

@@ -17,13 +17,11 @@ use super::join::recorded_member;
 use crate::cli::{IMAGE, VerifyInstall};
 use crate::context::Context;
 use crate::gateway_health::{self, GatewayHealth};
-use crate::installation::stored_manifests;
 use crate::kubernetes::admission_probe::{self, Admission};
 use crate::kubernetes::client::{connect, explain};
 use crate::kubernetes::cluster_dns::{self, Forwarders, Resolution};
 use crate::kubernetes::manifests::{HUB_NAMESPACE, Member};
 use crate::kubernetes::{components, crds, gateway_address, pod_admin, wait};
-use crate::manifests;
 use crate::output::{self, Table};
 
 /// The result of one check.
@@ -72,21 +70,11 @@ async fn findings(client: &Client) -> Result<Vec<Finding>> {
     findings.push(webhook(client, image.unwrap_or(IMAGE)).await?);
     findings.extend(validator(client).await?);
     findings.push(zone(client, member.is_some_and(|member| member.no_dns)).await?);
-    findings.extend(Box::pin(configured_gateways(client)).await?);
+    let configured = Box::pin(gateway_health::on_kubernetes(client)).await;
+    for it in configured.unwrap_or_else(|error| vec![GatewayHealth::unchecked(&error)]) {
+        findings.push(Finding { what: it.name, ok: it.severity != Some(Severity::Error), detail: it.detail });
+    }
     Ok(findings)
-}
-
-async fn configured_gateways(client: &Client) -> Result<Vec<Finding>> {
-    // No finding about a Gateway depends on the names of the cluster and the mesh.
-    let mesh = manifests::single_cluster(Vec::new(), &[])?.mesh;
-    let finding =
-        |it: GatewayHealth| Finding { what: it.name, ok: it.severity != Some(Severity::Error), detail: it.detail };
-    Ok(match stored_manifests(client, mesh, &[]).await {
-        Ok(cluster) => gateway_health::of_cluster(&cluster).into_iter().map(finding).collect(),
-        Err(error) => {
-            vec![Finding { what: "Gateways".to_owned(), ok: true, detail: format!("cannot be checked: {error:#}") }]
-        }
-    })
 }
 
 /// The recorded components, followed by those that only their objects show.

@@ -209,21 +209,29 @@ pub(super) async fn manifests(
     for cluster in clusters {
         let Some(client) = clients.0.get(&cluster.name) else { continue };
         let newer = if of.is_none_or(|name| name.as_str() == cluster.name) { newer } else { &[] };
-        let read = Box::pin(stored_manifests(client, mesh_info(cluster)?, newer)).await;
-        all.push(read.with_context(|| format!("the objects of {} cannot be read", cluster.name))?);
+        let context = || format!("the objects of {} cannot be read", cluster.name);
+        let mut objects = Box::pin(objects::read_all(client)).await.with_context(context)?;
+        Box::pin(objects::add_secrets(client, &mut objects)).await.with_context(context)?;
+        all.push(described(objects, mesh_info(cluster)?, newer));
     }
     Ok(all)
 }
 
-/// What the agent of one cluster reads, with `newer` on top.
-pub(crate) async fn stored_manifests(client: &Client, mesh: MeshInfo, newer: &[Manifest]) -> Result<ClusterManifests> {
-    let objects::Objects { mut inventory, mut findings, gateways } = objects::read_all(client).await?;
+/// What the agent of one cluster reads, and whether the operator could read all its Secrets too.
+pub(crate) async fn stored_manifests(client: &Client, mesh: MeshInfo) -> Result<(ClusterManifests, Result<()>)> {
+    let mut objects = Box::pin(objects::read_all(client)).await?;
+    let secrets = Box::pin(objects::add_secrets(client, &mut objects)).await;
+    Ok((described(objects, mesh, &[]), secrets))
+}
+
+fn described(objects: objects::Objects, mesh: MeshInfo, newer: &[Manifest]) -> ClusterManifests {
+    let objects::Objects { mut inventory, mut findings, gateways, .. } = objects;
     inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());
     let local = config::local::build(&inventory, &mesh.trust_domain);
     let cluster =
         ClusterManifests { mesh, manifests: inventory.manifests, local, gaps: Default::default(), found: Vec::new() };
     findings.extend(gateways.outages(&cluster.gateways()));
-    Ok(cluster.with_found(findings, newer))
+    cluster.with_found(findings, newer)
 }
 
 /// A cluster that has not joined yet can be analyzed, too.

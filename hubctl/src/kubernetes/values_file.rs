@@ -27,6 +27,7 @@ impl Settings for MemberSettings {
         Feature { keys: &["managedGateways", "managedGatewaysIn"], off: "false" },
         Feature { keys: &["hubProxy", "hubProxySecret"], off: "null" },
         Feature { keys: &["config.agent"], off: "{}" },
+        Feature { keys: &["config.agent.acceptance"], off: "auto" },
         Feature { keys: &["config.gateway"], off: "{}" },
         Feature { keys: &["config.edgeGateway"], off: "{}" },
         Feature { keys: &["config.dns"], off: "{}" },
@@ -62,6 +63,9 @@ impl<T: Settings> ValuesFile<T> {
         for Feature { keys, off } in T::KEPT.iter().filter(is_omitted) {
             for key in *keys {
                 let Some(value) = find(&installed, key).filter(|it| !it.is_null() && **it != false) else { continue };
+                if find(&next, key) == Some(value) {
+                    continue;
+                }
                 key.split('.').fold(&mut next, |parent, key| &mut parent[key]).clone_from(value);
                 let first = keys[0];
                 messages

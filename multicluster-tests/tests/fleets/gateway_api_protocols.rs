@@ -275,4 +275,21 @@ async fn istios_option_decides_which_clients_are_admitted_and_check_sees_a_typo(
     let checked = scenario.hubctl(&["check"]).await;
     let rows = String::from_utf8_lossy(&checked.stdout);
     assert!(!checked.status.success() && rows.contains("did you mean MUTUAL?"), "{rows}");
+
+    step("a sidecar passes ISTIO_MUTUAL");
+    scenario.apply("east", MESH_LISTENER).await;
+    let call = Call::get(scenario.proxy("east/shop"), "http://inner.istio-system.svc.cluster.local/").expect("a URL");
+    let response = call_once(&call).await;
+    assert_eq!(response.status, 200, "{}", response.body);
 }
+
+const MESH_LISTENER: &str = "
+apiVersion: gateway.networking.k8s.io/v1
+kind: Gateway
+metadata: {name: inner, namespace: istio-system}
+spec:
+  gatewayClassName: isthmus
+  addresses: [{type: Hostname, value: inner}]
+  listeners:
+    - {name: mesh, port: 80, protocol: HTTPS, tls: {options: {gateway.istio.io/tls-terminate-mode: ISTIO_MUTUAL}}, allowedRoutes: {namespaces: {from: All}}}
+";

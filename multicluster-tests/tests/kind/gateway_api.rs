@@ -68,7 +68,8 @@ fn tests_with<'a>(outcome: &str, log: &'a str) -> BTreeSet<&'a str> {
 
 #[tokio::test]
 async fn a_gateway_is_deployed_changed_and_removed() {
-    let scenario = KindScenario::up(&FLEET.replace("workloads: [", &format!("workloads: [{SERVER}, ")), Default::default()).await;
+    let scenario =
+        KindScenario::up(&FLEET.replace("workloads: [", &format!("workloads: [{SERVER}, ")), Default::default()).await;
     let conditions = "east -n shop get gateways.gateway.networking.k8s.io web -o \
         'jsonpath={range .status.conditions[*]}{.type}={.status} {.reason} {.message};{end}'";
     step("the CRDs arrive after Isthmus, which may not deploy gateways");

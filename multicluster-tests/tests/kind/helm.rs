@@ -29,7 +29,9 @@ async fn the_charts_install_change_and_remove_a_mesh() {
     step("other values, without the token");
     let values = PAGE.split("```yaml\n").nth(1).and_then(|rest| rest.split("```").next()).expect("the values");
     let upgrade = "helm --kube-context kind-west upgrade isthmus $charts/isthmus -n isthmus-system --wait";
-    scenario.sh(&typed(&format!("{upgrade} --set 'cluster=west,managedGatewaysIn={{default}}' -f - <<END\n{values}END"))).await;
+    scenario
+        .sh(&typed(&format!("{upgrade} --set 'cluster=west,managedGatewaysIn={{default}}' -f - <<END\n{values}END")))
+        .await;
     scenario.sh("west get deployment/istio-ingressgateway; west -n isthmus-system get deployment/agent-canary").await;
     let rows = scenario.until("hubctl verify-install --context kind-west", "default/istio-ingressgateway").await;
     assert!(rows.contains("agent-canary"), "{rows}");

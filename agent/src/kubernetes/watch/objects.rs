@@ -73,13 +73,8 @@ pub(super) fn inventory(observed: &mut Observed, previous: &SharedInventory) -> 
         problems: Vec::new(),
         lost: lost(observed),
         cluster_domain,
-        forbidden: forbidden(observed),
+        unread: previous.unread.clone(),
     }
-}
-
-fn forbidden(observed: &Observed) -> BTreeSet<ManifestKey> {
-    let denied = observed.watches().filter(|(watch, watched)| watched.is_denied(watch));
-    denied.filter_map(|(watch, _)| if let Watch::Secret(key) = watch { Some(key.clone()) } else { None }).collect()
 }
 
 /// The manifests in effect, except EndpointSlices.

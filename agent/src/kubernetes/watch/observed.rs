@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::SystemTime;
 
-use config::Outline;
+use config::{Outline, Unread};
 use federation_crds::{Kind, Manifest, ManifestKey};
 
 use super::lost;
@@ -119,9 +119,9 @@ impl Observed {
     /// Takes over a change; returns whether anything that readers see is different.
     pub(super) fn handle(&mut self, watch: &Watch, change: Change, now: SystemTime) -> bool {
         let watched = self.watches.entry(watch.clone()).or_default();
-        let was_denied = watched.is_denied(watch);
+        let before = (watched.is_denied(watch), watched.listed);
         let (mut content, status) = watched.handle(change, now);
-        content |= watch.is_secret() && watched.is_denied(watch) != was_denied;
+        content |= watch.is_secret() && (watched.is_denied(watch), watched.listed) != before;
         if watched.is_overdue && watched.is_known(watch) {
             (watched.is_overdue, content) = (false, true);
         }
@@ -210,6 +210,16 @@ impl Observed {
     pub(super) fn is_complete<'a>(&self, mut watches: impl Iterator<Item = &'a Watch>) -> bool {
         watches
             .all(|watch| self.watches.get(watch).is_some_and(|watched| watched.is_known(watch) || watched.is_overdue))
+    }
+
+    /// Why it is unknown whether a named Secret exists. An outage of the API server does not lift an earlier denial.
+    pub(super) fn why_unread(&self, key: &ManifestKey, before: Option<Unread>) -> Option<Unread> {
+        let watch = Watch::Secret(key.clone());
+        match self.watches.get(&watch) {
+            Some(watched) if watched.is_denied(&watch) => Some(Unread::Forbidden),
+            Some(watched) if watched.listed => None,
+            _ => before.or(config::resolve::secrets::has_fallback(key).then_some(Unread::Pending)),
+        }
     }
 
     /// Since when the agent has lost sight of a part of the cluster.
@@ -303,7 +313,7 @@ impl Watched {
         self.listed || self.is_denied(watch)
     }
 
-    pub(super) fn is_denied(&self, watch: &Watch) -> bool {
+    fn is_denied(&self, watch: &Watch) -> bool {
         // A cluster may have the CRDs of these kinds, and a role from before Isthmus read them.
         let is_recent = |kind: Kind| matches!(kind, Kind::Telemetry | Kind::ResponsePolicy) || is_of_gateway_api(kind);
         let is_optional = watch.is_secret() || matches!(watch, Watch::Manifests(kind) if is_recent(*kind));
@@ -386,6 +396,25 @@ mod tests {
             observed.handle(&watch, lost(true), NOW);
             assert_eq!(observed.is_complete([watch].iter()), complete);
             assert_eq!(observed.lost_since().is_none(), complete);
+        }
+    }
+
+    #[test]
+    fn separate_roots_are_absent_only_when_the_server_says_so() {
+        let key = ManifestKey { kind: Kind::Secret, namespace: "shop".to_owned(), name: "web-cacert".to_owned() };
+        let mut observed = Observed::default();
+        let mut unread = observed.why_unread(&key, None);
+        for (change, expected) in [
+            (lost(false), Some(Unread::Pending)),
+            (lost(true), Some(Unread::Forbidden)),
+            (lost(false), Some(Unread::Forbidden)),
+            (Change::Listed, None),
+        ] {
+            let revision = observed.revision();
+            observed.handle(&Watch::Secret(key.clone()), change, NOW);
+            assert!(unread == expected || observed.revision() > revision);
+            unread = observed.why_unread(&key, unread);
+            assert_eq!(unread, expected);
         }
     }
 }

@@ -2,6 +2,7 @@
 
 use federation_crds::{Kind, Manifest, SERVICE_EXPORT_TO_ANNOTATION, Service, TRAFFIC_DISTRIBUTION_ANNOTATION};
 use mesh::model::{ClusterName, Endpoint, Labels, Protocol, TopologyLabels};
+use serde_json::{Map, Value};
 
 use super::codes;
 use super::excerpt::Gaps;
@@ -30,11 +31,6 @@ const KNOWN_ANNOTATIONS: &[(Kind, &str)] = &[
     (Kind::Service, SERVICE_EXPORT_TO_ANNOTATION),
     (Kind::Service, TRAFFIC_DISTRIBUTION_ANNOTATION),
     (Kind::AuthorizationPolicy, "istio.io/dry-run"),
-    (Kind::ApiGateway, SERVICE_TYPE_ANNOTATION),
-    (Kind::ApiGateway, PROXY_CONFIG_ANNOTATION),
-    // The agent copies these two to the Gateway's Service.
-    (Kind::ApiGateway, SERVICE_EXPORT_TO_ANNOTATION),
-    (Kind::ApiGateway, TRAFFIC_DISTRIBUTION_ANNOTATION),
 ];
 
 pub(super) fn check(resolved: &Resolved<'_>, gaps: &Gaps, findings: &mut Findings) {
@@ -62,16 +58,38 @@ fn annotations(manifest: &Manifest, findings: &mut Findings) {
         return;
     }
     let annotations = manifest.metadata().annotations.iter().flatten();
-    for (name, _) in annotations {
+    for (name, value) in annotations {
         let group = name.split_once('/').map_or("", |(group, _)| group);
         let istio = group == "istio.io" || group.ends_with(".istio.io");
-        if istio && !KNOWN_ANNOTATIONS.contains(&(manifest.kind(), name.as_str())) {
+        if istio
+            && !KNOWN_ANNOTATIONS.contains(&(manifest.kind(), name.as_str()))
+            && !applies_to_deployment(manifest, name, value)
+        {
             let path = format!("metadata.annotations[{name:?}]");
-            let message = "is not recognized and has no effect".to_owned();
+            let message = match applies_to_deployment(manifest, name, "{}") {
+                true => "only terminationDrainDuration and gatewayTopology.proxyProtocol are supported".to_owned(),
+                false => "is not recognized and has no effect".to_owned(),
+            };
             let hint = "see the page for this kind in docs/config for the supported annotations";
             findings.add_for(manifest, codes::UNKNOWN_ANNOTATION, FindingDetails { path: &path, message, hint });
         }
     }
+}
+
+/// Whether the agent applies all of an annotation when it deploys a Gateway.
+fn applies_to_deployment(manifest: &Manifest, name: &str, value: &str) -> bool {
+    let Manifest::ApiGateway(gateway) = manifest else { return false };
+    let is_supported = |(field, value): (&String, &Value)| match field.as_str() {
+        "gatewayTopology" => value.as_object().is_some_and(|it| it.keys().all(|key| key == "proxyProtocol")),
+        other => other == "terminationDrainDuration",
+    };
+    let is_known = match name {
+        PROXY_CONFIG_ANNOTATION => {
+            serde_saphyr::from_str::<Map<_, _>>(value).is_ok_and(|it| it.iter().all(is_supported))
+        }
+        _ => [SERVICE_TYPE_ANNOTATION, SERVICE_EXPORT_TO_ANNOTATION, TRAFFIC_DISTRIBUTION_ANNOTATION].contains(&name),
+    };
+    is_known && gateway.spec.addresses.iter().all(|address| address.kind.as_deref() != Some("Hostname"))
 }
 
 /// Reports fields of a Service that prefer endpoints of the client's node: the mesh knows localities, not nodes.

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use mesh::model::{HostPattern, Server};
+use mesh::model::{HostPattern, Server, ServerTlsMode};
 
 use super::gateway::Gateway;
 use super::listener::{Listener, Protocol};
@@ -16,6 +16,8 @@ use crate::resolve::gateway_api::api_age;
 /// What has been taken of a port.
 struct Claims {
     sharing: Sharing,
+    /// Whether it has mesh mTLS, which gets all connections of sidecars, because those name no server.
+    is_mesh: bool,
     /// Who came first.
     owner: String,
     /// With their owners. Istio's plain HTTP has none, and gets the requests for which the Gateway API has no routes.
@@ -98,7 +100,12 @@ impl Claims {
     fn of_listener(listener: &Listener<'_>) -> Self {
         let key = listener.owner.key();
         let owner = format!("listener {} of {} {}/{}", listener.spec.name, key.kind.as_str(), key.namespace, key.name);
-        Self { sharing: sharing(listener), hosts: [(listener.host.clone(), owner.clone())].into(), owner }
+        Self {
+            sharing: sharing(listener),
+            is_mesh: listener.options.is_mesh(),
+            hosts: [(listener.host.clone(), owner.clone())].into(),
+            owner,
+        }
     }
 
     fn of_servers(servers: &[std::sync::Arc<Server>]) -> Option<Self> {
@@ -107,12 +114,16 @@ impl Claims {
         let encrypted = servers.iter().filter(|server| server.tls.is_some());
         let hosts =
             encrypted.flat_map(|server| server.hosts.iter().map(|it| (it.host.clone(), server.origin.to_string())));
-        Some(Self { sharing, owner: first.origin.to_string(), hosts: hosts.collect() })
+        let is_mesh = servers.iter().flat_map(|it| &it.tls).any(|tls| tls.mode == ServerTlsMode::IstioMutual);
+        Some(Self { sharing, is_mesh, owner: first.origin.to_string(), hosts: hosts.collect() })
     }
 
     fn conflict_with(&self, listener: &Listener<'_>) -> Option<Problem> {
         let path = &listener.path;
-        if self.sharing == Sharing::Never || self.sharing != sharing(listener) {
+        if self.sharing == Sharing::Never
+            || self.sharing != sharing(listener)
+            || (listener.options.is_mesh() && !self.is_mesh)
+        {
             let message = format!("{} has this port, and the protocols cannot share one", self.owner);
             return Some(Problem::new("ProtocolConflict", format!("{path}.protocol"), message, "use another port"));
         }

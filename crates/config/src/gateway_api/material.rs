@@ -26,8 +26,8 @@ pub(super) fn key_pair<'a>(
         ReferenceError::NotGranted(key) => not_granted(from, &key, path),
     })?;
     let found = resolved.secrets.named(&key.namespace, &key.name);
-    if let Some(forbidden) = found.forbidden {
-        return Err(invalid(forbidden.message(), &forbidden.hint()));
+    if let Some(unread) = found.unread {
+        return Err(invalid(unread.message(), &unread.hint()));
     }
     let hint = "create a Secret of type kubernetes.io/tls";
     let secret = found.secret.ok_or_else(|| invalid(format!("{key} not found"), hint))?;
@@ -99,7 +99,7 @@ pub(super) fn roots_beside(
     let own = follow(certificate)?;
     let separate = follow(&separate_roots(certificate))?;
     let key = match find(&separate) {
-        ResolvedSecret { secret: None, forbidden: None, .. } => own,
+        ResolvedSecret { secret: None, unread: None, .. } => own,
         _ => separate,
     };
     Ok(mesh::model::Secret {
@@ -118,8 +118,8 @@ fn pem_of(resolved: &Resolved<'_>, key: &ManifestKey, room: usize, path: &str) -
         }),
     };
     let invalid = |wrong: &str, hint| Problem::new(INVALID_ROOTS, path, format!("{key} {wrong}"), hint);
-    let ca = found.ok_or_else(|| match resolved.secrets.forbidden(key) {
-        Some(forbidden) => Problem::new(INVALID_ROOTS, path, forbidden.message(), forbidden.hint()),
+    let ca = found.ok_or_else(|| match resolved.secrets.unread(key) {
+        Some(unread) => Problem::new(INVALID_ROOTS, path, unread.message(), unread.hint()),
         None => invalid("not found", "create it"),
     })?;
     if ca.len() > room {

@@ -7,6 +7,7 @@ use super::context::{Context, SelectedGateway};
 use super::secrets::{self, CredentialKind};
 use crate::analyze::codes;
 use crate::compiled::Compiled;
+use crate::inventory::Unread;
 use crate::object;
 use crate::resolve::gateway_api::CA_SUFFIX;
 
@@ -157,10 +158,18 @@ impl MaterialResolver<'_, '_> {
             return Some(TlsMaterial::Files { certificate: None, private_key: None, ca, crl: settings.ca_crl.clone() });
         };
         let separate = format!("{name}{CA_SUFFIX}");
-        if self.context.secret(&separate).secret.is_some() {
+        let found = self.context.secret(&separate);
+        if found.secret.is_some() || found.unread.is_some_and(|it| it.why == Unread::Pending) {
             return Some(self.secret(&separate, "credentialName", CredentialKind::Roots));
         }
         let field = if settings.credential_names.is_empty() { "credentialName" } else { "credentialNames[0]" };
+        // The server stays open, because Roles that name only the first Secret are in use.
+        if let Some(forbidden) = found.unread {
+            let message = format!("{}, so clients are verified with the ca.crt of {name}", forbidden.message());
+            let finding =
+                object::finding(&self.own.origin, format!("{}.{field}", self.path), codes::INVALID_CREDENTIAL, message);
+            self.compiled.findings.push(finding.hint(forbidden.hint()));
+        }
         self.secret(name, field, CredentialKind::Roots);
         None
     }
@@ -173,7 +182,7 @@ impl MaterialResolver<'_, '_> {
         if let Some((code, message)) = problem {
             let path = format!("{}.{field}", self.path);
             let hint = "create or fix the Secret; TLS handshakes that need it fail until then".to_owned();
-            let (message, hint) = found.forbidden.map_or((message, hint), |it| (it.message(), it.hint()));
+            let (message, hint) = found.unread.map_or((message, hint), |it| (it.message(), it.hint()));
             self.compiled.findings.push(object::finding(&self.own.origin, path, code, message).hint(hint));
         }
         TlsMaterial::Secret(found.key)

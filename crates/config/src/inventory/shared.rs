@@ -1,13 +1,13 @@
 //! An inventory whose versions share what did not change.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
 use federation_crds::{Manifest, ManifestKey};
 use imbl::OrdMap;
 
 use super::configuration::Configuration;
 use super::slices::Slices;
-use super::{Inventory, LostObject, Pod};
+use super::{Inventory, LostObject, Pod, Unread};
 
 /// An [`Inventory`] for a cluster that changes. Pods and EndpointSlices change all the time, so they are kept apart from
 /// the other objects: changing one of them, and finding that change between two versions, reads no other object.
@@ -25,31 +25,29 @@ pub struct SharedInventory {
     pub lost: Vec<LostObject>,
     /// The cluster's DNS domain, if the source knows it and it is not `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// The named Secrets and ConfigMaps that the agent is not allowed to read.
-    pub forbidden: BTreeSet<ManifestKey>,
+    /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
+    pub unread: BTreeMap<ManifestKey, Unread>,
 }
 
 impl SharedInventory {
     /// The next version, for a source that reads all objects again. It shares the objects that are unchanged.
     #[must_use]
     pub fn followed_by(&self, inventory: Inventory) -> Self {
-        let Inventory { manifests, pods, problems, lost, cluster_domain, forbidden } = inventory;
+        let Inventory { manifests, pods, problems, lost, cluster_domain, unread } = inventory;
         let (slices, others): (Vec<_>, Vec<_>) =
             manifests.into_iter().partition(|manifest| matches!(manifest, Manifest::EndpointSlice(_)));
         let (manifests, slices) = (self.manifests.followed_by(others), self.slices.followed_by(slices));
-        Self { manifests, slices, pods, problems, lost, cluster_domain, forbidden }
+        Self { manifests, slices, pods, problems, lost, cluster_domain, unread }
     }
 
     /// Whether the objects of both differ in pods and EndpointSlices at most.
     pub fn is_configured_like(&self, other: &Self) -> bool {
-        self.lost == other.lost && self.forbidden == other.forbidden && self.manifests == other.manifests
+        self.lost == other.lost && self.unread == other.unread && self.manifests == other.manifests
     }
 
     /// Whether the objects of both differ in pods, EndpointSlices and routes at most.
     pub fn is_configured_like_except_routes(&self, other: &Self) -> bool {
-        self.lost == other.lost
-            && self.forbidden == other.forbidden
-            && self.manifests.equals_except_routes(&other.manifests)
+        self.lost == other.lost && self.unread == other.unread && self.manifests.equals_except_routes(&other.manifests)
     }
 
     /// Every object in effect. EndpointSlices come last.
@@ -63,7 +61,7 @@ impl SharedInventory {
             manifests: self.all_manifests().cloned().collect(),
             pods: self.pods.clone(),
             problems: self.problems.clone(),
-            forbidden: self.forbidden.clone(),
+            unread: self.unread.clone(),
             lost: self.lost.clone(),
             cluster_domain: self.cluster_domain.clone(),
         }

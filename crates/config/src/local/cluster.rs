@@ -8,7 +8,7 @@ use imbl::OrdMap;
 use mesh::model::{ClusterName, Endpoint, ServiceName, ServicePort, UnmeshedWorkload, Visibility, Workload};
 
 use super::names::DnsNames;
-use crate::inventory::Pod;
+use crate::inventory::{Pod, Unread};
 use crate::resolve::addresses::PodAddresses;
 
 /// The services, workloads and exports of the local cluster. Clones share the large maps.
@@ -30,8 +30,8 @@ pub struct LocalCluster {
     pub network: Option<String>,
     /// The cluster's DNS domain, unless it is `cluster.local`.
     pub cluster_domain: Option<String>,
-    /// The named Secrets and ConfigMaps that the agent is not allowed to read.
-    pub forbidden: BTreeSet<ManifestKey>,
+    /// The named Secrets and ConfigMaps of which the agent does not know whether they exist.
+    pub unread: BTreeMap<ManifestKey, Unread>,
     /// Objects that were left out, with the reason; part of `/debug/source`.
     pub problems: Vec<String>,
 }

@@ -10,7 +10,7 @@ use mesh::model::{SYSTEM_NAMESPACE, changed_shared_keys};
 use super::gateway_api::{CA_SUFFIX, GatewayApi};
 use super::gateways::{Gateways, Proxy};
 use super::scoping::Scoping;
-use crate::inventory::{Inventory, Pod, SharedInventory};
+use crate::inventory::{Inventory, Pod, SharedInventory, Unread};
 use crate::mesh_config::{MeshConfig, ROOT_NAMESPACE};
 use crate::object::namespace_of_key;
 
@@ -26,7 +26,7 @@ pub(crate) struct Secrets<'a> {
     /// By `<namespace>/<name>`.
     found: BTreeMap<String, &'a Secret>,
     config_maps: BTreeMap<ManifestKey, &'a ConfigMap>,
-    forbidden: &'a BTreeSet<ManifestKey>,
+    unread: &'a BTreeMap<ManifestKey, Unread>,
     pub(crate) references: Vec<SecretReference<'a>>,
 }
 
@@ -44,21 +44,30 @@ pub(crate) struct ResolvedSecret<'a> {
     pub(crate) key: String,
     pub(crate) secret: Option<&'a Secret>,
     /// Set if it is unknown whether the Secret exists.
-    pub(crate) forbidden: Option<Forbidden<'a>>,
+    pub(crate) unread: Option<UnreadObject<'a>>,
 }
 
-/// A Secret or ConfigMap that the agent is not allowed to read.
+/// A Secret or ConfigMap that may exist.
 #[derive(Clone, Copy)]
-pub(crate) struct Forbidden<'a>(&'a ManifestKey);
+pub(crate) struct UnreadObject<'a> {
+    key: &'a ManifestKey,
+    pub(crate) why: Unread,
+}
 
-impl Forbidden<'_> {
+impl UnreadObject<'_> {
     pub(crate) fn message(self) -> String {
-        format!("the agent is forbidden to read {}", self.0)
+        match self.why {
+            Unread::Forbidden => format!("the agent is forbidden to read {}", self.key),
+            Unread::Pending => format!("the agent has not read {} yet", self.key),
+        }
     }
 
     /// The command is safe to paste, because [`wanted`] has only valid names.
     pub(crate) fn hint(self) -> String {
-        let ManifestKey { kind, namespace, name } = self.0;
+        if self.why == Unread::Pending {
+            return "if this lasts, see the agent's log".to_owned();
+        }
+        let ManifestKey { kind, namespace, name } = self.key;
         let plural = kind.descriptor().plural;
         let role = format!("isthmus-{plural}-{name}");
         format!(
@@ -104,6 +113,11 @@ pub fn wanted(inventory: &Inventory) -> WantedSecrets {
     wanted
 }
 
+/// Whether other roots are trusted if this object does not exist, so that its absence must be certain.
+pub fn has_fallback(key: &ManifestKey) -> bool {
+    key.name.ends_with(CA_SUFFIX)
+}
+
 /// Whether [`wanted`] can differ between two versions. It is cheap if only pods, EndpointSlices and routes changed.
 pub fn may_want_others(before: &SharedInventory, after: &SharedInventory) -> bool {
     let pods = changed_shared_keys(&before.pods, &after.pods).into_iter();
@@ -135,7 +149,7 @@ impl<'a> Secrets<'a> {
         manifests: &[&'a Manifest],
         gateways: &Gateways<'a>,
         root: &str,
-        forbidden: &'a BTreeSet<ManifestKey>,
+        unread: &'a BTreeMap<ManifestKey, Unread>,
     ) -> Self {
         let secret = |manifest: &&'a Manifest| {
             let Manifest::Secret(secret) = manifest else { return None };
@@ -147,7 +161,7 @@ impl<'a> Secrets<'a> {
             _ => None,
         };
         let config_maps = manifests.iter().filter_map(config_map).collect();
-        Self { root: root.to_owned(), found, config_maps, forbidden, references: references(manifests, gateways, root) }
+        Self { root: root.to_owned(), found, config_maps, unread, references: references(manifests, gateways, root) }
     }
 
     pub(crate) fn config_map(&self, key: &ManifestKey) -> Option<&'a ConfigMap> {
@@ -164,11 +178,11 @@ impl<'a> Secrets<'a> {
         let key = format!("{namespace}/{name}");
         let secret = self.found.get(&key).copied();
         let object = ManifestKey { kind: Kind::Secret, namespace: namespace.to_owned(), name: name.to_owned() };
-        ResolvedSecret { secret, key, forbidden: self.forbidden(&object).filter(|_| secret.is_none()) }
+        ResolvedSecret { secret, key, unread: self.unread(&object).filter(|_| secret.is_none()) }
     }
 
-    pub(crate) fn forbidden(&self, key: &ManifestKey) -> Option<Forbidden<'a>> {
-        self.forbidden.get(key).map(Forbidden)
+    pub(crate) fn unread(&self, key: &ManifestKey) -> Option<UnreadObject<'a>> {
+        self.unread.get_key_value(key).map(|(key, why)| UnreadObject { key, why: *why })
     }
 
     /// The Secret of a DestinationRule: in the rule's namespace, else in the root namespace, where gateways run.

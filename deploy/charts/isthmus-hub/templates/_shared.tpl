@@ -69,3 +69,20 @@ values.
 {{- $spec := dict "namespaceSelector" (dict "matchNames" .namespaces) "selector" $selector }}
 {{- include "isthmus.podMonitor" (dict "root" .root "name" .name "spec" $spec "endpoint" (dict "port" "admin")) }}
 {{- end }}
+
+{{/* Prints the configuration file .text with these .overrides. Sections are merged, and other values replaced. */}}
+{{- define "isthmus.override" }}
+{{- $file := fromYaml .text }}
+{{- $text := .text }}
+{{- range $key, $value := .overrides }}
+  {{- $section := get $file $key }}
+  {{- if and (kindIs "map" $section) (kindIs "map" $value) }}
+    {{- range $name, $member := $value }}{{ $_ := set $section $name $member }}{{ end }}
+    {{- $value = $section }}
+  {{- end }}
+  {{- if not (kindIs "invalid" $value) }}
+    {{- $text = printf "%s%s: %s\n" (regexReplaceAll (printf "(?m)^%s:.*\n" $key) $text "") $key (toJson $value) }}
+  {{- end }}
+{{- end }}
+{{- $text }}
+{{- end }}

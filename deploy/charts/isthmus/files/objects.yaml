@@ -3519,6 +3519,88 @@ ClusterRole isthmus-edit beside Istio:
     - update
     - delete
     - deletecollection
+Role isthmus-gateway-manager:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: Role
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-gateway-manager
+    namespace: the-namespace
+  rules:
+  - apiGroups:
+    - apps
+    resources:
+    - deployments
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
+  - apiGroups:
+    - ""
+    resources:
+    - serviceaccounts
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
+  - apiGroups:
+    - ""
+    resources:
+    - configmaps
+    - secrets
+    verbs:
+    - get
+    - list
+    - watch
+  - apiGroups:
+    - autoscaling
+    resources:
+    - horizontalpodautoscalers
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
+  - apiGroups:
+    - policy
+    resources:
+    - poddisruptionbudgets
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
+RoleBinding isthmus-gateway-manager:
+  apiVersion: rbac.authorization.k8s.io/v1
+  kind: RoleBinding
+  metadata:
+    labels:
+      app.kubernetes.io/managed-by: Helm
+      app.kubernetes.io/name: isthmus-agent
+      app.kubernetes.io/part-of: isthmus
+    name: isthmus-gateway-manager
+    namespace: the-namespace
+  roleRef:
+    apiGroup: rbac.authorization.k8s.io
+    kind: Role
+    name: isthmus-gateway-manager
+  subjects:
+  - kind: ServiceAccount
+    name: agent
+    namespace: isthmus-system
 ClusterRole isthmus-agent with managed gateways:
   apiVersion: rbac.authorization.k8s.io/v1
   kind: ClusterRole
@@ -3837,6 +3919,28 @@ ClusterRole isthmus-agent with managed gateways:
     - get
     - list
     - watch
+  - apiGroups:
+    - autoscaling
+    resources:
+    - horizontalpodautoscalers
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
+  - apiGroups:
+    - policy
+    resources:
+    - poddisruptionbudgets
+    verbs:
+    - get
+    - list
+    - watch
+    - create
+    - patch
+    - delete
 ValidatingAdmissionPolicy isthmus-agent with managed gateways:
   apiVersion: admissionregistration.k8s.io/v1
   kind: ValidatingAdmissionPolicy
@@ -3893,9 +3997,91 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
         - DELETE
         resources:
         - serviceaccounts
+      - apiGroups:
+        - autoscaling
+        apiVersions:
+        - "*"
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - horizontalpodautoscalers
+      - apiGroups:
+        - policy
+        apiVersions:
+        - "*"
+        operations:
+        - CREATE
+        - UPDATE
+        - DELETE
+        resources:
+        - poddisruptionbudgets
     validations:
-    - expression: "(request.resource.resource in ['services', 'endpointslices'] && (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-')))) || ((oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller') && (object == null || object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller') && !(request.namespace in ['isthmus-system', 'isthmus-hub', 'isthmus-cni']) && (object == null || request.resource.resource == 'serviceaccounts' || (request.resource.resource == 'services' && size(object.spec.?externalIPs.orValue([])) == 0) || (request.resource.resource == 'deployments' && [object.spec.template.spec].all(pod, pod.serviceAccountName == object.metadata.name && !pod.?hostNetwork.orValue(false) && !pod.?hostPID.orValue(false) && !pod.?hostIPC.orValue(false) && pod.volumes.all(it, has(it.projected) || has(it.emptyDir)) && (pod.containers + pod.?initContainers.orValue([])).all(it, it.securityContext.runAsNonRoot && !it.securityContext.allowPrivilegeEscalation && !has(it.securityContext.capabilities.add))))))"
-      message: >-
-        the agent may write only the objects of imports, and unprivileged objects of
-        Gateways
+    - expression: "(request.resource.resource in ['services', 'endpointslices'] && (oldObject == null || oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-agent') && (object == null || (request.resource.resource == 'services' ? object.metadata.name.startsWith('derived-') && size(object.spec.?externalIPs.orValue([])) == 0 : object.metadata.?labels[?'kubernetes.io/service-name'].orValue('derived-').startsWith('derived-')))) || (request.resource.resource != 'endpointslices' && (oldObject == null || (oldObject.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(oldObject).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && (object == null || (object.metadata.?labels[?'app.kubernetes.io/managed-by'].orValue('') == 'isthmus-gateway-controller' && dyn(object).metadata.?ownerReferences.orValue([]).exists(it, it.kind == 'Gateway'))) && !(request.namespace in [\"isthmus-system\",\"isthmus-hub\",\"isthmus-cni\"]) && (size(variables.namespaces) == 0 || request.namespace in variables.namespaces) && (object == null || request.resource.resource != 'services' || (size(dyn(object).spec.?externalIPs.orValue([])) == 0 && dyn(object).spec.type != 'ExternalName' && dyn(object).spec.?selector[?'gateway.isthmus.dev/managed'].hasValue())))"
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it does not belong to a Gateway of an allowed namespace"
       reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'deployments' ||
+        (variables.pod.containers.all(container, container in variables.oldContainers ||
+        (container.image == variables.image || container.image.startsWith(variables.image + '@') ||
+        container.image == variables.oldContainer.?image.orValue(''))))
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: its image is not the installed image"
+      reason: Forbidden
+    - expression: "object == null || request.resource.resource != 'deployments' || (variables.pod.containers.all(container, container in variables.oldContainers || (has(container.command) && has(container.securityContext) && container.all(key, [container[key]].all(value, key in [\"imagePullPolicy\",\"resources\",\"terminationMessagePolicy\",\"image\"] || (key in variables.oldContainer && variables.oldContainer[key] == value) || (key == 'name' && (value == \"isthmus-gateway\")) || (key == 'command' && (value == [\"isthmus-gateway\"])) || (key == 'args' && (value == [\"--config\",\"/etc/isthmus/injected-gateway.yaml\"])) || (key == 'lifecycle' && (value == {'preStop': dyn({'exec': dyn({'command': dyn([\"sleep\",\"5\"])})})})) || (key == 'securityContext' && (value == {'allowPrivilegeEscalation': dyn(false), 'capabilities': dyn({'drop': dyn([\"ALL\"])}), 'privileged': dyn(false), 'readOnlyRootFilesystem': dyn(true), 'runAsNonRoot': dyn(true), 'seccompProfile': dyn({'type': dyn(\"RuntimeDefault\")})})) || (key == 'terminationMessagePath' && (value == '/dev/termination-log')) || (key == 'readinessProbe' && (has(value.httpGet) && !has(value.httpGet.host))) || (key == 'env' && (value.all(it, (it.name in [\"POD_NAME\",\"POD_NAMESPACE\",\"POD_IP\",\"ISTHMUS_EXPLICIT_PROXY_PORT\",\"ISTHMUS_DRAIN_SECONDS\"] && (!has(it.valueFrom) || has(it.valueFrom.fieldRef))) || it in variables.oldContainer.?env.orValue([])))) || (key == 'volumeMounts' && (value.all(it, (it.mountPath in [\"/etc/isthmus\",\"/var/run/secrets/isthmus\",\"/var/lib/isthmus\"]) || it in variables.oldContainer.?volumeMounts.orValue([])))) || (key == 'ports' && (value.all(it, (!has(it.hostPort)) || it in variables.oldContainer.?ports.orValue([])))))))))"
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: its container differs from a gateway's"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'deployments' ||
+        (variables.pod.?serviceAccountName.orValue('') == object.metadata.name &&
+        variables.pod.?automountServiceAccountToken.orValue(true) == false && variables.pod.all(key,
+        [variables.pod[key]].all(value, key in
+        ["affinity","dnsPolicy","enableServiceLinks","imagePullSecrets","nodeSelector","restartPolicy","schedulerName","serviceAccount","terminationGracePeriodSeconds","tolerations","topologySpreadConstraints","automountServiceAccountToken","containers","serviceAccountName"] || (key in variables.oldPod && variables.oldPod[key] == value) || (key == 'volumes' && (value.all(it, it in variables.oldPod.?volumes.orValue([]) || (it.name in ["isthmus-proxy","isthmus-token","isthmus-state"] && (has(it.emptyDir) || (has(it.projected) && it.projected.sources.all(source, has(source.downwardAPI) || source.?configMap.name.orValue('') == 'isthmus-proxy' || source.?serviceAccountToken.?audience.orValue('') == 'isthmus'))))))) || (key == 'securityContext' && (variables.pod.securityContext.all(key, [variables.pod.securityContext[key]].all(value, key in [] || (key in dyn({}) && dyn({})[key] == value) || (key == 'sysctls' && (value.all(it, it.name == 'net.ipv4.ip_unprivileged_port_start'))) || (key == 'seccompProfile' && (value.type == 'RuntimeDefault')))))))))
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: its pod differs from a gateway's"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'deployments' ||
+        (dyn(object).spec.template.metadata.labels[?'sidecar.istio.io/inject'].orValue('') == 'false' &&
+        [dyn(object).spec.template.metadata.?annotations.orValue({})].all(added,
+        added.all(key, !key.contains('/') || key.split('/')[0] in
+        ["prometheus.io","proxy.istio.io","cluster-autoscaler.kubernetes.io","karpenter.sh","gateway.isthmus.dev"] ||
+        added[?key] == variables.old.?spec.template.metadata.?annotations[?key])))
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: its pod has other metadata than a gateway's"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'serviceaccounts' ||
+        (dyn(object).all(key, [dyn(object)[key]].all(value, key in ["apiVersion","kind","metadata"]
+        || (key in variables.old && variables.old[key] == value) || (key ==
+        'automountServiceAccountToken' && (value == false)))) &&
+        [dyn(object).metadata.?annotations.orValue({})].all(added, added.all(key, !key.contains('/') || key.split('/')[0] in
+        ["prometheus.io","proxy.istio.io","cluster-autoscaler.kubernetes.io","karpenter.sh","gateway.isthmus.dev"] || added[?key] == variables.old.?metadata.?annotations[?key])))
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it differs from a gateway's service account"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'horizontalpodautoscalers' ||
+        ([dyn(object).spec.scaleTargetRef].all(it, it.kind == 'Deployment' && it.name ==
+        object.metadata.name))
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it scales another workload"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'poddisruptionbudgets' ||
+        (dyn(object).spec.?selector.matchLabels[?'gateway.isthmus.dev/managed'].hasValue())
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it selects other pods"
+      reason: Forbidden
+    variables:
+    - expression: "\"isthmus:0.4.0\""
+      name: image
+    - expression: dyn([])
+      name: namespaces
+    - expression: "oldObject == null ? dyn({}) : dyn(oldObject)"
+      name: old
+    - expression: dyn(object).spec.template.spec
+      name: pod
+    - expression: dyn(variables.old.?spec.template.spec.orValue({}))
+      name: oldPod
+    - expression: dyn(variables.oldPod.?containers.orValue([]))
+      name: oldContainers
+    - expression: >-
+        dyn(variables.oldContainers.filter(it, it.name ==
+        'isthmus-gateway')[?0].orValue({}))
+      name: oldContainer

@@ -26,7 +26,10 @@ data. Only names, which the schema has checked, replace text.
 {{- if $isOmitted }}
   {{- $installed := lookup "v1" "ConfigMap" "isthmus-system" "agent" | dig "data" "agent.yaml" "" | fromYaml }}
   {{- $all = $installed.managed_gateways }}
-  {{- $listed = $installed.managed_gateways_in }}
+  {{- $listed = list }}
+  {{- range $installed.managed_gateways_in }}
+    {{- if lookup "v1" "Namespace" "" . }}{{ $listed = append $listed . }}{{ end }}
+  {{- end }}
 {{- end }}
 {{- toJson (dict "everywhere" (and $all (not $listed)) "namespaces" ($listed | default list) "isKept" (and $isOmitted (or $all $listed))) }}
 {{- end }}

@@ -21,13 +21,19 @@ pub(super) async fn checks(installation: &Installation, cluster: &Cluster) -> Ve
         };
         Check::judged(format!("{}: {name}", cluster.name), ready((verdict, detail)))
     };
-    let read = tokio::time::timeout(READ_TIMEOUT, installation.manifests_of(cluster)).await;
-    match read.unwrap_or_else(|late| Err(late.into())) {
-        Ok(manifests) => gateway_health::of_cluster(&manifests).into_iter().map(row).collect(),
+    let read = tokio::time::timeout(READ_TIMEOUT, Box::pin(health(installation, cluster))).await;
+    let all =
+        read.unwrap_or_else(|late| Err(late.into())).unwrap_or_else(|error| vec![GatewayHealth::unchecked(&error)]);
+    all.into_iter().map(row).collect()
+}
+
+async fn health(installation: &Installation, cluster: &Cluster) -> anyhow::Result<Vec<GatewayHealth>> {
+    if let Some(client) = installation.client(cluster) {
+        return gateway_health::on_kubernetes(client).await;
+    }
+    match installation.manifests_of(cluster).await {
         // An installation file needs no manifests unless it has ingress or egress gateways.
-        Err(_) if cluster.edges.is_empty() && installation.client(cluster).is_none() => Vec::new(),
-        Err(error) => {
-            vec![Check::optional(format!("{}: Gateways", cluster.name), ready(Err(format!("not checked: {error:#}"))))]
-        }
+        Err(_) if cluster.edges.is_empty() => Ok(Vec::new()),
+        read => Ok(gateway_health::of_cluster(&read?)),
     }
 }

@@ -9,6 +9,7 @@ use federation_crds::{Kind, ManifestKey};
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
+use serde_json::Value;
 
 use crate::kubernetes::health;
 
@@ -29,7 +30,10 @@ impl LiveGateways {
             let key = ManifestKey::of(Kind::ApiGateway, &object.metadata);
             if served.contains_key(&key) || object.data["spec"]["gatewayClassName"] == CLASS {
                 let without_pods = served.get(&key).filter(|pods| pods.is_empty()).map(|_| "no pod runs it".to_owned());
-                outages.extend(not_programmed(object).or(without_pods).map(|why| (key, why)));
+                let status = &object.data["status"];
+                outages.extend(
+                    not_programmed(status).or(without_pods).or_else(|| closed_listener(status)).map(|why| (key, why)),
+                );
             }
         }
         let name = |pod: &Pod| format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
@@ -43,8 +47,13 @@ impl LiveGateways {
     }
 }
 
-fn not_programmed(gateway: &DynamicObject) -> Option<String> {
-    let programmed = gateway.data["status"]["conditions"].as_array()?.iter().find(|it| it["type"] == "Programmed")?;
+fn closed_listener(status: &Value) -> Option<String> {
+    let mut listeners = status["listeners"].as_array()?.iter();
+    listeners.find_map(|it| Some(format!("listener {}: {}", it["name"].as_str()?, not_programmed(it)?)))
+}
+
+fn not_programmed(status: &Value) -> Option<String> {
+    let programmed = status["conditions"].as_array()?.iter().find(|it| it["type"] == "Programmed")?;
     let [status, reason, message] =
         ["status", "reason", "message"].map(|it| programmed[it].as_str().unwrap_or_default());
     (status != "True").then(|| format!("Programmed is {status} ({reason}): {message}"))

@@ -2,7 +2,8 @@
 
 use anyhow::{Context as _, Result};
 use config::analyze::{not_in_effect, rejected};
-use config::{Finding, Inventory, reference_of};
+use config::resolve::secrets::{has_fallback, wanted};
+use config::{Finding, Inventory, Unread, reference_of};
 use federation_crds::descriptor::ApiOwner;
 use federation_crds::{Kind, Manifest, ManifestKey, parse_served};
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SubjectAccessReview, SubjectAccessReviewSpec};
@@ -24,9 +25,11 @@ pub(super) struct Objects {
     pub(super) inventory: Inventory,
     pub(super) findings: Vec<Finding>,
     pub(super) gateways: LiveGateways,
+    /// Before Isthmus is installed, the agent has no permissions and no Gateway serves.
+    has_agent: bool,
 }
 
-/// Every object that the agent of a cluster would read. One that it rejects is left out, and is a finding.
+/// Every object that the agent of a cluster would read, except Secrets. One that it rejects is left out, and is a finding.
 pub(super) async fn read_all(client: &Client) -> Result<Objects> {
     let mut manifests = Vec::new();
     let mut findings = Vec::new();
@@ -47,11 +50,18 @@ pub(super) async fn read_all(client: &Client) -> Result<Objects> {
     let pods = pods::in_use(all.items.iter()).into_iter().map(pods::describe).collect();
     let maps = Api::<ConfigMap>::namespaced(client.clone(), SYSTEM_NAMESPACE);
     // Whoever may not read it analyzes the cluster as if it had the usual domain.
-    let of_proxies = maps.get_opt(injection::PROXY_CONFIG_MAP).await.ok().flatten();
-    let has_agent = of_proxies.is_some();
-    let cluster_domain = of_proxies.and_then(|map| map.data?.remove(injection::CLUSTER_DOMAIN_KEY));
-    let mut inventory = Inventory { manifests, pods, cluster_domain, ..Inventory::default() };
-    for key in config::resolve::secrets::wanted(&inventory) {
+    let of_proxies = maps.get_opt(injection::PROXY_CONFIG_MAP).await;
+    let has_agent = !matches!(of_proxies, Ok(None));
+    let cluster_domain = of_proxies.ok().flatten().and_then(|map| map.data?.remove(injection::CLUSTER_DOMAIN_KEY));
+    let inventory = Inventory { manifests, pods, cluster_domain, ..Inventory::default() };
+    gateways.pods = all.items;
+    Ok(Objects { inventory, findings, gateways: if has_agent { gateways } else { LiveGateways::default() }, has_agent })
+}
+
+/// Adds the Secrets and ConfigMaps that the other objects name.
+pub(super) async fn add_secrets(client: &Client, objects: &mut Objects) -> Result<()> {
+    let Objects { inventory, findings, has_agent, .. } = objects;
+    for key in wanted(inventory) {
         let api = Api::<DynamicObject>::namespaced_with(
             client.clone(),
             &key.namespace,
@@ -59,17 +69,16 @@ pub(super) async fn read_all(client: &Client) -> Result<Objects> {
         );
         let found =
             api.get_opt(&key.name).await.map_err(client::explain).with_context(|| format!("{key} cannot be read"))?;
-        if has_agent && is_forbidden_to_agent(client, &key).await {
+        if *has_agent && is_forbidden_to_agent(client, &key).await {
             // A missing object is reported as missing. Only for optional roots must the agent be able to tell.
-            if found.is_some() || key.name.ends_with("-cacert") {
-                inventory.forbidden.insert(key);
+            if found.is_some() || has_fallback(&key) {
+                inventory.unread.insert(key, Unread::Forbidden);
             }
             continue;
         }
-        inventory.manifests.extend(found.and_then(|object| read(key.kind, object, &mut findings)));
+        inventory.manifests.extend(found.and_then(|object| read(key.kind, object, findings)));
     }
-    gateways.pods = all.items;
-    Ok(Objects { inventory, findings, gateways: if has_agent { gateways } else { LiveGateways::default() } })
+    Ok(())
 }
 
 /// A running agent keeps what it once read, so only the API server knows. False if the operator may not ask.

@@ -16,8 +16,9 @@ pub(super) const RESOURCES: [(&str, &str); 4] = [
     ("policy", "poddisruptionbudgets"),
 ];
 /// The fields that can have any value. The API server adds some of them.
-const FREE_IN_POD: [&str; 11] = [
+const FREE_IN_POD: [&str; 12] = [
     "affinity",
+    "dnsConfig",
     "dnsPolicy",
     "enableServiceLinks",
     "imagePullSecrets",
@@ -74,7 +75,8 @@ pub(super) fn validations(of_imports: &str) -> Vec<Value> {
         ("its pod has other metadata than a gateway's", of("deployments", &pod_metadata())),
         ("it differs from a gateway's service account", of("serviceaccounts", &account_shape())),
         ("it scales another workload", of("horizontalpodautoscalers", target)),
-        ("it selects other pods", of("poddisruptionbudgets", &selects_gateways("?selector.matchLabels"))),
+        ("it selects other pods", of("deployments", &selects_gateways("?selector.matchLabels"))),
+        ("it protects other pods", of("poddisruptionbudgets", &selects_gateways("?selector.matchLabels"))),
     ];
     let validation = |(why, expression): (&str, String)| {
         let message =
@@ -155,8 +157,10 @@ fn pod_shape(volumes: &[Value]) -> String {
         ("sysctls", "value.all(it, it.name == 'net.ipv4.ip_unprivileged_port_start')".to_owned()),
         ("seccompProfile", "value.type == 'RuntimeDefault'".to_owned()),
     ];
-    let rules =
-        [("volumes", volumes), ("securityContext", only("variables.pod.securityContext", "dyn({})", &[], &security))];
+    let rules = [
+        ("volumes", volumes),
+        ("securityContext", only("variables.pod.securityContext", "dyn({})", &["fsGroup", "runAsNonRoot"], &security)),
+    ];
     let checked_elsewhere = ["automountServiceAccountToken", "containers", "serviceAccountName"];
     format!(
         "variables.pod.?serviceAccountName.orValue('') == object.metadata.name \

@@ -15,9 +15,11 @@ pub(super) async fn assert_only_gateways_can_be_written(scenario: &KindScenario)
     }
     let pod = |fields: Value| json!({"spec": {"template": {"spec": fields}}});
     let container = |field: &str, value: Value| pod(json!({"containers": [{"name": "isthmus-gateway", field: value}]}));
-    let volume = |source: Value| pod(json!({"volumes": [{"name": "isthmus-token", "projected": {"sources": [source]}}]}));
+    let volume =
+        |source: Value| pod(json!({"volumes": [{"name": "isthmus-token", "projected": {"sources": [source]}}]}));
     let role = json!({"metadata": {"annotations": {"cloud.example/role": "admin"}}});
-    let patched = |kind: &str, patch: &Value| format!("{AGENT} -n shop patch {kind} web-isthmus --dry-run=server -p '{patch}'");
+    let patched =
+        |kind: &str, patch: &Value| format!("{AGENT} -n shop patch {kind} web-isthmus --dry-run=server -p '{patch}'");
     scenario.sh(&patched("deployment", &container("resources", json!({"limits": {"cpu": "3"}})))).await;
     for patch in [
         pod(json!({"hostPID": true})),

@@ -16,12 +16,18 @@ pub(super) async fn change_parameters(scenario: &KindScenario) {
     assert!(printed.contains("managedGatewaysIn stays") && printed.contains(r#"{"connections":2}"#), "{printed}");
 
     step("Recreate and back, an autoscaler and a disruption budget, after an edit by hand");
-    scenario.sh("east -n shop set env deployment/web-isthmus ISTHMUS_LOG=info; east -n shop rollout restart deployment").await;
-    set_parameters(scenario, json!({
-        "deployment": "spec: {strategy: {type: Recreate}}",
-        "horizontalPodAutoscaler": "spec: {maxReplicas: 3}",
-        "podDisruptionBudget": "spec: {maxUnavailable: 1}",
-    })).await;
+    scenario
+        .sh("east -n shop set env deployment/web-isthmus ISTHMUS_LOG=info; east -n shop rollout restart deployment")
+        .await;
+    set_parameters(
+        scenario,
+        json!({
+            "deployment": "spec: {strategy: {type: Recreate}}",
+            "horizontalPodAutoscaler": "spec: {maxReplicas: 3}",
+            "podDisruptionBudget": "spec: {maxUnavailable: 1}",
+        }),
+    )
+    .await;
     let state = "east -n shop get deployments,hpa,pdb -o 'jsonpath={..strategy.type} {.items[0].spec.replicas} {.items[*].kind}'";
     scenario.until(state, "Recreate 2 Deployment HorizontalPodAutoscaler PodDisruptionBudget").await;
     set_parameters(scenario, json!({"deployment": "spec: {replicas: 1}", "horizontalPodAutoscaler": null})).await;

@@ -77,7 +77,10 @@ fn what_belongs_to_istios_class_is_touched_only_if_it_is_served() {
     let cluster = Cluster::with(&objects[..2]);
     assert_eq!([cluster.status("istio"), cluster.status("cart")], [Value::Null, Value::Null]);
     let cluster = Cluster::with(&objects);
-    assert_eq!(conditions(&cluster.status("istio")), ["Accepted=True Accepted"]);
+    assert_eq!(
+        conditions(&cluster.status("istio")),
+        ["Accepted=True Accepted", "SupportedVersion=True SupportedVersion"]
+    );
     assert_eq!(cluster.status("cart"), json!({"parents": [of_service]}));
 }
 
@@ -107,7 +110,7 @@ fn a_gateway_waits_for_its_compilation_and_for_the_list_of_services() {
     cluster.observe(&edited);
     assert_eq!((cluster.status("web"), cluster.deploy_writes()), (Value::Null, Vec::new()));
     let mut cluster = Cluster::with(&[gateway()]);
-    cluster.mirror.remove(&Collection::Part(Part::Service));
+    cluster.mirror.remove(&cluster.mirror.selection(&Collection::Part(Part::Service), ""));
     assert_eq!((cluster.status("web"), cluster.deploy_writes()), (Value::Null, Vec::new()));
 }
 

@@ -83,3 +83,14 @@ fn both_listeners_report_overlapping_host_names() {
         cluster.gateway().listeners.iter().map(|it| it.conditions.iter().any(|it| it.kind == "OverlappingTLSConfig"));
     assert_eq!(Vec::from_iter(reported), [true, true, false, false]);
 }
+
+#[test]
+fn mesh_tls_cannot_take_the_sidecars_of_another_listener() {
+    let own = "{name: a, port: 443, protocol: TLS, tls: {mode: Passthrough}}";
+    let mesh = format!(
+        "{{name: b, port: 443, hostname: b.test, protocol: HTTPS, tls: {{options: {{{MODE}: ISTIO_MUTUAL}}}}}}"
+    );
+    let cluster =
+        Cluster::with(&[&format!("Gateway infra/edge {{gatewayClassName: isthmus, listeners: [{own}, {mesh}]}}")]);
+    assert_eq!(Vec::from_iter(cluster.listeners().iter().map(|it| it.contains("ProtocolConflict"))), [false, true]);
+}

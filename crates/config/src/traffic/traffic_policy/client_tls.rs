@@ -75,7 +75,7 @@ impl SecretResolver<'_> {
             let message = format!("Secret {:?} not found", federation_crds::secret_name(name));
             let root = &self.mesh_config.root_namespace;
             let hint = format!("create it in namespace {}, or in {root} for gateways", self.namespace);
-            let (message, hint) = found.forbidden.map_or((message, hint), |it| (it.message(), it.hint()));
+            let (message, hint) = found.unread.map_or((message, hint), |it| (it.message(), it.hint()));
             notes.add(codes::REFERENCED_RESOURCE_NOT_FOUND, format!("{path}.credentialName"), message, hint);
         }
         let material = TlsMaterial::Secret(found.key.clone());
