@@ -36,7 +36,7 @@ impl Relay {
         let (front, listener) = loop {
             let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
             if let Ok(front) = UdpSocket::bind(listener.local_addr().unwrap()).await {
-                break (Arc::new(front), listener);
+                break (with_large_buffer(front), listener);
             }
         };
         let address = front.local_addr().unwrap();
@@ -68,6 +68,12 @@ impl Relay {
     }
 }
 
+/// The default buffer overflows on a busy machine, and a path that loses packets gets no lanes.
+fn with_large_buffer(socket: UdpSocket) -> Arc<UdpSocket> {
+    socket2::SockRef::from(&socket).set_recv_buffer_size(4 << 20).unwrap();
+    Arc::new(socket)
+}
+
 async fn udp(front: Arc<UdpSocket>, to: SocketAddr, shared: Arc<Shared>) {
     let mut packet = vec![0; 65536];
     loop {
@@ -79,7 +85,7 @@ async fn udp(front: Arc<UdpSocket>, to: SocketAddr, shared: Arc<Shared>) {
         let socket = match known {
             Some(socket) => socket,
             None => {
-                let socket = Arc::new(UdpSocket::bind("127.0.0.1:0").await.unwrap());
+                let socket = with_large_buffer(UdpSocket::bind("127.0.0.1:0").await.unwrap());
                 socket.connect(to).await.unwrap();
                 let mut answering = JoinSet::new();
                 answering.spawn(answers(Arc::clone(&socket), Arc::clone(&front), client, Arc::clone(&shared)));
