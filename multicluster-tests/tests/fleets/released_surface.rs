@@ -338,7 +338,10 @@ fn released_chart_values_keep_their_keys_and_types() {
         let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../deploy/charts").join(chart);
         let [old, new] = [&released, &today].map(|directory| {
             let schema = read_yaml(&directory.join("values.schema.json"));
-            let mut found = keys_of(&read_yaml(&directory.join("values.yaml")));
+            // An omitted switch is off, so it needs no default. The schema must still have its key and type.
+            let mut defaults = read_yaml(&directory.join("values.yaml"));
+            defaults.as_object_mut().expect("a map").retain(|_, value| *value != false);
+            let mut found = keys_of(&defaults);
             fields(&schema, "", &mut found);
             let definitions = ["definitions", "$defs"].iter().filter_map(|it| schema[it].as_object()).flatten();
             definitions.for_each(|(name, schema)| fields(schema, name, &mut found));
