@@ -4,11 +4,15 @@ use std::collections::BTreeMap;
 
 use anyhow::Result;
 use config::analyze::{ClusterManifests, codes};
+use config::resolve::secrets::how_to_grant;
 use config::{Finding, Severity, key_of};
 use federation_crds::ManifestKey;
 use kube::Client;
 
-use crate::installation::stored_manifests;
+use crate::installation::{certificates_in_use, stored_manifests};
+use crate::kubernetes::deployed_gateways;
+use crate::kubernetes::settings::MemberSettings;
+use crate::output::note;
 
 /// One Gateway or ListenerSet.
 pub(crate) struct GatewayHealth {
@@ -39,6 +43,22 @@ pub(crate) async fn on_kubernetes(client: &Client) -> Result<Vec<GatewayHealth>>
         Some(GatewayHealth { name: name(&key_of(&it.object)?), severity: Some(it.severity), detail: describe(it, 1) })
     });
     Ok(outages.chain([GatewayHealth::unchecked(&error)]).collect())
+}
+
+/// Names the gateways and certificates that the agent is about to lose with these settings.
+pub(crate) async fn warn_of_losses(client: &Client, settings: &MemberSettings) {
+    deployed_gateways::warn_of_abandoned(client, settings).await;
+    let Some(is_revoked) = deployed_gateways::revoked(client, settings).await else { return };
+    let in_use = certificates_in_use(client).await.unwrap_or_else(|error| {
+        note(&format!("warning: cannot tell whether the agent loses access to certificates: {error:#}"));
+        Vec::new()
+    });
+    for key in in_use.iter().filter(|key| is_revoked(&key.namespace)) {
+        note(&format!(
+            "warning: {key} is in use, and the agent loses access to it unless another Role grants it\n  hint: {}",
+            how_to_grant(key)
+        ));
+    }
 }
 
 pub(crate) fn of_cluster(cluster: &ClusterManifests) -> Vec<GatewayHealth> {

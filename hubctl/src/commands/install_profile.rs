@@ -74,7 +74,7 @@ pub(super) async fn run(context: &Context, options: InstallProfile) -> Result<u8
             member.profile.cni = cni;
             note("the CNI plugin stays, because pods use it; to remove it, pass --set components.cni.enabled=false");
         }
-        deployed_gateways::warn_of_abandoned(&client, &member.settings).await;
+        Box::pin(crate::gateway_health::warn_of_losses(&client, &member.settings)).await;
         member.beside_istio = neighbours::has_istio(&client).await?;
         join::check(&facts, &mut member, options.skip_preflight || options.dry_run)?;
         Plan::of(&client, &member, is_new).await?

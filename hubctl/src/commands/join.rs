@@ -110,7 +110,7 @@ pub(super) async fn on_kubernetes(
     }
     neighbours::refuse_helm(client, "agent", "change it with `helm upgrade`; --helm-values prints values").await?;
     let crds = crds::own(client).await?;
-    deployed_gateways::warn_of_abandoned(client, &member.settings).await;
+    Box::pin(crate::gateway_health::warn_of_losses(client, &member.settings)).await;
     let mut control_plane = deployed_gateways::missing_namespaces(client, &member.settings).await?;
     control_plane.extend(apply::only_served(client, member.control_plane(Some(&grants))?).await?);
     let mut proxies = member.proxies()?;

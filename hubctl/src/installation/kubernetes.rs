@@ -224,6 +224,12 @@ pub(crate) async fn stored_manifests(client: &Client, mesh: MeshInfo) -> Result<
     Ok((described(objects, mesh, &[]), secrets))
 }
 
+/// The Secrets and ConfigMaps that the objects of a cluster name.
+pub(crate) async fn certificates_in_use(client: &Client) -> Result<Vec<federation_crds::ManifestKey>> {
+    let objects = Box::pin(objects::read_all(client)).await?;
+    Ok(config::resolve::secrets::wanted(&objects.inventory).into_iter().collect())
+}
+
 fn described(objects: objects::Objects, mesh: MeshInfo, newer: &[Manifest]) -> ClusterManifests {
     let objects::Objects { mut inventory, mut findings, gateways, .. } = objects;
     inventory.manifests = manifests::overlay(inventory.manifests, newer.to_vec());

@@ -209,7 +209,10 @@ impl MemberSettings {
         let invalid = |what: String, hint: &str| Err(Hint::error(what, hint));
         self.config.check().map_err(explain_field)?;
         if let Some(own) = self.managed_gateways_in.iter().find(|it| OWN_NAMESPACES.contains(&it.as_str())) {
-            return invalid(format!("managedGatewaysIn: no gateway is deployed in {own}"), "use another namespace");
+            return invalid(
+                format!("managedGatewaysIn: gateways cannot be deployed in {own}"),
+                "use another namespace",
+            );
         }
         if self.dns_pods.replicas == Some(0) {
             return invalid("dnsPods.replicas: a cluster needs a DNS shim".to_owned(), "use 1 or more");

@@ -105,6 +105,10 @@ async fn a_gateway_is_deployed_changed_and_removed() {
     scenario.sh(&format!("{certificate}; east -n shop create secret tls web --cert tls.crt --key tls.key")).await;
     scenario.until(&call("https"), "302").await;
 
+    step("a shorter list names what the agent would lose");
+    let printed = scenario.sh("hubctl install --context kind-east --managed-gateways-in ingress --dry-run 2>&1").await;
+    assert!(printed.contains("gateway shop/web-isthmus") && printed.contains("Secret shop/web is in use"), "{printed}");
+
     step("a listener is removed without a restart, and a mistake in the parameters deletes nothing");
     let remove = r#"[{"op": "remove", "path": "/spec/listeners/1"}]"#;
     scenario.sh(&format!("east -n shop patch gateways.gateway.networking.k8s.io web --type json -p '{remove}'")).await;
@@ -112,6 +116,8 @@ async fn a_gateway_is_deployed_changed_and_removed() {
     let patch = |text: &str| format!(r#"east -n shop patch configmap web -p '{{"data": {{"deployment": "{text}"}}}}'"#);
     scenario.sh(&patch("spec: {template: {spec: {hostNetwork: true}}}")).await;
     scenario.until(conditions, "Accepted=False InvalidParameters").await;
+    scenario.sh(&patch("spec: {template: {spec: {affinity: {nodeAfinity: {}}}}}")).await;
+    scenario.until(conditions, "affinity.nodeAfinity").await;
     scenario.until(&call("http"), "302").await;
     assert_eq!(scenario.sh(pods).await, before);
     scenario.sh(&patch("spec: {replicas: 2}")).await;

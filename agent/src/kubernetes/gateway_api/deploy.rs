@@ -87,7 +87,7 @@ fn not_allowed(namespace: &str) -> Obstacle {
 
 fn check_key(key: &ManifestKey) -> Result<(), String> {
     if OWN_NAMESPACES.contains(&key.namespace.as_str()) {
-        return Err(format!("no gateway is deployed in {}; hint: use another namespace", key.namespace));
+        return Err(format!("gateways cannot be deployed in {}; hint: use another namespace", key.namespace));
     }
     if key.name.len() > NAME_MAX {
         return Err(format!("the Gateway's name does not fit into a label; hint: use at most {NAME_MAX} characters"));

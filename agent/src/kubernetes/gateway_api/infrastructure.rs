@@ -73,6 +73,7 @@ impl Infrastructure {
             match part {
                 Part::Service => request_address(gateway, &mut object["spec"])?,
                 Part::Deployment => set_drain(&mut object["spec"]["template"], settings.pods)?,
+                Part::HorizontalPodAutoscaler => scaling::rename_container(object),
                 _ => {}
             }
             object["metadata"]["annotations"][HASH] = digest(&object.to_string()).into();

@@ -14,7 +14,7 @@ const KEYS: [(&str, Part); 5] = [
     ("podDisruptionBudget", Part::PodDisruptionBudget),
 ];
 /// The name of the gateway's container in Istio, which patches may use.
-const ISTIO_CONTAINER: &str = "istio-proxy";
+pub(super) const ISTIO_CONTAINER: &str = "istio-proxy";
 const CONTAINERS: &str = "deployment.spec.template.spec.containers";
 const PORTS: &str = "service.spec.ports";
 

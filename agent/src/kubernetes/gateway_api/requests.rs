@@ -155,12 +155,21 @@ impl WriteError {
     fn of(target: &Target, error: kube::Error) -> Self {
         match error {
             kube::Error::Api(status) if [404, 409].contains(&status.code) => Self::Outdated,
-            kube::Error::Api(status) if [400, 403, 422].contains(&status.code) => Self::Rejected(format!(
+            kube::Error::Api(status) if is_rejection(status.code, &status.message) => Self::Rejected(format!(
                 "the API server rejected {target}: {}; hint: check the Gateway's parameters, and the quotas and \
                  admission policies of its namespace",
                 shortened(&status.message)
             )),
             error => Self::Unavailable(Box::new(error)),
         }
+    }
+}
+
+/// The API server reports an unknown field and a broken webhook as internal errors, although both last until somebody acts.
+fn is_rejection(code: u16, message: &str) -> bool {
+    match code {
+        400 | 403 | 413 | 422 => true,
+        500 => ["failed to create typed patch object", "failed calling webhook"].iter().any(|it| message.contains(it)),
+        _ => false,
     }
 }

@@ -3,6 +3,7 @@
 use serde_json::{Value, json};
 
 use super::mirror::Part;
+use super::parameters::ISTIO_CONTAINER;
 
 /// Both objects for a Deployment, before their patches.
 pub(super) fn objects(deployment: &Value) -> [(Part, Value); 2] {
@@ -27,4 +28,14 @@ pub(super) fn with_present_replicas(desired: &Value, existing: &Value) -> Value 
         deployment["spec"]["replicas"] = existing["spec"]["replicas"].clone();
     }
     deployment
+}
+
+/// Points an autoscaler's metrics of Istio's container at the gateway's.
+pub(super) fn rename_container(autoscaler: &mut Value) {
+    let metrics = autoscaler.pointer_mut("/spec/metrics").and_then(Value::as_array_mut).into_iter().flatten();
+    for name in metrics.filter_map(|metric| metric.pointer_mut("/containerResource/container")) {
+        if *name == ISTIO_CONTAINER {
+            *name = json!("isthmus-gateway");
+        }
+    }
 }

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use k8s_openapi::NamespaceResourceScope;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::api::ListParams;
 use kube::core::PartialObjectMeta;
 use kube::runtime::watcher::{Config, Event, watcher};
 use kube::{Api, Client, Resource, ResourceExt as _};
@@ -86,9 +87,15 @@ pub(super) async fn follow<K: Named>(
 ) {
     let mut follower = Follower::<K> { kind: PhantomData, client, namespace, names, changes };
     let (mut backoff, mut polled) = (BACKOFF, Polled::default());
+    let mut was_forbidden = false;
     loop {
         let began = Instant::now();
-        let loss = Box::pin(follower.watch_until_lost()).await;
+        let denial = if was_forbidden { Box::pin(follower.denial()).await } else { None };
+        let loss = match denial {
+            Some(denial) => denial,
+            None => Box::pin(follower.watch_until_lost()).await,
+        };
+        was_forbidden = loss.forbidden;
         if began.elapsed() > LONGEST_DELAY {
             backoff.reset();
         }
@@ -108,6 +115,13 @@ pub(super) async fn follow<K: Named>(
 }
 
 impl<K: Named> Follower<K> {
+    /// Whether a list is forbidden. A watch would log a warning at each poll.
+    async fn denial(&self) -> Option<Loss> {
+        let api = Api::<K>::namespaced(self.client.clone(), &self.namespace);
+        let listed = timeout(PAGE_TIMEOUT, api.list_metadata(&ListParams::default().limit(1))).await.ok()?;
+        listed.err().map(Loss::of_request).filter(|loss| loss.forbidden)
+    }
+
     async fn watch_until_lost(&mut self) -> Loss {
         let api = Api::<PartialObjectMeta<K>>::namespaced(self.client.clone(), &self.namespace);
         let label_selector = K::IS_CONFIDENTIAL.then(|| format!("{}!={}", OF_THE_MESH.0, OF_THE_MESH.1));

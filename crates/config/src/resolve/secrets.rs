@@ -62,19 +62,22 @@ impl UnreadObject<'_> {
         }
     }
 
-    /// The command is safe to paste, because [`wanted`] has only valid names.
     pub(crate) fn hint(self) -> String {
         if self.why == Unread::Pending {
             return "if this lasts, see the agent's log".to_owned();
         }
-        let ManifestKey { kind, namespace, name } = self.key;
-        let plural = kind.descriptor().plural;
-        let role = format!("isthmus-{plural}-{name}");
-        format!(
-            "run `kubectl -n {namespace} create role {role} --verb get --resource {plural} --resource-name {name} && \
-             kubectl -n {namespace} create rolebinding {role} --role {role} --serviceaccount {SYSTEM_NAMESPACE}:agent`"
-        )
+        how_to_grant(self.key)
     }
+}
+
+/// The hint that lets the agent read an object. The command is safe to paste, because [`wanted`] has only valid names.
+pub fn how_to_grant(ManifestKey { kind, namespace, name }: &ManifestKey) -> String {
+    let plural = kind.descriptor().plural;
+    let role = format!("isthmus-{plural}-{name}");
+    format!(
+        "run `kubectl -n {namespace} create role {role} --verb get --resource {plural} --resource-name {name} && \
+         kubectl -n {namespace} create rolebinding {role} --role {role} --serviceaccount {SYSTEM_NAMESPACE}:agent`"
+    )
 }
 
 /// The Secrets and ConfigMaps that the objects of a cluster name, whether they exist or not. No others need to be read, and each

@@ -4036,7 +4036,7 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
         (variables.pod.?serviceAccountName.orValue('') == object.metadata.name &&
         variables.pod.?automountServiceAccountToken.orValue(true) == false && variables.pod.all(key,
         [variables.pod[key]].all(value, key in
-        ["affinity","dnsPolicy","enableServiceLinks","imagePullSecrets","nodeSelector","restartPolicy","schedulerName","serviceAccount","terminationGracePeriodSeconds","tolerations","topologySpreadConstraints","automountServiceAccountToken","containers","serviceAccountName"] || (key in variables.oldPod && variables.oldPod[key] == value) || (key == 'volumes' && (value.all(it, it in variables.oldPod.?volumes.orValue([]) || (it.name in ["isthmus-proxy","isthmus-token","isthmus-state"] && (has(it.emptyDir) || (has(it.projected) && it.projected.sources.all(source, has(source.downwardAPI) || source.?configMap.name.orValue('') == 'isthmus-proxy' || source.?serviceAccountToken.?audience.orValue('') == 'isthmus'))))))) || (key == 'securityContext' && (variables.pod.securityContext.all(key, [variables.pod.securityContext[key]].all(value, key in [] || (key in dyn({}) && dyn({})[key] == value) || (key == 'sysctls' && (value.all(it, it.name == 'net.ipv4.ip_unprivileged_port_start'))) || (key == 'seccompProfile' && (value.type == 'RuntimeDefault')))))))))
+        ["affinity","dnsConfig","dnsPolicy","enableServiceLinks","imagePullSecrets","nodeSelector","restartPolicy","schedulerName","serviceAccount","terminationGracePeriodSeconds","tolerations","topologySpreadConstraints","automountServiceAccountToken","containers","serviceAccountName"] || (key in variables.oldPod && variables.oldPod[key] == value) || (key == 'volumes' && (value.all(it, it in variables.oldPod.?volumes.orValue([]) || (it.name in ["isthmus-proxy","isthmus-token","isthmus-state"] && (has(it.emptyDir) || (has(it.projected) && it.projected.sources.all(source, has(source.downwardAPI) || source.?configMap.name.orValue('') == 'isthmus-proxy' || source.?serviceAccountToken.?audience.orValue('') == 'isthmus'))))))) || (key == 'securityContext' && (variables.pod.securityContext.all(key, [variables.pod.securityContext[key]].all(value, key in ["fsGroup","runAsNonRoot"] || (key in dyn({}) && dyn({})[key] == value) || (key == 'sysctls' && (value.all(it, it.name == 'net.ipv4.ip_unprivileged_port_start'))) || (key == 'seccompProfile' && (value.type == 'RuntimeDefault')))))))))
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: its pod differs from a gateway's"
       reason: Forbidden
     - expression: >-
@@ -4064,9 +4064,14 @@ ValidatingAdmissionPolicy isthmus-agent with managed gateways:
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it scales another workload"
       reason: Forbidden
     - expression: >-
-        object == null || request.resource.resource != 'poddisruptionbudgets' ||
+        object == null || request.resource.resource != 'deployments' ||
         (dyn(object).spec.?selector.matchLabels[?'gateway.isthmus.dev/managed'].hasValue())
       message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it selects other pods"
+      reason: Forbidden
+    - expression: >-
+        object == null || request.resource.resource != 'poddisruptionbudgets' ||
+        (dyn(object).spec.?selector.matchLabels[?'gateway.isthmus.dev/managed'].hasValue())
+      message: "the agent may write only the objects of imports, and unprivileged objects of Gateways: it protects other pods"
       reason: Forbidden
     variables:
     - expression: "\"isthmus:0.4.0\""

@@ -11,7 +11,7 @@
 {{- $managed := include "isthmus.managedGateways" . | fromJson }}
 {{- range $namespace := uniq $managed.namespaces }}
   {{- if has $namespace (list "isthmus-system" "isthmus-hub" "isthmus-cni") }}
-    {{- fail (printf "managedGatewaysIn: no gateway is deployed in %s\nhint: use another namespace" $namespace) }}
+    {{- fail (printf "managedGatewaysIn: gateways cannot be deployed in %s\nhint: use another namespace" $namespace) }}
   {{- end }}
   {{- range list "Role" "RoleBinding" }}
     {{- $object := get $objects (print . " isthmus-gateway-manager") }}

@@ -201,3 +201,12 @@ fn an_autoscaler_owns_the_number_of_pods_and_goes_with_its_patch() {
         ["HorizontalPodAutoscaler shop/web-isthmus", "PodDisruptionBudget shop/web-isthmus"]
     );
 }
+
+#[test]
+fn a_metric_may_name_istios_container() {
+    let source = "{name: cpu, container: istio-proxy, target: {type: Utilization, averageUtilization: 80}}";
+    let patch = format!("spec: {{metrics: [{{type: ContainerResource, containerResource: {source}}}]}}");
+    let objects = with_patches(json!({"horizontalPodAutoscaler": patch})).applied();
+    let container = &objects[1]["spec"]["template"]["spec"]["containers"][0];
+    assert_eq!(objects[3]["spec"]["metrics"][0]["containerResource"]["container"], container["name"]);
+}
