@@ -115,6 +115,10 @@ async fn one_gateway_serves_an_import_with_tls_policies_drain_and_failover() {
     let findings = scenario.findings("east").await.to_string();
     assert!(findings.contains("shop-tls not found") && findings.contains("default/gone not found"), "{findings}");
 
+    step("the console shows both kinds of route on the page of their backend");
+    let routes = scenario.console().await.document("/api/service?name=default/shop").await["routes"].to_string();
+    assert!(routes.contains("HTTPRoute default/shop") && routes.contains("GRPCRoute default/shop"), "{routes}");
+
     step("a mirror keeps the host, and a header's value stays text");
     assert_eq!(get("/copied").await.request_header("x-text"), "100% %REQ(host)%");
     let copy = eventually("the copy arrives", WAIT, async || {

@@ -19,6 +19,8 @@ pub(super) async fn change_parameters(scenario: &KindScenario) {
     scenario
         .sh("east -n shop set env deployment/web-isthmus ISTHMUS_LOG=info; east -n shop rollout restart deployment")
         .await;
+    // Kubernetes stalls a rolling update whose strategy changes to Recreate halfway.
+    until_rolled_out(scenario, "east", "shop").await;
     set_parameters(
         scenario,
         json!({
@@ -30,6 +32,7 @@ pub(super) async fn change_parameters(scenario: &KindScenario) {
     .await;
     let state = "east -n shop get deployments,hpa,pdb -o 'jsonpath={..strategy.type} {.items[0].spec.replicas} {.items[*].kind}'";
     scenario.until(state, "Recreate 2 Deployment HorizontalPodAutoscaler PodDisruptionBudget").await;
+    until_rolled_out(scenario, "east", "shop").await;
     set_parameters(scenario, json!({"deployment": "spec: {replicas: 1}", "horizontalPodAutoscaler": null})).await;
     scenario.until(state, "RollingUpdate 1 Deployment PodDisruptionBudget").await;
 }
