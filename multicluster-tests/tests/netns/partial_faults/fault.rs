@@ -55,6 +55,9 @@ pub(super) struct Injected {
 impl Fault {
     pub(super) async fn inject(self, scenario: &Scenario) -> Injected {
         let mut injected = Injected::default();
+        if matches!(self.effect, Effect::Delay) {
+            stop_tracking_lanes(scenario).await;
+        }
         let (gateway, peers) = self.hosts(scenario);
         for (index, peer) in peers.iter().enumerate() {
             let [from, to] = if self.is_inbound { [peer, &gateway] } else { [&gateway, peer] };
@@ -104,6 +107,15 @@ impl Injected {
         for mut emulator in self.emulators {
             emulator.kill().await.unwrap();
         }
+    }
+}
+
+/// Delayed packets bypass the routers. When the delay ends, connection tracking would take the next packets of each open lane
+/// for invalid and drop them, which would be a second fault.
+async fn stop_tracking_lanes(scenario: &Scenario) {
+    for router in ["east/fabric", "west/fabric"] {
+        let rule = "insert rule inet fabric forward tcp sport 15443 accept";
+        scenario.ok(&["fleet", "exec", router, "--", "nft", rule]).await;
     }
 }
 
