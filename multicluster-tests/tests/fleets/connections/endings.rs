@@ -2,9 +2,9 @@
 
 mod ends;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, select_all};
 use multicluster_tests::application::{Dial, PATIENCE, read_head, replace_application};
-use multicluster_tests::{Certificates, Scenario, curl, eventually, step};
+use multicluster_tests::{Certificates, Scenario, binaries, curl, eventually, step};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::time::timeout;
@@ -277,6 +277,33 @@ async fn only_a_completed_transfer_ends_without_an_error() {
     let transfers = begin_through(&routes, &[WEB]).await;
     scenario.ok(&["trust", "revoke", "east/web"]).await;
     assert_broken(transfers).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_transfer_that_is_shed_ends_with_an_error() {
+    let scenario = Scenario::up(FLEET).await;
+    for proxy in [WEB, FAR] {
+        scenario.ok(&["fleet", "kill", proxy]).await;
+        let mut start = tokio::process::Command::new(binaries().join("hubctl"));
+        start.arg("--fleet").arg(scenario.path()).args(["fleet", "start", proxy]);
+        assert!(start.env(telemetry::MEMORY_LIMIT_VARIABLE, "24Mi").output().await.unwrap().status.success());
+    }
+    let route = Route {
+        proxies: &[WEB, FAR],
+        dials: [9000, 9080].map(|port| Dial::service(&scenario, "far.default.svc.clusterset.local", port)),
+        servers: &replace_application(&scenario, "west/far-1").await,
+    };
+    for kind in KINDS {
+        step(&format!("{kind:?}"));
+        let mut transfers = Vec::new();
+        for _ in 0..40 {
+            transfers.push(timeout(PATIENCE, route.begin(kind)).await.unwrap());
+        }
+        // No receiver reads, so the proxies run out of memory.
+        let floods = select_all(transfers.iter_mut().map(|transfer| Box::pin(transfer.sender.flood())));
+        let shed = timeout(PATIENCE, floods).await.expect("a transfer is shed").1;
+        assert_broken(vec![transfers.swap_remove(shed)]).await;
+    }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -16,13 +16,28 @@ pub(super) enum End {
 
 impl End {
     pub(super) async fn send(&mut self, count: usize) {
+        self.try_send(count).await.expect("the transfer is open");
+    }
+
+    /// Sends until the transfer breaks.
+    pub(super) async fn flood(&mut self) {
+        if let Self::Http2(stream, _) = self {
+            // It buffers whatever it is given.
+            let _ = stream.send_data(vec![PAYLOAD; 32 << 20].into(), false);
+            let _ = std::future::poll_fn(|cx| stream.poll_reset(cx)).await;
+            return;
+        }
+        while self.try_send(64 << 10).await.is_some() {}
+    }
+
+    async fn try_send(&mut self, count: usize) -> Option<()> {
         let bytes = vec![PAYLOAD; count];
         match self {
-            Self::Raw(stream) => stream.write_all(&bytes).await.unwrap(),
+            Self::Raw(stream) => stream.write_all(&bytes).await.ok(),
             Self::Chunked(stream) => {
-                stream.write_all(&[format!("{count:x}\r\n").as_bytes(), &bytes, b"\r\n"].concat()).await.unwrap();
+                stream.write_all(&[format!("{count:x}\r\n").as_bytes(), &bytes, b"\r\n"].concat()).await.ok()
             }
-            Self::Http2(stream, _) => stream.send_data(bytes.into(), false).unwrap(),
+            Self::Http2(stream, _) => stream.send_data(bytes.into(), false).ok(),
         }
     }
 
