@@ -17,44 +17,28 @@ mod requests;
 mod responses;
 mod servers;
 
-use std::net::{IpAddr, SocketAddr};
+use std::net::IpAddr;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use discovery::{Client, ClientConfig, Role};
 use identity::Credentials;
-use identity::bootstrap::Credential;
 use mesh::model::{Namespace, View};
 use prometheus_client::encoding::EncodeLabelSet;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use proxy::io::listen::{Lifecycle, ListenerLimits};
 use proxy::outbound::{Directory, Outbound, OutboundConfig};
-use proxy::overload::shares_of_process;
 use proxy::policy::enforcer::{PolicyEnforcer, Reauthorizer};
-use proxy::records::access::{AccessLogs, Recorder};
-use proxy::records::metrics::Metrics;
-use proxy::records::trace::{ProxyRole, Tracer};
+use proxy::records::access::Recorder;
 use proxy::tls::ServerConfigs;
-use proxy::transport::resolve::{Resolve, ShimResolver, SystemResolver};
-use telemetry::{AccessLog, Admin, Control, Readiness, Registry, Shutdown};
+use proxy::transport::resolve::Resolve;
+use telemetry::{Readiness, Registry};
 use tokio::sync::{Semaphore, watch};
 
-use crate::config::Config;
-use crate::run_error::{RunError, bind};
+pub(crate) use directory::DiscoveryDirectory;
 
-/// How long the last lines of the access log may take.
-const FLUSH: Duration = Duration::from_secs(1);
 /// How long a client may take to send a request's head.
 const HEAD_TIMEOUT: Duration = Duration::from_secs(60);
-
-/// Where an edge gateway listens.
-#[derive(Debug, Clone)]
-pub(crate) struct EdgeListenConfig {
-    pub(crate) mtls: SocketAddr,
-    pub(crate) bind: IpAddr,
-    pub(crate) dns: Option<SocketAddr>,
-}
 
 /// The components of an edge gateway, wherever its view and credentials come from.
 pub(crate) struct EdgeComponents {
@@ -76,12 +60,12 @@ pub(crate) struct EdgeComponents {
 pub(crate) struct Edge {
     directory: Arc<dyn Directory>,
     credentials: Credentials,
-    outbound: Outbound,
+    pub(crate) outbound: Outbound,
     guard: PolicyEnforcer,
     reauthorizer: Reauthorizer,
     responses: responses::ResponseEditor,
     tls: ServerConfigs,
-    recorder: Recorder,
+    pub(crate) recorder: Recorder,
     life: Lifecycle,
     limits: ListenerLimits,
     handshakes: Semaphore,
@@ -154,78 +138,6 @@ impl Edge {
         self.refused.get_or_create(&RefusedLabels { port, reason }).inc();
         telemetry::record_shed_connection("edge", reason);
     }
-}
-
-/// Runs an edge gateway until it is shut down and has drained.
-pub(crate) async fn run(config: Config, listen_config: EdgeListenConfig, shutdown: Shutdown) -> Result<(), RunError> {
-    let registry = Registry::new("gateway");
-    let readiness = Readiness::new();
-    let waiting = readiness.block("waiting for a certificate or configuration from the agent");
-    let (mtls, admin_listener) = (bind(listen_config.mtls).await?, bind(config.admin).await?);
-    let _own_listeners = crate::own_listeners::protect(config.admin, &[listen_config.mtls]);
-    let credential = Credential::load(&config.credential)?;
-    let (workload, namespace) = (credential.workload.clone(), credential.namespace()?);
-    let client_config =
-        ClientConfig { role: Role::Edge, credential, cache_dir: config.cache_dir, dialer: dial::Dialer::unmarked() };
-    let client = Client::start(client_config, shutdown.ended(), &registry)?;
-    client.report_expiry(&readiness);
-    let access = AccessLog::stdout(&registry).map_err(RunError::AccessLog)?;
-    let metrics = Metrics::default();
-    metrics.register(&registry);
-    let logs = AccessLogs::new(access.clone(), client.view(), &registry);
-    let log_records = logs.exporter.clone();
-    let tracer = Tracer::new(ProxyRole::EdgeGateway, listen_config.bind, &registry);
-    let spans = tracer.exporter.clone();
-    let shares = shares_of_process(&registry).map_err(RunError::MemoryGuard)?;
-    let life = Lifecycle::new(shutdown.draining(), shutdown.ended()).with_shares(shares);
-    let edge = Edge::start(EdgeComponents {
-        directory: Arc::new(directory::DiscoveryDirectory(client.clone())),
-        views: client.view(),
-        credentials: client.credentials(),
-        resolver: resolver(listen_config.dns)?,
-        recorder: Recorder::new(metrics, move |record| logs.record(record)).with_tracer(tracer),
-        life: life.clone(),
-        namespace,
-        bind: listen_config.bind,
-        drain: config.drain,
-        readiness: readiness.clone(),
-        registry: registry.clone(),
-    });
-    edge.outbound.export(spans.clone());
-    edge.outbound.export(log_records.clone());
-    let live = Arc::clone(&edge.recorder.live);
-    let control = Control::start(config.admin, Some(live.tap_opener()), &shutdown);
-    let admin = edge.admin(control.announce_on(Admin::new(registry, readiness)));
-    let reporter = client.report_traffic(move || live.take());
-    tokio::spawn(admin.clone().serve_status_beside(config.admin, shutdown.clone()));
-    let serving = tokio::spawn(admin.serve(admin_listener, shutdown.clone()));
-    tokio::spawn(edge.serve_mesh(mtls));
-    tracing::info!(%workload, mtls = %listen_config.mtls, bind = %listen_config.bind, "serving");
-    tokio::spawn(async move {
-        client.ready().await;
-        drop(waiting);
-    });
-    let drain = config.drain;
-    shutdown.spawn(async move {
-        life.draining.cancelled().await;
-        life.drain(drain).await;
-    });
-    shutdown.finish(drain + FLUSH).await;
-    tokio::join!(spans.flush(FLUSH), log_records.flush(FLUSH));
-    reporter.finish().await;
-    access.flush(FLUSH).await;
-    match serving.await {
-        Ok(served) => Ok(served?),
-        Err(_) => Ok(()),
-    }
-}
-
-/// Resolves hosts outside the mesh.
-fn resolver(dns: Option<SocketAddr>) -> Result<Arc<dyn Resolve>, RunError> {
-    Ok(match dns {
-        Some(shim) => Arc::new(ShimResolver::new(shim, dial::Dialer::unmarked()).map_err(RunError::Resolver)?),
-        None => Arc::new(SystemResolver),
-    })
 }
 
 #[cfg(test)]

@@ -5,16 +5,15 @@
 //! (`connection_slot::Supervisor`) and chooses the transport of new flows. [`Paths::select_connection`] picks the
 //! connection for one flow.
 
+pub(crate) mod cluster_states;
 mod connection;
 mod connection_slot;
 mod dial;
 mod drain;
-mod happy_eyeballs;
 mod outcomes;
 mod peer;
+mod pod_in_use;
 mod probe;
-mod tcp;
-mod wire;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -28,11 +27,12 @@ use quinn::Endpoint;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::metrics::Metrics;
-use crate::transport::{Exiting, LaneSettings, SharedMinRtt, TunnelSettings, Windows};
-use crate::unready_pods::PodInUse;
+use crate::records::metrics::Metrics;
+use crate::tunnel::quic::{Exiting, SharedMinRtt, Windows};
+use crate::tunnel::settings::{LaneSettings, TunnelSettings};
 pub(crate) use connection::{Connection, FlowGuard};
 use peer::Peer;
+pub(crate) use pod_in_use::PodInUse;
 
 /// How often connections are checked.
 const TICK: Duration = Duration::from_millis(100);

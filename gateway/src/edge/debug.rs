@@ -22,7 +22,7 @@ const EXPLAIN_HINT: &str =
 
 impl Edge {
     /// Adds the debug pages.
-    pub(super) fn admin(self: &Arc<Self>, admin: Admin) -> Admin {
+    pub(crate) fn admin(self: &Arc<Self>, admin: Admin) -> Admin {
         let [listed, viewed, ranked, pooled] = [self.clone(), self.clone(), self.clone(), self.clone()];
         let explaining = self.clone();
         admin

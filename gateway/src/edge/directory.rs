@@ -10,7 +10,7 @@ use proxy::outbound::{Directory, Lookup};
 use tokio::sync::watch;
 
 /// The discovery client, as the engine sees it.
-pub(super) struct DiscoveryDirectory(pub(super) Client);
+pub(crate) struct DiscoveryDirectory(pub(crate) Client);
 
 impl Directory for DiscoveryDirectory {
     fn view(&self) -> Arc<View> {

@@ -214,7 +214,7 @@ impl Edge {
     }
 
     /// Serves mesh mTLS until draining.
-    pub(super) async fn serve_mesh(self: Arc<Self>, listener: TcpListener) {
+    pub(crate) async fn serve_mesh(self: Arc<Self>, listener: TcpListener) {
         let life = self.life.clone();
         listen::accept(listener, &self.limits, &life, |accepted| {
             let edge = self.clone();

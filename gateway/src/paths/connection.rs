@@ -11,13 +11,13 @@ use quinn::VarInt;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
-use super::tcp::TcpTunnel;
-use super::wire::{WireMeter, WireTotals};
-use crate::lane_meter::ConnectionLanes;
-use crate::metrics::{PathCounters, PathLabels};
-use crate::renewal::QuicRenewals;
-use crate::stream::{ConnectionFlows, TunnelIo};
-use crate::transport::Windows;
+use crate::records::lane_meter::ConnectionLanes;
+use crate::records::metrics::{PathCounters, PathLabels};
+use crate::records::wire_meter::{WireMeter, WireTotals};
+use crate::tunnel::quic::Windows;
+use crate::tunnel::quic::renewal::QuicRenewals;
+use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
+use crate::tunnel::tcp::TcpTunnel;
 
 /// How long opening a stream may take: longer means that the connection is at its limit of streams.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -289,7 +289,7 @@ impl Connection {
         match &self.wire {
             TransportConnection::Quic(connection) => {
                 let mut stats = connection.stats();
-                stats.path.cwnd = crate::transport::congestion_window(connection);
+                stats.path.cwnd = crate::tunnel::quic::congestion_window(connection);
                 Some(stats)
             }
             TransportConnection::Tcp(_) => None,

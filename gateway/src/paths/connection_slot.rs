@@ -15,8 +15,8 @@ use super::drain::{PROBE_TIMEOUT, drain_connection};
 use super::peer::Peer;
 use super::probe::{probe, watch_pods};
 use super::{Connection, PathState, Paths, TICK};
-use crate::metrics::TransportKindLabels;
-use crate::renewal::QuicRenewals;
+use crate::records::metrics::TransportKindLabels;
+use crate::tunnel::quic::renewal::QuicRenewals;
 
 /// How long connecting may take, its first probe included.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);

@@ -7,11 +7,11 @@ use mesh::transport::Transport;
 
 use super::connection::{EstablishedConnection, TransportConnection};
 use super::connection_slot::ConnectionSlot;
-use super::happy_eyeballs::first_to_connect;
-use super::tcp::TcpTunnel;
 use super::{PathsContext, Target};
-use crate::renewal::QuicRenewals;
-use crate::transport::client_config;
+use crate::tunnel::happy_eyeballs::first_to_connect;
+use crate::tunnel::quic::client_config;
+use crate::tunnel::quic::renewal::QuicRenewals;
+use crate::tunnel::tcp::TcpTunnel;
 
 /// Connects a slot to its gateway. A name is resolved each time, because the addresses of a load balancer change.
 pub(super) async fn dial(

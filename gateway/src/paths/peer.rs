@@ -13,7 +13,7 @@ use tokio_util::sync::CancellationToken;
 use super::connection_slot::{ConnectionSlot, Supervisor};
 use super::drain::drain_connection;
 use super::{Connection, Paths, TICK, Target};
-use crate::metrics::{PathCounters, PathLabels};
+use crate::records::metrics::{PathCounters, PathLabels};
 
 /// How long the flows to a cluster that nothing is imported from any more may continue.
 const LINGER: Duration = Duration::from_secs(60);

@@ -9,9 +9,9 @@ use mesh::transport::{PacketCounts, TunnelMode, TunnelRequest};
 use proxy::transport::tunnel;
 use tokio::io::AsyncWriteExt;
 
+use super::PodInUse;
 use super::connection::PeerReport;
 use super::{Connection, Paths, PathsContext, Target};
-use crate::unready_pods::PodInUse;
 
 /// Probes the remote gateway; an error is the denial's reason or what failed.
 pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &Connection) -> Result<(), String> {

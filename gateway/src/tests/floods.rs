@@ -10,7 +10,8 @@ use tokio::net::{TcpStream, UdpSocket};
 
 use super::refusals::{ask_on, is_accepted, probe, reason};
 use super::world::*;
-use crate::transport::{TunnelSettings, Windows};
+use crate::tunnel::quic::Windows;
+use crate::tunnel::settings::TunnelSettings;
 
 async fn west(streams: usize, connections: usize) -> (Gateway, Trust) {
     let (backend, trust) = (echo().await, Trust::new());
@@ -33,7 +34,7 @@ async fn dial(gateway: &Gateway, trust: &Trust) -> quinn::Connection {
 async fn a_quiet_flow_writes_although_bulk_flows_have_filled_the_send_window() {
     use futures_util::FutureExt;
 
-    use crate::stream::{ConnectionFlows, TunnelIo};
+    use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
 
     let (west, trust) = west(50, 10).await;
     let connection = dial(&west, &trust).await;

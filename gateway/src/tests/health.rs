@@ -11,7 +11,8 @@ use tokio::net::UdpSocket;
 
 use super::relay::Relay;
 use super::world::*;
-use crate::transport::{Exiting, SharedMinRtt, TransportOptions, TunnelSettings, endpoint};
+use crate::tunnel::quic::{Exiting, SharedMinRtt, TransportOptions, endpoint};
+use crate::tunnel::settings::TunnelSettings;
 
 /// Waits until exactly `count` paths are usable, over any connection.
 pub(super) async fn until_usable(gateway: &Gateway, count: usize) {
@@ -45,7 +46,7 @@ async fn fragile(trust: &Trust) -> SocketAddr {
                     connection.close(9u32.into(), b"killed");
                     break;
                 }
-                let reply = crate::flow::accepted_reply(Accepted::default());
+                let reply = crate::flows::header::accepted_reply(Accepted::default());
                 send.write_all(&tunnel::to_frame(&reply).unwrap()).await.unwrap();
                 send.finish().unwrap();
             }
@@ -131,7 +132,7 @@ async fn a_restarted_gateway_resets_the_connections_of_its_previous_process() {
     let domain = mesh::model::TrustDomain::new("west.demo").unwrap();
     let (tunnel, min_rtt) = (TunnelSettings::default(), SharedMinRtt::default());
     let config =
-        crate::transport::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt, &Exiting::default())
+        crate::tunnel::quic::client_config(&trust.east_gateway(), &domain, &tunnel, &min_rtt, &Exiting::default())
             .unwrap();
     let connection = client.connect_with(config, address, identity::DUMMY_SERVER_NAME).unwrap().await.unwrap();
     doomed.shutdown_background();

@@ -54,14 +54,18 @@ async fn stream(
 ) {
     let Ok(header) = tunnel::read_frame::<Header, _>(&mut recv).await else { return };
     if header.mode == i32::from(Mode::Probe) {
-        let _ = send.write_all(&tunnel::to_frame(&crate::flow::accepted_reply(Accepted::default())).unwrap()).await;
+        let _ = send
+            .write_all(&tunnel::to_frame(&crate::flows::header::accepted_reply(Accepted::default())).unwrap())
+            .await;
         let _ = send.finish();
         return;
     }
     flows.fetch_add(1, Ordering::SeqCst);
     match behavior {
         FlowBehavior::Reset => {
-            let _ = send.write_all(&tunnel::to_frame(&crate::flow::accepted_reply(Accepted::default())).unwrap()).await;
+            let _ = send
+                .write_all(&tunnel::to_frame(&crate::flows::header::accepted_reply(Accepted::default())).unwrap())
+                .await;
             let _ = send.reset(1u8.into());
         }
         FlowBehavior::End => {

@@ -76,7 +76,7 @@ async fn world(west: View) -> World {
     let trust = Trust::new();
     let identities = FixedIdentities(BTreeMap::from([(id(OLD), trust.credentials(&trust.west, OLD))]));
     let nobody = "127.0.0.1:9".parse().unwrap();
-    let with_identities = |parts: &mut crate::GatewayComponents, _: &mut crate::quota::PeerQuotas| {
+    let with_identities = |parts: &mut crate::GatewayComponents, _: &mut crate::flows::quota::PeerQuotas| {
         parts.identities = Arc::new(identities)
     };
     let west = gateway_with("west.demo", trust.west_gateway(), west, nobody, with_identities).await;

@@ -24,7 +24,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
-use crate::quota::PeerQuotas;
+use crate::flows::quota::PeerQuotas;
 use crate::{GatewayComponents, RunError, RunningGateway, TunnelSettings};
 
 pub(crate) const HOUR: Duration = Duration::from_secs(3600);
@@ -283,10 +283,10 @@ pub(crate) async fn try_gateway_with(
         namespace: Namespace::new(mesh::model::SYSTEM_NAMESPACE).unwrap(),
         identities: Arc::new(FixedIdentities::default()),
     };
-    let dial = move |_: SocketAddr| crate::context::dial_tcp(backend);
+    let dial = move |_: SocketAddr| crate::flows::context::dial_tcp(backend);
     let mut bounds = PeerQuotas::default();
     change(&mut parts, &mut bounds);
-    let running = crate::run::start_with(parts, Arc::new(dial), bounds)?;
+    let running = crate::startup::east_west::start_with(parts, Arc::new(dial), bounds)?;
     Ok(Gateway { running, view: view_tx, shutdown, registry })
 }
 

@@ -86,7 +86,7 @@ field of the reason `denied`.
 const FILES: [&str; 4] = [
     "crates/proxy/src/records/access/record.rs",
     "crates/proxy/src/records/access/workload_metadata.rs",
-    "gateway/src/record.rs",
+    "gateway/src/records/flow_record.rs",
     "crates/mesh/src/model/reason.rs",
 ];
 

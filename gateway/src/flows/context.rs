@@ -1,0 +1,144 @@
+//! What every task of a gateway shares.
+
+use std::future::Future;
+use std::io;
+use std::net::SocketAddr;
+use std::pin::Pin;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use identity::{Credentials, PeerIdentity};
+use mesh::model::{ClusterName, ServiceName, SpiffeId, TrustDomain, View};
+use mesh::transport::{ClassHints, FlowClass};
+use proxy::overload::Shares;
+use proxy::transport::lane::LaneOffers;
+use telemetry::{AccessLog, Shutdown};
+use tokio::net::TcpStream;
+use tokio::sync::watch;
+
+use crate::flows::endpoints::Endpoints;
+use crate::flows::link_shares::Links;
+use crate::flows::quota::Quota;
+use crate::flows::unmeshed::servers::UnmeshedServers;
+use crate::flows::unready_pods::PodsInUse;
+use crate::paths::Paths;
+use crate::records::metrics::Metrics;
+
+/// A connection attempt to an endpoint.
+pub(crate) type DialFuture = Pin<Box<dyn Future<Output = io::Result<TcpStream>> + Send>>;
+/// How endpoints are reached.
+pub(crate) type Dial = Arc<dyn Fn(SocketAddr) -> DialFuture + Send + Sync>;
+
+/// What every task of a gateway shares.
+pub(crate) struct Context {
+    /// The gateway's name.
+    pub(crate) name: String,
+    /// The local trust domain, from the credential.
+    pub(crate) trust_domain: TrustDomain,
+    /// The view of the mesh.
+    pub(crate) view: watch::Receiver<Arc<View>>,
+    /// Signals the views in which an export differs.
+    pub(crate) export_changes: watch::Receiver<()>,
+    /// The gateway's SVID and the trust bundles.
+    pub(crate) credentials: Credentials,
+    /// Drain and end; counts flows.
+    pub(crate) shutdown: Shutdown,
+    /// Counters.
+    pub(crate) metrics: Metrics,
+    /// One line per flow.
+    pub(crate) access: AccessLog,
+    /// Tunnels to other clusters.
+    pub(crate) paths: Arc<Paths>,
+    /// Load and recent failures of endpoints.
+    pub(crate) endpoints: Endpoints,
+    /// How endpoints are reached.
+    pub(crate) dial: Dial,
+    /// Serves unmeshed pods.
+    pub(crate) unmeshed_servers: Arc<UnmeshedServers>,
+    /// Where HBONE listens; the source address of flows to unmeshed pods.
+    pub(crate) hbone_address: SocketAddr,
+    /// Connections that the gateways of other clusters have, over either transport.
+    pub(crate) peer_connections: Quota<SpiffeId>,
+    /// Streams that other clusters have open.
+    pub(crate) cluster_streams: Quota<TrustDomain>,
+    /// The capacity of the process.
+    pub(crate) shares: Shares,
+    /// The streams of flows to other clusters.
+    pub(crate) outbound_links: Links,
+    /// The streams of flows from other clusters.
+    pub(crate) inbound_links: Links,
+    /// The pods of this cluster that have flows from others.
+    pub(crate) pods_in_use: PodsInUse,
+    /// Streams on which the gateways of other clusters watch them.
+    pub(crate) pod_watches: Quota<SpiffeId>,
+    /// The bytes of past flows to a service. Never held across an await.
+    pub(crate) hints: Mutex<ClassHints<FlowKey>>,
+    /// The flows whose peers may still claim a lane.
+    pub(crate) lane_offers: LaneOffers,
+}
+
+/// The key by which the class of flows is learnt.
+pub(crate) type FlowKey = (ServiceName, u16);
+
+impl Context {
+    /// The likely class of the next flow to a service.
+    pub(crate) fn expected_flow_class(&self, key: &FlowKey) -> FlowClass {
+        self.hints.lock().unwrap_or_else(PoisonError::into_inner).expected_class(key)
+    }
+
+    /// Learns from the bytes of a flow.
+    pub(crate) fn learn(&self, key: &FlowKey, bytes: u64) {
+        self.hints.lock().unwrap_or_else(PoisonError::into_inner).record(key, bytes);
+    }
+
+    /// Whether this gateway allows lanes to and from the gateways of a cluster.
+    pub(crate) fn splices_with(&self, cluster: &ClusterName) -> bool {
+        self.paths.context().lanes.splice_with.contains(cluster)
+    }
+
+    /// The current view.
+    pub(crate) fn current_view(&self) -> Arc<View> {
+        Arc::clone(&self.view.borrow())
+    }
+
+    /// Whether no new work may begin.
+    pub(crate) fn is_draining(&self) -> bool {
+        self.shutdown.draining().is_cancelled()
+    }
+
+    /// `<cluster>/<gateway>`, the sender of denials.
+    pub(crate) fn full_name(&self) -> String {
+        let view = self.view.borrow();
+        match view.cluster() {
+            Some(cluster) => format!("{cluster}/{}", self.name),
+            None => self.name.clone(),
+        }
+    }
+
+    /// Resolves with the reason when a connection to a peer must end: it is no longer trusted, or its cluster has left.
+    pub(crate) async fn until_untrusted(&self, peer: &PeerIdentity) -> String {
+        tokio::select! {
+            reason = self.credentials.wait_for_expiry(peer) => reason.to_string(),
+            () = self.until_cluster_left(peer.id.trust_domain()) => "the peer's cluster has left the mesh".to_owned(),
+        }
+    }
+
+    async fn until_cluster_left(&self, trust_domain: &TrustDomain) {
+        if *trust_domain == self.trust_domain {
+            return std::future::pending().await;
+        }
+        let mut view = self.view.clone();
+        // The view's publisher only ends with the process.
+        if view.wait_for(|view| view.cluster_of(trust_domain).is_none()).await.is_err() {
+            std::future::pending().await
+        }
+    }
+}
+
+/// Reaches an endpoint by TCP. Tenants choose the address, and the dialer keeps them from the gateway's listeners.
+pub(crate) fn dial_tcp(address: SocketAddr) -> DialFuture {
+    Box::pin(async move {
+        let stream = dial::Dialer::unmarked().connect(address).await?;
+        stream.set_nodelay(true)?;
+        Ok(stream)
+    })
+}

@@ -1,0 +1,45 @@
+//! Connects to an endpoint for a stream.
+
+use std::time::{Duration, Instant};
+
+use mesh::model::Denial;
+use mesh::transport::EndpointCandidate;
+use tokio::net::TcpStream;
+use tokio::time::timeout;
+
+use crate::flows::context::Context;
+use crate::flows::endpoints::ActiveStream;
+
+/// How long one endpoint may take to accept a connection.
+const DIAL_TIMEOUT: Duration = Duration::from_secs(2);
+/// How many endpoints are tried for one stream.
+const DIAL_ATTEMPTS: usize = 3;
+
+/// An endpoint that accepted the connection.
+pub(super) struct ConnectedEndpoint {
+    pub(super) candidate: EndpointCandidate,
+    pub(super) stream: TcpStream,
+    /// The flow consists of capsules.
+    pub(super) has_datagrams: bool,
+    pub(super) active_stream: ActiveStream,
+}
+
+/// Connects to the first endpoint, or the next if that one fails.
+pub(super) async fn dial(
+    context: &Context,
+    candidates: Vec<EndpointCandidate>,
+) -> Result<ConnectedEndpoint, (Denial, String)> {
+    let mut last = (Denial::NoEndpoint, String::new());
+    for candidate in candidates.into_iter().take(DIAL_ATTEMPTS) {
+        let active_stream = context.endpoints.begin_stream(candidate.address);
+        let why = match timeout(DIAL_TIMEOUT, (context.dial)(candidate.address)).await {
+            Ok(Ok(stream)) => return Ok(ConnectedEndpoint { candidate, stream, has_datagrams: false, active_stream }),
+            Ok(Err(error)) => error.to_string(),
+            Err(_) => "timed out".to_owned(),
+        };
+        context.endpoints.record_failure(candidate.address, Instant::now());
+        tracing::info!(endpoint = candidate.endpoint, address = %candidate.address, why, "cannot reach the endpoint");
+        last = (Denial::EndpointUnreachable, format!("{} at {}: {why}", candidate.endpoint, candidate.address));
+    }
+    Err(last)
+}

@@ -1,0 +1,4 @@
+//! Workloads without sidecars, for which the gateway runs the engines of a sidecar.
+
+pub(crate) mod clients;
+pub(crate) mod servers;

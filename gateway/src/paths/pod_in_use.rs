@@ -1,0 +1,26 @@
+//! The pods that gateways report to each other.
+
+use api::tunnel::Pod;
+use mesh::model::{ClusterName, Namespace, ServiceName};
+
+/// A pod at one end of flows between this cluster and another.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct PodInUse {
+    /// The other cluster.
+    pub(crate) cluster: ClusterName,
+    pub(crate) service: ServiceName,
+    pub(crate) name: String,
+}
+
+impl PodInUse {
+    /// The pod that a gateway of `cluster` has reported. It can report only its own.
+    pub(crate) fn reported_by(cluster: &ClusterName, pod: Pod) -> Option<Self> {
+        let service = ServiceName::new(Namespace::new(pod.namespace).ok()?, pod.service).ok()?;
+        Some(Self { cluster: cluster.clone(), service, name: pod.name })
+    }
+
+    pub(crate) fn to_message(&self, cluster: &str) -> Pod {
+        let (namespace, service) = (self.service.namespace().to_string(), self.service.name().to_owned());
+        Pod { cluster: cluster.to_owned(), namespace, service, name: self.name.clone() }
+    }
+}
