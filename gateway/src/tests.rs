@@ -14,6 +14,7 @@ mod refusals;
 mod relay;
 pub(crate) mod renewal;
 mod replays;
+mod roles;
 mod start;
 mod transports;
 mod unmeshed;

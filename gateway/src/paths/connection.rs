@@ -1,23 +1,21 @@
 //! One live connection to a gateway of another cluster.
 
-use std::net::SocketAddr;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use identity::PeerIdentity;
 use mesh::transport::{Nearness, Observation, PacketCounts, PathAction, PathHealth, Transport};
-use quinn::VarInt;
 use tokio::sync::watch;
 use tokio::time::timeout;
 
 use crate::records::lane_meter::ConnectionLanes;
 use crate::records::metrics::{PathCounters, PathLabels};
 use crate::records::wire_meter::{WireMeter, WireTotals};
-use crate::tunnel::quic::Windows;
+use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::renewal::QuicRenewals;
+use crate::tunnel::quic::{Windows, congestion_window};
 use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
-use crate::tunnel::tcp::TcpTunnel;
 
 /// How long opening a stream may take: longer means that the connection is at its limit of streams.
 const OPEN_TIMEOUT: Duration = Duration::from_millis(500);
@@ -34,17 +32,10 @@ pub(crate) enum ConnectionState {
     Draining,
 }
 
-/// The transport of a connection.
-#[derive(Debug)]
-pub(super) enum TransportConnection {
-    Quic(quinn::Connection),
-    Tcp(TcpTunnel),
-}
-
 /// A new connection: its transport and the peer's identity.
 #[derive(Debug)]
 pub(super) struct EstablishedConnection {
-    pub(super) wire: TransportConnection,
+    pub(super) wire: Opener,
     pub(super) peer: PeerIdentity,
     /// Absent over TCP, where the TLS stream exchanges renewed certificates itself.
     pub(super) renewals: Option<QuicRenewals>,
@@ -64,7 +55,7 @@ pub(crate) struct Connection {
     id: String,
     labels: PathLabels,
     meter: WireMeter,
-    wire: TransportConnection,
+    pub(crate) wire: Opener,
     health: Mutex<PathHealth>,
     nearness: Mutex<Nearness>,
     report: Mutex<PeerReport>,
@@ -85,14 +76,11 @@ impl Connection {
         id: String,
         labels: PathLabels,
         counters: PathCounters,
-        wire: TransportConnection,
+        wire: Opener,
         renew_at: Instant,
         windows: Windows,
     ) -> Self {
-        let flows = match &wire {
-            TransportConnection::Quic(connection) => ConnectionFlows::over_quic(connection, windows),
-            TransportConnection::Tcp(_) => ConnectionFlows::new(),
-        };
+        let flows = wire.quic().map_or_else(ConnectionFlows::new, |quic| ConnectionFlows::over_quic(quic, windows));
         Self {
             id,
             labels,
@@ -121,10 +109,7 @@ impl Connection {
     }
 
     pub(crate) fn transport(&self) -> Transport {
-        match self.wire {
-            TransportConnection::Quic(_) => Transport::Quic,
-            TransportConnection::Tcp(_) => Transport::Tcp,
-        }
+        self.wire.transport()
     }
 
     pub(crate) fn flows(&self) -> &ConnectionFlows {
@@ -152,13 +137,6 @@ impl Connection {
         }
     }
 
-    pub(crate) fn remote_address(&self) -> SocketAddr {
-        match &self.wire {
-            TransportConnection::Quic(connection) => connection.remote_address(),
-            TransportConnection::Tcp(tunnel) => tunnel.remote,
-        }
-    }
-
     pub(super) fn needs_renewal(&self, now: Instant) -> bool {
         now >= *self.renew_at()
     }
@@ -182,43 +160,7 @@ impl Connection {
     }
 
     pub(crate) fn is_usable(&self) -> bool {
-        let takes = match &self.wire {
-            TransportConnection::Quic(connection) => connection.close_reason().is_none(),
-            // False also once the remote gateway has sent GOAWAY.
-            TransportConnection::Tcp(tunnel) => tunnel.hbone.is_usable(),
-        };
-        takes && self.state() == ConnectionState::Usable
-    }
-
-    pub(crate) fn is_closed(&self) -> bool {
-        match &self.wire {
-            TransportConnection::Quic(connection) => connection.close_reason().is_some(),
-            TransportConnection::Tcp(tunnel) => tunnel.hbone.is_closed(),
-        }
-    }
-
-    /// Resolves with the reason when the connection has ended.
-    pub(crate) async fn closed(&self) -> String {
-        match &self.wire {
-            TransportConnection::Quic(connection) => connection.closed().await.to_string(),
-            TransportConnection::Tcp(tunnel) => {
-                tunnel.hbone.closed().await;
-                "the TCP connection ended".to_owned()
-            }
-        }
-    }
-
-    /// Whether HTTP/2 takes no more streams. One that was opened while the GOAWAY was under way fails unprocessed.
-    pub(crate) fn is_going_away(&self) -> bool {
-        matches!(&self.wire, TransportConnection::Tcp(tunnel) if !tunnel.hbone.is_usable())
-    }
-
-    /// Closes the connection with all its flows.
-    pub(crate) fn close(&self, code: u32, reason: &str) {
-        match &self.wire {
-            TransportConnection::Quic(connection) => connection.close(VarInt::from_u32(code), reason.as_bytes()),
-            TransportConnection::Tcp(tunnel) => tunnel.hbone.abort(),
-        }
+        !self.wire.is_closed() && !self.wire.is_going_away() && self.state() == ConnectionState::Usable
     }
 
     /// Streams in flight.
@@ -233,10 +175,8 @@ impl Connection {
 
     /// Smoothed round-trip time.
     pub(crate) fn rtt(&self) -> Duration {
-        match &self.wire {
-            TransportConnection::Quic(connection) => connection.rtt(),
-            TransportConnection::Tcp(_) => Duration::from_micros(self.probe_rtt.load(Ordering::Relaxed)),
-        }
+        let of_probes = || Duration::from_micros(self.probe_rtt.load(Ordering::Relaxed));
+        self.wire.quic().map_or_else(of_probes, quinn::Connection::rtt)
     }
 
     /// Records the RTT of one probe.
@@ -252,10 +192,7 @@ impl Connection {
     }
 
     pub(super) fn observe_nearness(&self, now: Instant) {
-        let min_rtt = match &self.wire {
-            TransportConnection::Quic(connection) => connection.min_rtt(),
-            TransportConnection::Tcp(_) => self.rtt(),
-        };
+        let min_rtt = self.wire.quic().map_or_else(|| self.rtt(), quinn::Connection::min_rtt);
         let (rtt, counts) = (self.rtt(), self.flows.packet_counts());
         self.nearness().observe(now, (min_rtt, rtt), counts);
     }
@@ -286,27 +223,15 @@ impl Connection {
 
     /// The statistics of a QUIC connection, for debug pages.
     pub(super) fn quic_stats(&self) -> Option<quinn::ConnectionStats> {
-        match &self.wire {
-            TransportConnection::Quic(connection) => {
-                let mut stats = connection.stats();
-                stats.path.cwnd = crate::tunnel::quic::congestion_window(connection);
-                Some(stats)
-            }
-            TransportConnection::Tcp(_) => None,
-        }
+        let quic = self.wire.quic()?;
+        let mut stats = quic.stats();
+        stats.path.cwnd = congestion_window(quic);
+        Some(stats)
     }
 
     /// Opens a stream; it is not counted as a flow.
     pub(crate) async fn open(&self) -> Result<TunnelIo, String> {
-        let opening = async {
-            match &self.wire {
-                TransportConnection::Quic(connection) => {
-                    let (send, recv) = connection.open_bi().await.map_err(|error| error.to_string())?;
-                    Ok(TunnelIo::quic(send, recv, &self.flows))
-                }
-                TransportConnection::Tcp(tunnel) => Ok(TunnelIo::tcp(tunnel.open().await?, &self.flows)),
-            }
-        };
+        let opening = self.wire.open(&self.flows);
         timeout(OPEN_TIMEOUT, opening).await.map_err(|_| "timed out opening a stream".to_owned())?
     }
 
@@ -324,7 +249,7 @@ impl Connection {
 
     /// Updates the health from the transport's counters; ejects and returns the connection. Returns the actions.
     pub(crate) fn observe(&self, now: Instant) -> Vec<PathAction> {
-        let totals = self.totals();
+        let totals = self.wire.totals();
         self.meter.update(self.with_lanes(totals));
         // Only its growth matters, so bytes serve as well as packets. Lanes say nothing about this connection.
         let observation = Observation { received: totals.received_bytes, rtt: self.rtt(), streams: self.streams() };
@@ -343,16 +268,9 @@ impl Connection {
     pub(crate) async fn until_unusable(&self) -> String {
         let mut state = self.state.subscribe();
         tokio::select! {
-            error = self.closed() => error,
+            error = self.wire.closed() => error,
             // The sender lives as long as `self`.
             _ = state.wait_for(|usability| *usability == ConnectionState::Ejected) => "the connection was ejected".to_owned(),
-        }
-    }
-
-    fn totals(&self) -> WireTotals {
-        match &self.wire {
-            TransportConnection::Quic(connection) => (&connection.stats()).into(),
-            TransportConnection::Tcp(tunnel) => tunnel.totals(),
         }
     }
 
@@ -378,7 +296,7 @@ impl Connection {
 
 impl Drop for Connection {
     fn drop(&mut self) {
-        self.meter.update(self.with_lanes(self.totals()));
+        self.meter.update(self.with_lanes(self.wire.totals()));
     }
 }
 

@@ -231,7 +231,7 @@ impl Supervisor {
             tokio::select! {
                 () = schedule_replacement => {}
                 never = exchange => match never {},
-                _ = connection.closed() => {}
+                _ = connection.wire.closed() => {}
             }
         });
     }
@@ -244,13 +244,13 @@ impl Supervisor {
             tokio::select! {
                 reason = credentials.wait_for_expiry(&peer) => {
                     tracing::info!(peer = %peer.id, %reason, "connection closed");
-                    guarded.close(2, &reason.to_string());
+                    guarded.wire.close(2, &reason.to_string());
                 }
                 // An error means that the view's publisher is gone, and the process with it.
                 _ = view.wait_for(|view| view.cluster_of(peer.id.trust_domain()).is_none()) => {
-                    guarded.close(2, "the cluster has left the mesh");
+                    guarded.wire.close(2, "the cluster has left the mesh");
                 }
-                _ = guarded.closed() => {}
+                _ = guarded.wire.closed() => {}
             }
         });
     }
@@ -265,7 +265,7 @@ impl Supervisor {
         let mut renew_at = checked_at;
         loop {
             tokio::select! {
-                error = current.closed() => {
+                error = current.wire.closed() => {
                     self.slot.record_failure(&error);
                     self.slot.state().current = None;
                     return;
@@ -281,7 +281,7 @@ impl Supervisor {
             let enabled = *self.enabled.borrow();
             if !enabled && current.streams() == 0 {
                 self.slot.state().current = None;
-                return current.close(0, "no longer needed");
+                return current.wire.close(0, "no longer needed");
             }
             let unusable = current.state() != ConnectionState::Usable || !current.is_usable();
             unusable_since = unusable.then(|| unusable_since.unwrap_or(now));
@@ -308,7 +308,7 @@ impl Supervisor {
             loop {
                 ticks.tick().await;
                 self.observe(connection, Instant::now());
-                if is_good(connection) || connection.is_closed() {
+                if is_good(connection) || connection.wire.is_closed() {
                     return;
                 }
             }
@@ -334,7 +334,7 @@ impl Supervisor {
     fn install(&self, connection: Arc<Connection>) -> Arc<Connection> {
         // So that the first report says whether it is near.
         connection.observe_nearness(Instant::now());
-        tracing::info!(connection = self.slot.id, address = %connection.remote_address(), "connection is up");
+        tracing::info!(connection = self.slot.id, address = %connection.wire.remote_address(), "connection is up");
         {
             let mut state = self.slot.state();
             state.current = Some(Arc::clone(&connection));
@@ -346,7 +346,7 @@ impl Supervisor {
         tokio::spawn(async move {
             tokio::select! {
                 result = watch_pods(&paths, &target, &watched) => tracing::debug!(?result, "the pod watch ended"),
-                _ = watched.closed() => {}
+                _ = watched.wire.closed() => {}
             }
         });
         connection

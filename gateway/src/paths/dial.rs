@@ -1,17 +1,19 @@
 //! Dialling a gateway, over either transport.
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use identity::{DUMMY_SERVER_NAME, Renewal};
 use mesh::transport::Transport;
 
-use super::connection::{EstablishedConnection, TransportConnection};
+use super::connection::EstablishedConnection;
 use super::connection_slot::ConnectionSlot;
 use super::{PathsContext, Target};
 use crate::tunnel::happy_eyeballs::first_to_connect;
+use crate::tunnel::opener::Opener;
 use crate::tunnel::quic::client_config;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::tcp::TcpTunnel;
+use crate::tunnel::tcp;
 
 /// Connects a slot to its gateway. A name is resolved each time, because the addresses of a load balancer change.
 pub(super) async fn dial(
@@ -35,9 +37,11 @@ async fn dial_address(
     match slot.transport {
         Transport::Quic => quic(context, target, slot, address).await,
         Transport::Tcp => {
-            let connected = TcpTunnel::dial(address, &context.credentials, &target.trust_domain, &context.tunnel).await;
-            let (tunnel, peer) = connected?;
-            Ok(EstablishedConnection { wire: TransportConnection::Tcp(tunnel), peer, renewals: None })
+            let bytes = Arc::default();
+            let (stream, peer) =
+                tcp::connect(address, &context.credentials, &target.trust_domain, Arc::clone(&bytes)).await?;
+            let wire = Opener::over_tcp(stream, address, bytes, &context.tunnel).await?;
+            Ok(EstablishedConnection { wire, peer, renewals: None })
         }
     }
 }
@@ -58,5 +62,5 @@ async fn quic(
     let connection = connecting.await.map_err(|error| error.to_string())?;
     let mut peer = identity::quic_peer(&connection).map_err(|error| error.to_string())?;
     let renewals = Some(QuicRenewals::bind(renewal, &connection, &mut peer)?);
-    Ok(EstablishedConnection { wire: TransportConnection::Quic(connection), peer, renewals })
+    Ok(EstablishedConnection { wire: Opener::Quic(connection), peer, renewals })
 }

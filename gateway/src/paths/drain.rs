@@ -31,7 +31,7 @@ pub(super) async fn drain_connection(paths: &Arc<Paths>, target: &Target, connec
     };
     tokio::select! {
         () = idle => {}
-        _ = connection.closed() => {}
+        _ = connection.wire.closed() => {}
     }
-    connection.close(0, "no longer needed");
+    connection.wire.close(0, "no longer needed");
 }

@@ -252,7 +252,7 @@ pub(super) async fn run(paths: Arc<Paths>, peer: Arc<Peer>, stop: CancellationTo
                 drain_connection(&paths, &target, &connection).await;
             } else {
                 let _ = timeout(LINGER, drain_connection(&paths, &target, &connection)).await;
-                connection.close(0, "nothing is imported any more");
+                connection.wire.close(0, "nothing is imported any more");
             }
         });
     }

@@ -23,7 +23,7 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
     io.shutdown().await.map_err(|error| error.to_string())?;
     let reply = tokio::select! {
         reply = tunnel::read_frame::<Reply, _>(&mut io) => reply.map_err(|error| error.to_string())?,
-        reason = connection.closed() => return Err(reason),
+        reason = connection.wire.closed() => return Err(reason),
     };
     connection.record_probe_rtt(begun.elapsed());
     match reply.reply {

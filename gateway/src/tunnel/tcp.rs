@@ -12,9 +12,9 @@ use identity::{PeerIdentity, PeerPolicy};
 use mesh::model::TrustDomain;
 use mesh::transport::STREAMS_PER_CONNECTION;
 use proxy::io::batch::ReadAhead;
-use proxy::transport::hbone::{self, H2Io, HboneConnection};
+use proxy::transport::hbone;
 use proxy::transport::http2::{Pings, WAN_FRAME};
-use proxy::transport::renewal::connect_tls;
+use proxy::transport::renewal::{Renewing, connect_tls};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
 
@@ -24,11 +24,9 @@ use crate::tunnel::settings::TunnelSettings;
 
 /// How long the TLS handshake may take.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-/// The authority of CONNECT: the remote gateway itself, which reads the stream's first frame only.
-const AUTHORITY: &str = "gateway.isthmus.invalid:15443";
 
 /// How the same tunnel is run over HTTP/2.
-pub(crate) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
+pub(super) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
     hbone::Settings {
         max_concurrent_streams: STREAMS_PER_CONNECTION,
         stream_window: u32::try_from(Windows::OVER_TCP.stream).unwrap_or(u32::MAX),
@@ -42,56 +40,38 @@ pub(crate) fn http2_settings(tunnel: &TunnelSettings) -> hbone::Settings {
     }
 }
 
-/// The client side of one connection.
-#[derive(Debug)]
-pub(crate) struct TcpTunnel {
-    pub(crate) hbone: HboneConnection,
-    pub(crate) remote: SocketAddr,
-    bytes: Arc<SocketBytes>,
-}
-
 /// The bytes that passed a socket.
 #[derive(Debug, Default)]
-struct SocketBytes {
+pub(crate) struct SocketBytes {
     sent: AtomicU64,
     received: AtomicU64,
 }
 
-impl TcpTunnel {
-    /// Connects to the gateway of a trust domain at `address`.
-    pub(crate) async fn dial(
-        address: SocketAddr,
-        credentials: &identity::Credentials,
-        trust_domain: &TrustDomain,
-        tunnel: &TunnelSettings,
-    ) -> Result<(Self, PeerIdentity), String> {
-        let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
-        let config = credentials.client_config(peers, &[api::TUNNEL_TCP_ALPN]).map_err(|error| error.to_string())?;
-        let stream = TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?;
-        let _ = stream.set_nodelay(true);
-        let bytes = Arc::<SocketBytes>::default();
-        let counting = ReadAhead::new(Counting { stream, bytes: Arc::clone(&bytes) });
-        let (stream, peer) = connect_tls(credentials, config, counting, HANDSHAKE_TIMEOUT)
-            .await
-            .map_err(|error| format!("TLS over TCP: {error}"))?;
-        let hbone =
-            HboneConnection::handshake(stream, &http2_settings(tunnel)).await.map_err(|error| error.to_string())?;
-        Ok((Self { hbone, remote: address, bytes }, peer))
-    }
-
-    pub(crate) fn totals(&self) -> WireTotals {
+impl SocketBytes {
+    pub(super) fn totals(&self) -> WireTotals {
         WireTotals {
-            sent_bytes: self.bytes.sent.load(Ordering::Relaxed),
-            received_bytes: self.bytes.received.load(Ordering::Relaxed),
+            sent_bytes: self.sent.load(Ordering::Relaxed),
+            received_bytes: self.received.load(Ordering::Relaxed),
             ..WireTotals::default()
         }
     }
+}
 
-    pub(crate) async fn open(&self) -> Result<H2Io, String> {
-        // The remote gateway answers every CONNECT with 200; the frames inside say whether the flow is accepted.
-        let connecting = self.hbone.connect(AUTHORITY, Vec::new()).await.map_err(|error| error.to_string())?;
-        Ok(connecting.io)
-    }
+/// Connects to the gateway of a trust domain at `address`, and counts the connection in `bytes`.
+pub(crate) async fn connect(
+    address: SocketAddr,
+    credentials: &identity::Credentials,
+    trust_domain: &TrustDomain,
+    bytes: Arc<SocketBytes>,
+) -> Result<(Renewing<impl AsyncRead + AsyncWrite + Unpin + Send + use<>>, PeerIdentity), String> {
+    let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(trust_domain.clone()) };
+    let config = credentials.client_config(peers, &[api::TUNNEL_TCP_ALPN]).map_err(|error| error.to_string())?;
+    let stream = TcpStream::connect(address).await.map_err(|error| format!("TCP: {error}"))?;
+    let _ = stream.set_nodelay(true);
+    let counting = ReadAhead::new(Counting { stream, bytes });
+    connect_tls(credentials, config, counting, HANDSHAKE_TIMEOUT)
+        .await
+        .map_err(|error| format!("TLS over TCP: {error}"))
 }
 
 /// A TCP stream that counts its bytes.

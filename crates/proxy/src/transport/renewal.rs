@@ -82,14 +82,26 @@ fn wait_for_proof(mut outbox: RenewalOutbox) -> BoxFuture<'static, (Vec<u8>, Ren
     Box::pin(when_woken(async move { (outbox.next_proof().await, outbox) }))
 }
 
+/// The start of what one side of HTTP/2 writes, and of what it reads.
+fn cursors(side: Side) -> (FrameCursor, FrameCursor) {
+    match side {
+        Side::Client => (FrameCursor::of_client(), FrameCursor::of_server()),
+        Side::Server => (FrameCursor::of_server(), FrameCursor::of_client()),
+    }
+}
+
 impl<T> Renewing<T> {
     fn new(tls: T, side: Side, (outbox, inbox): (RenewalOutbox, RenewalInbox), round_trip: Duration) -> Self {
-        let (written, read) = match side {
-            Side::Client => (FrameCursor::of_client(), FrameCursor::of_server()),
-            Side::Server => (FrameCursor::of_server(), FrameCursor::of_client()),
-        };
+        let (written, read) = cursors(side);
         let next_proof = Some(wait_for_proof(outbox));
         Self { tls, read, written, inbox, next_proof, unwritten: Bytes::new(), is_sending: false, round_trip }
+    }
+
+    /// Sets the side of HTTP/2 before the first byte. By default, it is the side of TLS.
+    #[must_use]
+    pub fn with_http2_side(mut self, side: Side) -> Self {
+        (self.written, self.read) = cursors(side);
+        self
     }
 
     /// How long the handshake took: one round trip on a connection without a queue, and about a millisecond of CPU.

@@ -12,8 +12,9 @@ use tokio::time::timeout;
 use super::{UNTRUSTED, admit_peer, begin_stream, reset_slow_readers};
 use crate::flows::context::Context;
 use crate::flows::quota::{HANDSHAKE_TIMEOUT, QUIC_HANDSHAKES};
+use crate::tunnel::acceptor;
 use crate::tunnel::quic::renewal::QuicRenewals;
-use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
+use crate::tunnel::stream::ConnectionFlows;
 
 /// Accepts connections until the process ends.
 pub(crate) async fn listen(context: Arc<Context>, endpoint: Endpoint) {
@@ -79,16 +80,9 @@ async fn serve(context: Arc<Context>, connection: Connection, peer: PeerIdentity
     let peer = &admission.peer;
     tracing::info!(peer = %peer.id, address = %connection.remote_address(), "QUIC connection accepted");
     let flows = ConnectionFlows::over_quic(&connection, context.paths.context().windows());
-    let accept = async {
-        loop {
-            match connection.accept_bi().await {
-                Ok((send, recv)) => begin_stream(&context, peer, TunnelIo::quic(send, recv, &flows)),
-                Err(error) => return tracing::info!(peer = %peer.id, %error, "QUIC connection ended"),
-            }
-        }
-    };
+    let accept = acceptor::over_quic(&connection, &flows, |io| begin_stream(&context, peer, io));
     tokio::select! {
-        () = accept => {}
+        error = accept => tracing::info!(peer = %peer.id, %error, "QUIC connection ended"),
         never = when_woken(renewals.exchange()) => match never {},
         () = reset_slow_readers(&context, &flows, Transport::Quic) => {}
         reason = context.until_untrusted(peer) => {

@@ -2,17 +2,15 @@
 
 use std::sync::Arc;
 
-use http::{Method, StatusCode};
 use identity::{PeerIdentity, PeerPolicy};
 use mesh::transport::Transport;
-use proxy::transport::hbone::{self, Incoming};
 use tokio::net::TcpListener;
 
 use super::{admit_peer, begin_stream, reset_slow_readers};
 use crate::flows::accept::{ListenerSpec, PeerStream, accept};
 use crate::flows::context::Context;
-use crate::tunnel::stream::{ConnectionFlows, TunnelIo};
-use crate::tunnel::tcp::http2_settings;
+use crate::tunnel::acceptor;
+use crate::tunnel::stream::ConnectionFlows;
 
 /// Accepts connections until the process drains.
 pub(crate) async fn listen(context: Arc<Context>, listener: TcpListener) {
@@ -31,20 +29,15 @@ async fn serve(context: Arc<Context>, stream: PeerStream, peer: PeerIdentity) {
     let peer = Arc::clone(&admission.peer);
     tracing::info!(peer = %peer.id, "tunnel connection over TCP accepted");
     let flows = ConnectionFlows::new();
-    let handler = {
-        let (context, peer, flows) = (Arc::clone(&context), Arc::clone(&peer), flows.clone());
-        move |incoming: Incoming| {
-            if *incoming.request.method() != Method::CONNECT {
-                incoming.refuse(StatusCode::METHOD_NOT_ALLOWED, Vec::new());
-            } else if let Ok(io) = incoming.accept(Vec::new()) {
-                begin_stream(&context, &peer, TunnelIo::tcp(io, &flows));
-            }
-            std::future::ready(())
-        }
+    let on_stream = {
+        let context = Arc::clone(&context);
+        let peer = Arc::clone(&peer);
+        move |io| begin_stream(&context, &peer, io)
     };
-    let settings = http2_settings(&context.paths.context().tunnel);
+    let settings = &context.paths.context().tunnel;
+    let accept = acceptor::over_tcp(stream, settings, flows.clone(), context.shutdown.draining(), on_stream);
     tokio::select! {
-        served = hbone::serve(stream, &settings, context.shutdown.draining(), handler) => match served {
+        served = accept => match served {
             Ok(()) => tracing::info!(peer = %peer.id, "tunnel connection over TCP ended"),
             Err(error) => tracing::info!(peer = %peer.id, %error, "tunnel connection over TCP rejected"),
         },

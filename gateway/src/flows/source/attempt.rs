@@ -97,11 +97,11 @@ impl Attempt {
             Ok(Ok(reply)) => reply,
             Ok(Err(ReplyError::Abandoned)) => return Err(AttemptError::Abandoned),
             Ok(Err(ReplyError::Reset(why))) => return Err(AttemptError::Reset(why)),
-            Ok(Err(ReplyError::Failed(why))) if connection.is_going_away() => {
+            Ok(Err(ReplyError::Failed(why))) if connection.wire.is_going_away() => {
                 return Err(AttemptError::Connection(why));
             }
             Ok(Err(ReplyError::Failed(why))) => {
-                return Err(match timeout(CONNECTION_GRACE, connection.closed()).await {
+                return Err(match timeout(CONNECTION_GRACE, connection.wire.closed()).await {
                     Ok(_) => AttemptError::Connection(why),
                     Err(_) => AttemptError::Reset(why),
                 });

@@ -27,7 +27,7 @@ pub(super) fn dial_lane(
         let remote = Arc::clone(view.borrow().clusters.get(&cluster)?);
         let gateway = remote.gateways.iter().find(|gateway| gateway.name == connection.labels().remote_gateway)?;
         // Some load balancers need a separate address for TCP.
-        let name = gateway.tcp_address.clone().unwrap_or_else(|| connection.remote_address().to_string());
+        let name = gateway.tcp_address.clone().unwrap_or_else(|| connection.wire.remote_address().to_string());
         let peers = PeerPolicy::System { account: "gateway", trust_domain: Some(remote.trust_domain.clone()) };
         let share = shares.open(Source::Workload(client.clone(), None), Cost::LANE).ok()?;
         let credentials = credentials.clone();

@@ -1,0 +1,113 @@
+//! The end of a connection that opens streams.
+
+use std::net::SocketAddr;
+use std::sync::Arc;
+
+use identity::Side;
+use mesh::transport::Transport;
+use proxy::transport::hbone::HboneConnection;
+use proxy::transport::renewal::Renewing;
+use quinn::VarInt;
+use tokio::io::{AsyncRead, AsyncWrite};
+
+use super::settings::TunnelSettings;
+use super::stream::{ConnectionFlows, TunnelIo};
+use super::tcp::{SocketBytes, http2_settings};
+use crate::records::wire_meter::WireTotals;
+
+/// The authority of CONNECT: the remote gateway itself, which reads the stream's first frame only.
+const AUTHORITY: &str = "gateway.isthmus.invalid:15443";
+
+/// A connection over either transport.
+#[derive(Debug)]
+pub(crate) enum Opener {
+    Quic(quinn::Connection),
+    Tcp { hbone: HboneConnection, remote: SocketAddr, bytes: Arc<SocketBytes> },
+}
+
+impl Opener {
+    /// Starts HTTP/2 on a connection to or from `remote`.
+    pub(crate) async fn over_tcp<T: AsyncRead + AsyncWrite + Unpin + Send + 'static>(
+        stream: Renewing<T>,
+        remote: SocketAddr,
+        bytes: Arc<SocketBytes>,
+        settings: &TunnelSettings,
+    ) -> Result<Self, String> {
+        let hbone = HboneConnection::handshake(stream.with_http2_side(Side::Client), &http2_settings(settings)).await;
+        Ok(Self::Tcp { hbone: hbone.map_err(|error| error.to_string())?, remote, bytes })
+    }
+
+    pub(crate) async fn open(&self, flows: &ConnectionFlows) -> Result<TunnelIo, String> {
+        match self {
+            Self::Quic(connection) => {
+                let (send, recv) = connection.open_bi().await.map_err(|error| error.to_string())?;
+                Ok(TunnelIo::quic(send, recv, flows))
+            }
+            Self::Tcp { hbone, .. } => {
+                // The remote gateway answers every CONNECT with 200; the frames inside say whether the flow is accepted.
+                let connecting = hbone.connect(AUTHORITY, Vec::new()).await.map_err(|error| error.to_string())?;
+                Ok(TunnelIo::tcp(connecting.io, flows))
+            }
+        }
+    }
+
+    pub(crate) fn transport(&self) -> Transport {
+        match self {
+            Self::Quic(_) => Transport::Quic,
+            Self::Tcp { .. } => Transport::Tcp,
+        }
+    }
+
+    /// For what only QUIC measures.
+    pub(crate) fn quic(&self) -> Option<&quinn::Connection> {
+        match self {
+            Self::Quic(connection) => Some(connection),
+            Self::Tcp { .. } => None,
+        }
+    }
+
+    pub(crate) fn remote_address(&self) -> SocketAddr {
+        match self {
+            Self::Quic(connection) => connection.remote_address(),
+            Self::Tcp { remote, .. } => *remote,
+        }
+    }
+
+    pub(crate) fn totals(&self) -> WireTotals {
+        match self {
+            Self::Quic(connection) => (&connection.stats()).into(),
+            Self::Tcp { bytes, .. } => bytes.totals(),
+        }
+    }
+
+    /// Whether HTTP/2 takes no more streams. One that was opened while the GOAWAY was under way fails unprocessed.
+    pub(crate) fn is_going_away(&self) -> bool {
+        matches!(self, Self::Tcp { hbone, .. } if !hbone.is_usable())
+    }
+
+    pub(crate) fn is_closed(&self) -> bool {
+        match self {
+            Self::Quic(connection) => connection.close_reason().is_some(),
+            Self::Tcp { hbone, .. } => hbone.is_closed(),
+        }
+    }
+
+    /// Resolves with the reason when the connection has ended.
+    pub(crate) async fn closed(&self) -> String {
+        match self {
+            Self::Quic(connection) => connection.closed().await.to_string(),
+            Self::Tcp { hbone, .. } => {
+                hbone.closed().await;
+                "the TCP connection ended".to_owned()
+            }
+        }
+    }
+
+    /// Closes the connection with all its streams.
+    pub(crate) fn close(&self, code: u32, reason: &str) {
+        match self {
+            Self::Quic(connection) => connection.close(VarInt::from_u32(code), reason.as_bytes()),
+            Self::Tcp { hbone, .. } => hbone.abort(),
+        }
+    }
+}
