@@ -12,6 +12,7 @@ mod datagrams;
 mod debug;
 mod directory;
 mod forwarded;
+mod listener_state;
 mod listeners;
 mod requests;
 mod responses;
@@ -73,7 +74,7 @@ pub(crate) struct Edge {
     drain: Duration,
     readiness: Readiness,
     refused: Family<RefusedLabels, Counter>,
-    listeners: Mutex<listeners::Listeners>,
+    listeners: Mutex<listener_state::Listeners>,
 }
 
 /// Labels of rejected handshakes.

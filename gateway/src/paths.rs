@@ -2,98 +2,44 @@
 //! something is imported from. Connections are probed, ejected and returned, and use TCP while UDP is blocked.
 //!
 //! [`Paths::follow`] reconciles the set of peers with the view; each peer has a slot per connection
-//! (`connection_slot::Supervisor`) and chooses the transport of new flows. [`Paths::select_connection`] picks the
+//! (`supervisor::Supervisor`) and chooses the transport of new flows. [`Paths::select_connection`] picks the
 //! connection for one flow.
 
 pub(crate) mod cluster_states;
 mod connection;
 mod connection_slot;
+mod context;
 mod dial;
 mod drain;
 mod outcomes;
 mod peer;
 mod pod_in_use;
 mod probe;
+mod reports;
+mod supervisor;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use admin_api::gateway::PathRow;
-use identity::Credentials;
-use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, TrustDomain, View};
+use mesh::model::{ClusterName, RemoteCluster, RemoteGateway, View};
 use mesh::transport::{FlowClass, Reachability, RemotePods, pick_connection};
-use quinn::Endpoint;
-use tokio::sync::{broadcast, watch};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use crate::records::metrics::Metrics;
-use crate::tunnel::quic::{Exiting, SharedMinRtt, Windows};
-use crate::tunnel::settings::{LaneSettings, TunnelSettings};
 pub(crate) use connection::{Connection, FlowGuard};
+pub(crate) use context::PathsContext;
+use context::{TICK, Target};
 use peer::Peer;
 pub(crate) use pod_in_use::PodInUse;
+pub(crate) use reports::{PathState, PathStates, Reports};
 
-/// How often connections are checked.
-const TICK: Duration = Duration::from_millis(100);
 /// How long a flow waits for a first connection to a cluster that has none.
 const FIRST_WAIT: Duration = Duration::from_secs(1);
 /// How long a flow waits in total: for an unresponsive connection to be ejected, and for TCP to replace UDP.
 const FLOW_WAIT: Duration = Duration::from_millis(2_900);
 /// A denied flow of this age skips gateways that have just failed for the same pods. Its client may have another cluster.
 const QUICK_DENIAL: Duration = Duration::from_secs(1);
-
-/// The health of one connection as it is reported to sidecars.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct PathState {
-    pub(crate) cluster: ClusterName,
-    /// The path that the connection belongs to.
-    pub(crate) path: String,
-    pub(crate) usable: bool,
-    pub(crate) near: bool,
-    /// It runs over TCP, and new flows take QUIC.
-    pub(crate) superseded: bool,
-    pub(crate) lossy: bool,
-}
-
-/// The health of all connections, by id.
-pub(crate) type PathStates = BTreeMap<String, PathState>;
-
-/// The remote gateway of a path; a change of any field makes another path.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Target {
-    pub(crate) cluster: ClusterName,
-    pub(crate) trust_domain: TrustDomain,
-    pub(crate) gateway: RemoteGateway,
-}
-
-/// Reports of unready pods that wait for a sidecar. Older ones are dropped, and repeated later.
-const REPORTS_MAX: usize = 4096;
-
-/// What peers share.
-#[derive(Debug)]
-pub(crate) struct PathsContext {
-    /// The gateway's name.
-    pub(crate) name: String,
-    /// The endpoints that dial, each with a UDP port of its own.
-    pub(crate) endpoints: Vec<Endpoint>,
-    pub(crate) credentials: Credentials,
-    pub(crate) view: watch::Receiver<Arc<View>>,
-    pub(crate) metrics: Metrics,
-    pub(crate) tunnel: TunnelSettings,
-    pub(crate) lanes: LaneSettings,
-    /// The minimum RTT of all connections.
-    pub(crate) min_rtt: SharedMinRtt,
-    /// Set when the gateway closes its connections.
-    pub(crate) exiting: Exiting,
-}
-
-impl PathsContext {
-    /// The windows of a new QUIC connection, in either direction.
-    pub(crate) fn windows(&self) -> Windows {
-        Windows::over_quic(self.tunnel.stream_window, self.endpoints.iter().map(Endpoint::open_connections).sum())
-    }
-}
 
 /// What a flow requires.
 #[derive(Debug, Clone, Copy)]
@@ -109,40 +55,21 @@ pub(crate) struct FlowRequirements<'a> {
 /// All tunnels.
 #[derive(Debug)]
 pub(crate) struct Paths {
-    context: PathsContext,
+    context: Arc<PathsContext>,
     /// By target; dropping an entry's guard stops its peer. Never held across an await.
     peers: Mutex<BTreeMap<Target, (Arc<Peer>, DropGuard)>>,
-    states: watch::Sender<Arc<PathStates>>,
-    unready_pods: broadcast::Sender<Arc<PodInUse>>,
     /// No other lock is taken while this is held.
     reachability: Mutex<Reachability>,
 }
 
 impl Paths {
     pub(crate) fn new(context: PathsContext) -> Arc<Self> {
-        let (states, _) = watch::channel(Arc::new(PathStates::new()));
-        Arc::new(Self {
-            context,
-            peers: Mutex::default(),
-            states,
-            unready_pods: broadcast::Sender::new(REPORTS_MAX),
-            reachability: Mutex::default(),
-        })
-    }
-
-    /// The pods that the gateways of other clusters report as no longer ready.
-    pub(crate) fn unready_pods(&self) -> broadcast::Receiver<Arc<PodInUse>> {
-        self.unready_pods.subscribe()
+        Arc::new(Self { context: Arc::new(context), peers: Mutex::default(), reachability: Mutex::default() })
     }
 
     /// What peers share.
     pub(crate) fn context(&self) -> &PathsContext {
         &self.context
-    }
-
-    /// The health of all connections, live.
-    pub(crate) fn states(&self) -> watch::Receiver<Arc<PathStates>> {
-        self.states.subscribe()
     }
 
     /// Keeps the peers in sync with the view until `ended`.
@@ -165,10 +92,19 @@ impl Paths {
         for target in requirements {
             peers.entry(target).or_insert_with_key(|target| {
                 let stop = CancellationToken::new();
-                let peer = Arc::new(Peer::new(self, target.clone()));
-                tokio::spawn(peer::run(Arc::clone(self), Arc::clone(&peer), stop.clone()));
+                let peer = Arc::new(Peer::new(&self.context, target.clone()));
+                tokio::spawn(Arc::clone(self).run_peer(Arc::clone(&peer), stop.clone()));
                 (peer, stop.drop_guard())
             });
+        }
+    }
+
+    /// Keeps a path up until `stop`, then lets its flows end.
+    async fn run_peer(self: Arc<Self>, peer: Arc<Peer>, stop: CancellationToken) {
+        supervisor::keep_up(&self.context, &peer, stop).await;
+        self.forget_metrics(&peer);
+        for connection in peer.slots().filter_map(|slot| slot.current()) {
+            tokio::spawn(drain::drain_removed(Arc::clone(&self.context), peer.target.clone(), connection));
         }
     }
 
@@ -182,7 +118,7 @@ impl Paths {
         requirements: FlowRequirements<'_>,
         tried: &[Arc<Connection>],
     ) -> Option<Arc<Connection>> {
-        let mut states = self.states.subscribe();
+        let mut states = self.context.reports.states();
         loop {
             states.borrow_and_update();
             let now = Instant::now();
@@ -269,12 +205,6 @@ impl Paths {
         of_cluster.map(|(peer, _)| peer.link_rate()).max().unwrap_or(0)
     }
 
-    /// Whether something is imported from the cluster of a target.
-    fn imports_from(&self, target: &Target) -> bool {
-        let view = self.context.view.borrow();
-        view.clusters.get(&target.cluster).is_some_and(|cluster| cluster.imported)
-    }
-
     /// Removes the metrics of a path, unless another one to the same gateway has replaced it.
     fn forget_metrics(&self, peer: &Peer) {
         // Held until the end, so that no new path takes counters that are about to be removed.
@@ -291,21 +221,6 @@ impl Paths {
             self.reachability().unreachable_services(cluster, &gateway.name).iter().map(ToString::to_string).collect()
         };
         self.peers().iter().map(|(target, (peer, _))| peer.row(unreachable(target), now)).collect()
-    }
-
-    /// Publishes the health of one connection.
-    pub(crate) fn publish(&self, id: &str, state: Option<PathState>) {
-        self.states.send_if_modified(|states| {
-            if states.get(id) == state.as_ref() {
-                return false;
-            }
-            let states = Arc::make_mut(states);
-            match state {
-                Some(state) => drop(states.insert(id.to_owned(), state)),
-                None => drop(states.remove(id)),
-            }
-            true
-        });
     }
 
     fn reachability(&self) -> MutexGuard<'_, Reachability> {

@@ -1,6 +1,5 @@
 //! The ports of a gateway: opened and closed as its configuration says, while it runs.
 
-use std::collections::BTreeMap;
 use std::io;
 use std::net::SocketAddr;
 use std::sync::{Arc, PoisonError};
@@ -8,47 +7,16 @@ use std::time::Duration;
 
 use admin_api::edge::{ListenerRow, ServerRow};
 use mesh::model::{Listener, View};
-use proxy::io::listen::{Lifecycle, accept};
-use telemetry::ReadyBlock;
+use proxy::io::listen::accept;
 use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use super::Edge;
+use super::listener_state::{Key, State};
 use super::servers::listener;
 
 /// How long to wait before a port that could not be bound is tried again.
 const RETRY: Duration = Duration::from_secs(1);
-
-/// The listeners of the process.
-pub(super) type Listeners = BTreeMap<Key, State>;
-
-/// What tells listeners apart.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Key {
-    /// The address to bind.
-    address: SocketAddr,
-    /// The port that Gateways name.
-    port: u16,
-    udp: bool,
-}
-
-/// One listener.
-pub(super) enum State {
-    /// The listener is accepting connections.
-    Open {
-        /// The bound address; port 0 of the configuration becomes a free port.
-        address: SocketAddr,
-        /// Ends with the listener.
-        life: Lifecycle,
-    },
-    /// It cannot be bound; tried again and again.
-    Failed {
-        /// Why the port could not be bound.
-        error: String,
-        /// Blocks readiness until it is bound, if the gateway is of no use without it.
-        _unready: Option<ReadyBlock>,
-    },
-}
 
 impl Edge {
     /// Follows the views until draining.

@@ -7,24 +7,38 @@ use mesh::transport::PathAction;
 use tokio::time::{interval, timeout};
 
 use super::probe::probe;
-use super::{Connection, Paths, TICK, Target};
+use super::{Connection, PathsContext, TICK, Target};
 
 /// How long a probe may take.
 pub(super) const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the flows to a cluster that nothing is imported from any more may continue.
+const LINGER: Duration = Duration::from_secs(60);
+
+/// Drains a connection whose gateway is no longer a target.
+pub(super) async fn drain_removed(context: Arc<PathsContext>, target: Target, connection: Arc<Connection>) {
+    let is_imported = context.view.borrow().clusters.get(&target.cluster).is_some_and(|cluster| cluster.imported);
+    if is_imported {
+        // Another gateway, or another address of this one, has taken over: the flows here have no deadline.
+        drain_connection(&context, &target, &connection).await;
+    } else {
+        let _ = timeout(LINGER, drain_connection(&context, &target, &connection)).await;
+        connection.wire.close(0, "nothing is imported any more");
+    }
+}
 
 /// Lets the flows of a connection end, then closes it. A connection that is dead ends by itself.
 ///
 /// It is probed meanwhile, as all are: after a blackhole its flows continue when something is acknowledged, and without
 /// probes the transport would send again only after as long as the blackhole lasted.
-pub(super) async fn drain_connection(paths: &Arc<Paths>, target: &Target, connection: &Arc<Connection>) {
+pub(super) async fn drain_connection(context: &Arc<PathsContext>, target: &Target, connection: &Arc<Connection>) {
     let idle = async {
         let mut ticks = interval(TICK);
         while connection.streams() > 0 {
             ticks.tick().await;
             if connection.observe(Instant::now()).contains(&PathAction::Probe) {
-                let (paths, target, connection) = (Arc::clone(paths), target.clone(), Arc::clone(connection));
+                let (context, target, connection) = (Arc::clone(context), target.clone(), Arc::clone(connection));
                 tokio::spawn(async move {
-                    let _ = timeout(PROBE_TIMEOUT, probe(paths.context(), &target, &connection)).await;
+                    let _ = timeout(PROBE_TIMEOUT, probe(&context, &target, &connection)).await;
                 });
             }
         }

@@ -1,22 +1,15 @@
 //! One path: all connections to one remote gateway, and the transport of new flows.
 
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
 use admin_api::gateway::PathRow;
 use mesh::transport::{ConnectionLoad, HeavyLoss, PacketCounts, Transport, TransportChoice, TransportObservation};
 use tokio::sync::watch;
-use tokio::task::JoinSet;
-use tokio::time::{MissedTickBehavior, interval, timeout};
-use tokio_util::sync::CancellationToken;
 
-use super::connection_slot::{ConnectionSlot, Supervisor};
-use super::drain::drain_connection;
-use super::{Connection, Paths, TICK, Target};
+use super::connection_slot::ConnectionSlot;
+use super::{Connection, PathsContext, Target};
 use crate::records::metrics::{PathCounters, PathLabels};
-
-/// How long the flows to a cluster that nothing is imported from any more may continue.
-const LINGER: Duration = Duration::from_secs(60);
 
 /// The other gateway of a path, with the connections to it.
 #[derive(Debug)]
@@ -34,8 +27,7 @@ pub(super) struct Peer {
 }
 
 impl Peer {
-    pub(super) fn new(paths: &Paths, target: Target) -> Self {
-        let context = paths.context();
+    pub(super) fn new(context: &PathsContext, target: Target) -> Self {
         let labels = PathLabels { cluster: target.cluster.to_string(), remote_gateway: target.gateway.name.clone() };
         let id = format!("{}/{}/{}", context.name, target.cluster, target.gateway.name);
         let count = usize::from(context.tunnel.connections);
@@ -129,7 +121,7 @@ impl Peer {
         }
     }
 
-    fn slots(&self) -> impl Iterator<Item = &Arc<ConnectionSlot>> {
+    pub(super) fn slots(&self) -> impl Iterator<Item = &Arc<ConnectionSlot>> {
         self.quic.iter().chain(&self.tcp)
     }
 
@@ -161,7 +153,7 @@ impl Peer {
     }
 
     /// Checks all connections once, enables TCP if it is needed, and updates the metrics.
-    fn update_transport(&self, paths: &Paths, tcp_wanted: &watch::Sender<bool>, now: Instant) {
+    pub(super) fn update_transport(&self, context: &PathsContext, tcp_wanted: &watch::Sender<bool>, now: Instant) {
         let quic: Vec<Arc<Connection>> = self.quic.iter().filter_map(|slot| slot.current()).collect();
         self.update_loss(&quic, now);
         let usable: Vec<&Arc<Connection>> = quic.iter().filter(|it| it.is_usable()).collect();
@@ -187,13 +179,13 @@ impl Peer {
         }
         if before != preferred {
             tracing::warn!(path = self.id, transport = preferred.as_str(), "new flows switched to another transport");
-            paths.context().metrics.transport_changed(&self.labels, preferred);
+            context.metrics.transport_changed(&self.labels, preferred);
         }
-        self.update_metrics(paths, preferred, observation);
+        self.update_metrics(context, preferred, observation);
     }
 
-    fn update_metrics(&self, paths: &Paths, preferred: Transport, observation: TransportObservation) {
-        let metrics = &paths.context().metrics;
+    fn update_metrics(&self, context: &PathsContext, preferred: Transport, observation: TransportObservation) {
+        let metrics = &context.metrics;
         let connected = self.slots().find_map(|slot| slot.current().filter(|it| it.transport() == preferred));
         let state = match (&connected, observation.quic_usable || observation.tcp_usable) {
             (_, true) => "usable",
@@ -212,48 +204,5 @@ impl Peer {
             let usable = slots.iter().filter(|slot| slot.is_usable()).count();
             metrics.set_path_connections(&self.labels, transport, usable, transport == preferred);
         }
-    }
-}
-
-/// Keeps a path up until `stop`, then lets its flows end.
-pub(super) async fn run(paths: Arc<Paths>, peer: Arc<Peer>, stop: CancellationToken) {
-    let (tcp_wanted, wants_tcp) = watch::channel(false);
-    let (_quic_wanted, wants_quic) = watch::channel(true);
-    let mut supervisors = JoinSet::new();
-    for slot in peer.slots() {
-        let wanted = match slot.transport {
-            Transport::Quic => wants_quic.clone(),
-            Transport::Tcp => wants_tcp.clone(),
-        };
-        let supervisor =
-            Supervisor { paths: Arc::clone(&paths), peer: Arc::clone(&peer), slot: Arc::clone(slot), enabled: wanted };
-        supervisors.spawn(supervisor.run());
-    }
-    let mut ticks = interval(TICK);
-    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-    loop {
-        tokio::select! {
-            () = stop.cancelled() => break,
-            _ = ticks.tick() => peer.update_transport(&paths, &tcp_wanted, Instant::now()),
-        }
-    }
-    supervisors.shutdown().await;
-    for slot in peer.slots() {
-        paths.publish(&slot.id, None);
-    }
-    paths.forget_metrics(&peer);
-    let connections: Vec<_> = peer.slots().filter_map(|slot| slot.current()).collect();
-    for connection in connections {
-        let imported = paths.imports_from(&peer.target);
-        let (paths, target) = (Arc::clone(&paths), peer.target.clone());
-        tokio::spawn(async move {
-            if imported {
-                // Another gateway, or another address of this one, has taken over: the flows here have no deadline.
-                drain_connection(&paths, &target, &connection).await;
-            } else {
-                let _ = timeout(LINGER, drain_connection(&paths, &target, &connection)).await;
-                connection.wire.close(0, "nothing is imported any more");
-            }
-        });
     }
 }

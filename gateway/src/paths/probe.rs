@@ -1,6 +1,5 @@
 //! Streams that the remote gateway answers and does not forward: probes, and the watch of its pods.
 
-use std::sync::Arc;
 use std::time::Instant;
 
 use api::tunnel::{Header, Reply, reply};
@@ -11,7 +10,7 @@ use tokio::io::AsyncWriteExt;
 
 use super::PodInUse;
 use super::connection::PeerReport;
-use super::{Connection, Paths, PathsContext, Target};
+use super::{Connection, PathsContext, Target};
 
 /// Probes the remote gateway; an error is the denial's reason or what failed.
 pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &Connection) -> Result<(), String> {
@@ -39,15 +38,16 @@ pub(super) async fn probe(context: &PathsContext, target: &Target, connection: &
 }
 
 /// Passes on the remote gateway's reports of unready pods, until the stream ends. An older gateway ends it at once.
-pub(super) async fn watch_pods(paths: &Paths, target: &Target, connection: &Connection) -> Result<(), String> {
-    let header = Header { watch_pods: true, ..probe_header(paths.context(), target)? };
+pub(super) async fn watch_pods(context: &PathsContext, target: &Target, connection: &Connection) -> Result<(), String> {
+    let header = Header { watch_pods: true, ..probe_header(context, target)? };
     let frame = tunnel::to_frame(&header).map_err(|error| error.to_string())?;
     let mut io = connection.open().await?;
     io.write_all(&frame).await.map_err(|error| error.to_string())?;
     tunnel::read_frame::<Reply, _>(&mut io).await.map_err(|error| error.to_string())?;
     while let Ok(pod) = tunnel::read_frame(&mut io).await {
-        // Fails while no sidecar is connected.
-        let _ = PodInUse::reported_by(&target.cluster, pod).map(|pod| paths.unready_pods.send(Arc::new(pod)));
+        if let Some(pod) = PodInUse::reported_by(&target.cluster, pod) {
+            context.reports.publish_unready(pod);
+        }
     }
     Ok(())
 }

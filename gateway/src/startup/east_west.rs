@@ -36,7 +36,7 @@ use crate::flows::unmeshed::clients::UnmeshedClientListeners;
 use crate::flows::unmeshed::servers::{IdentityProvider, UnmeshedServers};
 use crate::flows::{destination, source, unmeshed};
 use crate::paths::cluster_states;
-use crate::paths::{Paths, PathsContext};
+use crate::paths::{Paths, PathsContext, Reports};
 use crate::records::metrics::{Metrics, SocketLabels};
 use crate::records::path_traffic::PathTraffic;
 use crate::tunnel::quic::{self, Exiting, SharedMinRtt, TransportOptions};
@@ -127,6 +127,7 @@ pub(crate) fn start_with(parts: GatewayComponents, dial: Dial, quotas: PeerQuota
         lanes: parts.lanes.clone(),
         min_rtt,
         exiting: options.exiting,
+        reports: Reports::default(),
     });
     let ended = parts.shutdown.ended();
     let states = cluster_states::follow(parts.registry.clone(), parts.view.clone(), Arc::clone(&paths), ended.clone());

@@ -16,7 +16,7 @@ use crate::tunnel::settings::TunnelSettings;
 
 /// Waits until exactly `count` paths are usable, over any connection.
 pub(super) async fn until_usable(gateway: &Gateway, count: usize) {
-    let mut states = gateway.running.context.paths.states();
+    let mut states = gateway.running.context.paths.context().reports.states();
     let usable = |states: &Arc<crate::paths::PathStates>| {
         let paths = states.values().filter(|state| state.usable).map(|state| &state.path);
         paths.collect::<std::collections::BTreeSet<_>>().len()

@@ -89,7 +89,7 @@ async fn check(behavior: FlowBehavior, expected: std::ops::RangeInclusive<usize>
     });
     let east = east.await;
     // All connections of the path, so that there is another one to go over.
-    let mut states = east.running.context.paths.states();
+    let mut states = east.running.context.paths.context().reports.states();
     let three = states.wait_for(|states| states.values().filter(|state| state.usable).count() == 3);
     tokio::time::timeout(std::time::Duration::from_secs(20), three).await.expect("three connections").unwrap();
     let hbone = connect_hbone(east.hbone(), &trust.web()).await.unwrap();

@@ -172,7 +172,7 @@ async fn udp_blocked_amid_flows_moves_new_ones_to_tcp_and_back_and_drops_none() 
         assert_echoes(io, b"still here").await;
     }
     // Sidecars are told to send no more requests on it.
-    let mut states = gateways.east.running.context.paths.states();
+    let mut states = gateways.east.running.context.paths.context().reports.states();
     let superseded = states.wait_for(|states| states.get(&tcp_path).is_some_and(|state| state.superseded));
     tokio::time::timeout(Duration::from_secs(20), superseded).await.expect("it is reported").unwrap();
     assert!(!states.borrow()[&path].superseded);

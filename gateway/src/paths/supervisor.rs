@@ -1,0 +1,334 @@
+//! Keeps the connections of a path up: connects, monitors and reconnects, until it is stopped.
+
+use std::sync::Arc;
+use std::time::{Duration, Instant};
+
+use backoff::Backoff;
+use mesh::transport::{PathAction, Transport};
+use tokio::sync::watch;
+use tokio::task::JoinSet;
+use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
+use tokio_util::sync::CancellationToken;
+
+use super::connection::{ConnectionState, EstablishedConnection};
+use super::connection_slot::ConnectionSlot;
+use super::dial::dial;
+use super::drain::{PROBE_TIMEOUT, drain_connection};
+use super::peer::Peer;
+use super::probe::{probe, watch_pods};
+use super::{Connection, PathState, PathsContext, TICK};
+use crate::records::metrics::TransportKindLabels;
+use crate::tunnel::quic::renewal::QuicRenewals;
+
+/// How long connecting may take, its first probe included.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// The first and the longest backoff between attempts to connect; each is a random value in the upper half of its step.
+/// An attempt sends packets after 0, 1 and 3 s (RFC 9002 §6.2.2, RFC 6298 §5), so that they reach a gateway that is
+/// back within 3 s.
+const BACKOFF: Backoff = Backoff::new(Duration::from_millis(100), Duration::from_secs(1));
+/// How long a connection may be ejected before a second one is tried: its gateway may have been replaced.
+const REPLACE_AFTER: Duration = Duration::from_secs(2);
+/// How long a connection waits for the one before it to connect.
+const DIAL_STAGGER: Duration = Duration::from_secs(1);
+/// How often slow readers are checked for.
+const SLOW_READERS: Duration = Duration::from_secs(1);
+
+/// Keeps a path up until `stop`.
+pub(super) async fn keep_up(context: &Arc<PathsContext>, peer: &Arc<Peer>, stop: CancellationToken) {
+    let (tcp_wanted, wants_tcp) = watch::channel(false);
+    let (_quic_wanted, wants_quic) = watch::channel(true);
+    let mut supervisors = JoinSet::new();
+    for slot in peer.slots() {
+        let wanted = match slot.transport {
+            Transport::Quic => wants_quic.clone(),
+            Transport::Tcp => wants_tcp.clone(),
+        };
+        let supervisor = Supervisor {
+            context: Arc::clone(context),
+            peer: Arc::clone(peer),
+            slot: Arc::clone(slot),
+            enabled: wanted,
+        };
+        supervisors.spawn(supervisor.run());
+    }
+    let mut ticks = interval(TICK);
+    ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    loop {
+        tokio::select! {
+            () = stop.cancelled() => break,
+            _ = ticks.tick() => peer.update_transport(context, &tcp_wanted, Instant::now()),
+        }
+    }
+    supervisors.shutdown().await;
+    for slot in peer.slots() {
+        context.reports.publish(&slot.id, None);
+    }
+}
+
+/// The task that keeps the connection of a slot up.
+#[derive(Clone)]
+struct Supervisor {
+    context: Arc<PathsContext>,
+    peer: Arc<Peer>,
+    slot: Arc<ConnectionSlot>,
+    /// Whether to connect and stay connected; one with flows is kept in any case.
+    enabled: watch::Receiver<bool>,
+}
+
+impl Supervisor {
+    /// Keeps the connection up while it is enabled. Never returns; dropping it leaves the connection to the caller.
+    async fn run(mut self) {
+        let mut backoff = BACKOFF;
+        loop {
+            self.publish_state();
+            if self.enabled.wait_for(|wanted| *wanted).await.is_err() {
+                return std::future::pending().await;
+            }
+            self.stagger_dial().await;
+            match self.connect().await {
+                Ok(connection) => {
+                    backoff.reset();
+                    self.monitor(connection).await;
+                }
+                Err(error) => {
+                    self.slot.record_failure(&error);
+                    let delay = backoff.next_delay(&mut rand::rng());
+                    sleep(delay).await;
+                }
+            }
+        }
+    }
+
+    /// The first connection of a transport dials at once, the others as soon as one is up, so that a gateway that is
+    /// gone is not dialled several times over. They also follow one by one, in case only the first one's path is
+    /// broken.
+    async fn stagger_dial(&self) {
+        let delay = DIAL_STAGGER * u32::try_from(self.slot.index).unwrap_or(u32::MAX);
+        let mut ticks = interval(TICK / 2);
+        let followed = async {
+            while !self.peer.is_connected_over(self.slot.transport) {
+                ticks.tick().await;
+            }
+        };
+        let _ = timeout(delay, followed).await;
+    }
+
+    /// A connection that has answered a probe, with a task that ends it when its peer is no longer trusted.
+    async fn connect(&self) -> Result<Arc<Connection>, String> {
+        let connecting = async {
+            let EstablishedConnection { wire, peer, renewals } =
+                dial(&self.context, &self.peer.target, &self.slot).await?;
+            let renew_at = Instant::now() + self.context.credentials.time_to_max_age(&peer);
+            let (labels, counters) = (self.peer.labels.clone(), self.peer.counters.clone());
+            let windows = self.context.windows();
+            let connection = Arc::new(Connection::new(self.slot.id.clone(), labels, counters, wire, renew_at, windows));
+            // With TLS 1.3 a client is connected before the server has verified it: only a response shows success.
+            probe(&self.context, &self.peer.target, &connection).await?;
+            self.follow_certificates(&connection, peer.clone(), renewals);
+            self.close_when_untrusted(&connection, peer);
+            Ok(connection)
+        };
+        match timeout(CONNECT_TIMEOUT, connecting).await {
+            Ok(result) => result,
+            Err(_) => Err("connecting took too long".to_owned()),
+        }
+    }
+
+    /// Keeps the connection in use while both gateways renew their certificates on it, and has it replaced in a rotation,
+    /// because an older gateway would lose it when the old root is withdrawn.
+    fn follow_certificates(
+        &self,
+        connection: &Arc<Connection>,
+        peer: identity::PeerIdentity,
+        renewals: Option<QuicRenewals>,
+    ) {
+        let (credentials, connection) = (self.context.credentials.clone(), Arc::clone(connection));
+        tokio::spawn(async move {
+            let schedule_replacement = async {
+                let extend = |left| connection.set_renew_at(Instant::now() + left);
+                tokio::select! {
+                    () = credentials.wait_for_rotation(&peer) => connection.set_renew_at(Instant::now()),
+                    () = credentials.follow_max_age(&peer, extend) => {}
+                }
+                // The flows of a replaced connection still need its renewals.
+                std::future::pending().await
+            };
+            let exchange = async {
+                let Some(renewals) = renewals else { return std::future::pending().await };
+                renewals.exchange().await
+            };
+            tokio::select! {
+                () = schedule_replacement => {}
+                never = exchange => match never {},
+                _ = connection.wire.closed() => {}
+            }
+        });
+    }
+
+    fn close_when_untrusted(&self, connection: &Arc<Connection>, peer: identity::PeerIdentity) {
+        let context = &self.context;
+        let (credentials, guarded, mut view) =
+            (context.credentials.clone(), Arc::clone(connection), context.view.clone());
+        tokio::spawn(async move {
+            tokio::select! {
+                reason = credentials.wait_for_expiry(&peer) => {
+                    tracing::info!(peer = %peer.id, %reason, "connection closed");
+                    guarded.wire.close(2, &reason.to_string());
+                }
+                // An error means that the view's publisher is gone, and the process with it.
+                _ = view.wait_for(|view| view.cluster_of(peer.id.trust_domain()).is_none()) => {
+                    guarded.wire.close(2, "the cluster has left the mesh");
+                }
+                _ = guarded.wire.closed() => {}
+            }
+        });
+    }
+
+    /// Monitors one connection until it is lost, or neither enabled nor used.
+    async fn monitor(&self, connection: Arc<Connection>) {
+        let mut current = self.install(connection);
+        let mut ticks = interval(TICK);
+        ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut unusable_since: Option<Instant> = None;
+        let mut checked_at = Instant::now();
+        let mut renew_at = checked_at;
+        loop {
+            tokio::select! {
+                error = current.wire.closed() => {
+                    self.slot.record_failure(&error);
+                    self.slot.remove_current();
+                    return;
+                }
+                _ = ticks.tick() => {}
+            }
+            let now = Instant::now();
+            self.observe(&current, now);
+            if now.duration_since(checked_at) >= SLOW_READERS {
+                checked_at = now;
+                self.reset_slow_readers(&current, now);
+            }
+            let enabled = *self.enabled.borrow();
+            if !enabled && current.streams() == 0 {
+                self.slot.remove_current();
+                return current.wire.close(0, "no longer needed");
+            }
+            let unusable = current.state() != ConnectionState::Usable || !current.is_usable();
+            unusable_since = unusable.then(|| unusable_since.unwrap_or(now));
+            if enabled && unusable_since.is_some_and(|since| now.duration_since(since) >= REPLACE_AFTER) {
+                if let Some(replacement) = self.replace(&current, Connection::is_usable).await {
+                    // Its flows continue if it recovers, and end with it otherwise.
+                    self.drain(std::mem::replace(&mut current, self.install(replacement)));
+                }
+                unusable_since = None;
+            } else if enabled && current.needs_renewal(now) && now >= renew_at {
+                if let Some(renewed) = self.replace(&current, |_| false).await {
+                    self.drain(std::mem::replace(&mut current, self.install(renewed)));
+                }
+                renew_at = Instant::now() + REPLACE_AFTER;
+            }
+        }
+    }
+
+    /// Connects again while the old connection is unresponsive, or about to expire; `None` when the old one has
+    /// recovered or ended, or connecting failed.
+    async fn replace(&self, connection: &Arc<Connection>, is_good: fn(&Connection) -> bool) -> Option<Arc<Connection>> {
+        let recovered = async {
+            let mut ticks = interval(TICK);
+            loop {
+                ticks.tick().await;
+                self.observe(connection, Instant::now());
+                if is_good(connection) || connection.wire.is_closed() {
+                    return;
+                }
+            }
+        };
+        tokio::select! {
+            () = recovered => None,
+            connected = self.connect() => match connected {
+                Ok(connection) => Some(connection),
+                Err(error) => {
+                    self.slot.record_failure(&error);
+                    None
+                }
+            },
+        }
+    }
+
+    /// Lets the flows of a connection that another one has replaced end.
+    fn drain(&self, old: Arc<Connection>) {
+        let (context, target) = (Arc::clone(&self.context), self.peer.target.clone());
+        tokio::spawn(async move { drain_connection(&context, &target, &old).await });
+    }
+
+    fn install(&self, connection: Arc<Connection>) -> Arc<Connection> {
+        // So that the first report says whether it is near.
+        connection.observe_nearness(Instant::now());
+        tracing::info!(connection = self.slot.id, address = %connection.wire.remote_address(), "connection is up");
+        self.slot.install(Arc::clone(&connection));
+        self.publish_state();
+        let (context, target, watched) = (Arc::clone(&self.context), self.peer.target.clone(), Arc::clone(&connection));
+        tokio::spawn(async move {
+            tokio::select! {
+                result = watch_pods(&context, &target, &watched) => tracing::debug!(?result, "the pod watch ended"),
+                _ = watched.wire.closed() => {}
+            }
+        });
+        connection
+    }
+
+    /// Reports to sidecars whether and how they should use the connection.
+    fn publish_state(&self) {
+        let Self { context, peer, slot, .. } = self;
+        let usable = slot.is_usable();
+        let near = context.tunnel.sharing && slot.current().is_some_and(|it| it.is_near(Instant::now()));
+        let superseded = usable && slot.transport == Transport::Tcp && peer.uses_quic();
+        let state = PathState {
+            cluster: peer.target.cluster.clone(),
+            path: peer.id.clone(),
+            usable,
+            near,
+            superseded,
+            lossy: peer.is_lossy(),
+        };
+        context.reports.publish(&slot.id, Some(state));
+    }
+
+    fn observe(&self, connection: &Arc<Connection>, now: Instant) {
+        connection.observe_nearness(now);
+        for action in connection.observe(now) {
+            self.apply(connection, action);
+        }
+        self.publish_state();
+    }
+
+    fn apply(&self, connection: &Arc<Connection>, action: PathAction) {
+        match action {
+            PathAction::Eject => {
+                tracing::warn!(connection = self.slot.id, "connection ejected: the peer is not responding");
+                self.context.metrics.ejections.get_or_create(&self.peer.labels).inc();
+                self.slot.record_ejection();
+            }
+            PathAction::Return => tracing::info!(connection = self.slot.id, "ejected connection is back in use"),
+            PathAction::Probe => {
+                let (supervisor, connection) = (self.clone(), Arc::clone(connection));
+                tokio::spawn(async move {
+                    let probing = probe(&supervisor.context, &supervisor.peer.target, &connection);
+                    match timeout(PROBE_TIMEOUT, probing).await {
+                        Ok(Err(error)) if error == mesh::model::Denial::Draining.as_str() => connection.set_draining(),
+                        Ok(Err(error)) => tracing::debug!(connection = supervisor.slot.id, error, "probe failed"),
+                        Ok(Ok(())) | Err(_) => {}
+                    }
+                });
+            }
+        }
+    }
+
+    fn reset_slow_readers(&self, connection: &Connection, now: Instant) {
+        let cut = connection.flows().reset_slow_readers(now);
+        if cut > 0 {
+            tracing::warn!(connection = self.slot.id, flows = cut, "flows reset: their readers are too slow");
+            let labels = TransportKindLabels { transport: self.slot.transport.as_str() };
+            self.context.metrics.slow_readers.get_or_create(&labels).inc_by(cut as u64);
+        }
+    }
+}
