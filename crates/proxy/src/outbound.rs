@@ -11,6 +11,7 @@ mod datagrams;
 pub mod debug;
 mod decide;
 mod destinations;
+mod directory;
 mod dns_cache;
 mod edits;
 mod exchange;
@@ -22,6 +23,7 @@ mod http;
 mod inspect;
 mod mirror;
 mod outcome;
+mod path_events;
 mod paths;
 mod probe;
 mod proxy_requests;
@@ -30,9 +32,9 @@ mod remote_dialer;
 mod remote_flows;
 mod spillover;
 mod stream;
+mod target_key;
 
 use std::collections::BTreeMap;
-use std::net::SocketAddr;
 use std::sync::{Arc, OnceLock, Weak};
 use std::time::Duration;
 
@@ -40,14 +42,13 @@ use ::http::HeaderValue;
 use admin_api::proxy::{Division, EndpointRow, PoolEntry};
 use dial::Dialer;
 use identity::{Credentials, PeerIdentity};
-use mesh::model::{ServiceName, SpiffeId, View};
-use mesh::request::{RouteDecision, Target};
-use tokio::sync::watch;
+use mesh::model::{SpiffeId, View};
+use mesh::request::RouteDecision;
+use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
 use crate::calls::CallClient;
 use crate::io::listen::{Lifecycle, ListenerLimits};
-use crate::io::stream::BoxFuture;
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
@@ -64,54 +65,17 @@ use crate::transport::resolve::Resolve;
 
 pub use context::{ExplainRequest, OriginalDestination, PolicyVerdict, RequestContext, gateway_source};
 pub use datagrams::REFUSED_FOR;
+pub use directory::{Directory, Lookup};
 pub(crate) use stream::note_copy;
 
 use destinations::Destinations;
 use dns_cache::DnsCache;
-use mirror::Mirrors;
-use paths::{Paths, on_path_event};
+use path_events::on_path_event;
+use paths::Paths;
 use refusing_pods::RefusingPods;
 use remote_dialer::RemoteDialer;
 use remote_flows::RemoteFlows;
-
-/// Where views come from; the sidecar's discovery client, or a fixed view in tests.
-pub trait Directory: Send + Sync + 'static {
-    /// The newest view.
-    fn view(&self) -> Arc<View>;
-    /// Changes whenever [`Directory::view`] may have changed.
-    fn changes(&self) -> watch::Receiver<Arc<View>>;
-    /// Adds a service to the view if it exists. Where views are complete, there is nothing to wait for.
-    fn demand<'a>(&'a self, _service: &'a ServiceName) -> BoxFuture<'a, Lookup> {
-        Box::pin(std::future::ready(Lookup::Answered))
-    }
-    /// Notes that a service of the view is used: a directory may drop those that nobody uses.
-    fn keep(&self, _service: &ServiceName) {}
-    /// Adds the owner of an address to the view if the mesh has one. Where views are complete, or nobody connects to
-    /// addresses, there is nothing to wait for.
-    fn demand_address(&self, _address: std::net::IpAddr) -> BoxFuture<'_, Lookup> {
-        Box::pin(std::future::ready(Lookup::Answered))
-    }
-}
-
-/// The result of asking a [`Directory`] for a service or an address.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Lookup {
-    /// The view has it, or it does not exist.
-    Answered,
-    /// It is not known whether it exists.
-    Unanswered,
-}
-
-/// A view that is published elsewhere, complete from the start.
-impl Directory for watch::Receiver<Arc<View>> {
-    fn view(&self) -> Arc<View> {
-        self.borrow().clone()
-    }
-
-    fn changes(&self) -> watch::Receiver<Arc<View>> {
-        self.clone()
-    }
-}
+use target_key::{TargetKey, remote_key};
 
 /// Configuration of the outbound engine.
 #[derive(Clone)]
@@ -155,51 +119,14 @@ struct Engine {
     direct: DirectPool,
     destinations: Destinations,
     dns_cache: DnsCache,
-    mirrors: Mirrors,
+    /// Limits the mirrored requests in flight.
+    mirrors: Arc<Semaphore>,
     own_calls: OnceLock<CallClient>,
     /// The engine for the authorizers of routes.
     route_checks: OnceLock<Outbound>,
     pending_checks: PendingChecks,
     /// The workload in records, by its identity.
     own_party: PerView<Option<SpiffeId>, Party>,
-}
-
-/// The key of load and backoff.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
-enum TargetKey {
-    Local(SocketAddr),
-    Named(String, u16),
-    Remote(RemoteKey),
-}
-
-impl std::fmt::Display for TargetKey {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Self::Local(address) => write!(f, "{address}"),
-            Self::Named(host, port) => write!(f, "{host}:{port}"),
-            Self::Remote(key) => {
-                write!(f, "{}/{}", key.cluster, key.group.service_account)?;
-                key.group.labels.iter().try_for_each(|(name, value)| write!(f, " {name}={value}"))
-            }
-        }
-    }
-}
-
-impl TargetKey {
-    fn of(decision: &RouteDecision, target: &Target) -> Option<Self> {
-        match target {
-            Target::Local { address, .. } => Some(Self::Local(*address)),
-            Target::Hostname { host, port, .. } => Some(Self::Named(host.clone(), *port)),
-            Target::Remote { .. } => remote_key(decision, target).map(Self::Remote),
-        }
-    }
-}
-
-fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
-    let Target::Remote { cluster, group, pod, unmeshed, .. } = target else { return None };
-    let (cluster, group, pod, unmeshed) = (cluster.clone(), group.clone(), pod.clone(), *unmeshed);
-    let (service, udp) = (decision.service.clone()?, decision.protocol.is_udp());
-    Some(RemoteKey { cluster, service, port: decision.port, udp, group, pod, unmeshed })
 }
 
 impl Outbound {
@@ -214,6 +141,8 @@ impl Outbound {
     }
 }
 
+/// Mirrored requests in flight at once.
+const MIRRORS_MAX: usize = 256;
 /// Interval at which unused connections are closed.
 const SWEEP: Duration = Duration::from_secs(5);
 /// The least time between two sweeps for retired inner connections.
@@ -274,7 +203,7 @@ impl Outbound {
             direct: DirectPool::new(config.credentials.clone(), OriginConnector::new(config.dialer)),
             destinations: Destinations::default(),
             dns_cache: DnsCache::default(),
-            mirrors: Mirrors::default(),
+            mirrors: Arc::new(Semaphore::new(MIRRORS_MAX)),
             own_calls: OnceLock::new(),
             route_checks: OnceLock::new(),
             pending_checks: PendingChecks::default(),

@@ -4,7 +4,6 @@
 //! because a mirror must not slow its original down. Copies have a limit of their own, so that a slow mirror costs copies and
 //! nothing else.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use http::header::CONTENT_LENGTH;
@@ -13,7 +12,6 @@ use http::{Request, Version, request};
 use http_body_util::BodyExt;
 use mesh::model::Destination;
 use mesh::request::RouteDecision;
-use tokio::sync::Semaphore;
 
 use super::Outbound;
 use super::context::IngressKind;
@@ -21,20 +19,8 @@ use crate::http::body::{self, Replay};
 use crate::http::{headers, reply};
 use crate::records::metrics::MetricEvent;
 
-/// Copies in flight at once.
-const COPIES_MAX: usize = 256;
 /// How long a copy may wait for its body, and for its response when the rule has no timeout.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// Limits the copies in flight.
-#[derive(Debug)]
-pub(super) struct Mirrors(Arc<Semaphore>);
-
-impl Default for Mirrors {
-    fn default() -> Self {
-        Self(Arc::new(Semaphore::new(COPIES_MAX)))
-    }
-}
 
 impl Outbound {
     /// Sends the mirrored copies of a decision.
@@ -67,7 +53,7 @@ impl Outbound {
     ) {
         let metrics = self.0.config.recorder.metrics.clone();
         let service = destination.host.service().map(crate::records::access::host_of).unwrap_or_default();
-        let Ok(permit) = self.0.mirrors.0.clone().try_acquire_owned() else {
+        let Ok(permit) = self.0.mirrors.clone().try_acquire_owned() else {
             return metrics.policy_event(MetricEvent::NotMirrored, &service);
         };
         let mut copy = Request::new(());

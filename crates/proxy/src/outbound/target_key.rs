@@ -1,0 +1,45 @@
+//! Identifies a target across decisions.
+
+use std::net::SocketAddr;
+
+use mesh::request::{RouteDecision, Target};
+
+use crate::transport::pool::dial::RemoteKey;
+
+/// The key of load and backoff.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(super) enum TargetKey {
+    Local(SocketAddr),
+    Named(String, u16),
+    Remote(RemoteKey),
+}
+
+impl std::fmt::Display for TargetKey {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Local(address) => write!(f, "{address}"),
+            Self::Named(host, port) => write!(f, "{host}:{port}"),
+            Self::Remote(key) => {
+                write!(f, "{}/{}", key.cluster, key.group.service_account)?;
+                key.group.labels.iter().try_for_each(|(name, value)| write!(f, " {name}={value}"))
+            }
+        }
+    }
+}
+
+impl TargetKey {
+    pub(super) fn of(decision: &RouteDecision, target: &Target) -> Option<Self> {
+        match target {
+            Target::Local { address, .. } => Some(Self::Local(*address)),
+            Target::Hostname { host, port, .. } => Some(Self::Named(host.clone(), *port)),
+            Target::Remote { .. } => remote_key(decision, target).map(Self::Remote),
+        }
+    }
+}
+
+pub(super) fn remote_key(decision: &RouteDecision, target: &Target) -> Option<RemoteKey> {
+    let Target::Remote { cluster, group, pod, unmeshed, .. } = target else { return None };
+    let (cluster, group, pod, unmeshed) = (cluster.clone(), group.clone(), pod.clone(), *unmeshed);
+    let (service, udp) = (decision.service.clone()?, decision.protocol.is_udp());
+    Some(RemoteKey { cluster, service, port: decision.port, udp, group, pod, unmeshed })
+}
