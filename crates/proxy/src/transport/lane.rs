@@ -8,6 +8,7 @@
 mod laned;
 mod negotiation;
 mod offers;
+mod phase;
 mod socket;
 
 pub use laned::{LaneObserver, LaneStream, Laned};

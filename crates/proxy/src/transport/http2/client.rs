@@ -52,7 +52,7 @@ pub(crate) struct ClientState {
 impl Client {
     /// Starts HTTP/2 on `io`, and a task that drives it.
     pub(crate) async fn handshake(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
-        let window = StreamWindow::new(settings);
+        let window = StreamWindow::new(settings, tokio::time::Instant::now());
         let mut builder = settings.client_builder(window.current());
         builder.initial_max_send_streams(INITIAL_STREAMS);
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());

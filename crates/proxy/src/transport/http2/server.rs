@@ -39,7 +39,7 @@ pub(crate) struct ServerState {
 impl Server {
     /// Reads the client's preface.
     pub(crate) async fn handshake(io: BoxedIo, settings: &Settings) -> Result<Self, h2::Error> {
-        let window = StreamWindow::new(settings);
+        let window = StreamWindow::new(settings, tokio::time::Instant::now());
         let liveness = Liveness::new(settings.pings, settings.is_removed.clone());
         let io: BoxedIo = Box::new(PeerIo::new(io, Arc::clone(&liveness), settings.linger));
         // The listener of an application corks its stream when it detects HTTP/2.
@@ -79,7 +79,7 @@ impl Server {
                     connection.graceful_shutdown();
                 }
                 () = &mut window_changed => {
-                    window.update(|window| connection.set_initial_window_size(window));
+                    window.update(tokio::time::Instant::now(), |window| connection.set_initial_window_size(window));
                     window_changed.set(when_woken(window.changed()));
                 }
                 () = &mut unresponsive => {

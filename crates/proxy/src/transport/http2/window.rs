@@ -17,6 +17,21 @@ const INTERVAL: Duration = Duration::from_millis(500);
 /// HTTP/2 changes settings one at a time. A change is tried again after this time.
 const RETRY_INTERVAL: Duration = Duration::from_millis(100);
 
+/// What a window waits for. A change of memory pressure ends every phase.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    /// Memory is plentiful and the round trip is unknown, so there is nothing to follow.
+    Fixed,
+    /// It has its initial size. A measurement begins when readers become busy.
+    Resting,
+    /// Memory is tight, and it has the smallest size. It grows as soon as readers become busy.
+    Smallest,
+    /// It follows what is read in each interval.
+    Measuring,
+    /// The connection has not taken this size yet.
+    Retrying(u32),
+}
+
 /// The window of the streams of one connection.
 #[derive(Debug)]
 pub(super) struct StreamWindow {
@@ -26,58 +41,65 @@ pub(super) struct StreamWindow {
     /// Its size while memory is plentiful.
     full: u32,
     current: u32,
-    /// Differs from `current` until the connection has taken the change.
-    wanted: u32,
+    phase: Phase,
     is_tight: watch::Receiver<bool>,
     pub(super) meter: ConnectionMeter,
     measured_since: Instant,
 }
 
 impl StreamWindow {
-    pub(super) fn new(settings: &Settings) -> Self {
-        Self::following(settings, pressure::is_tight())
+    pub(super) fn new(settings: &Settings, now: Instant) -> Self {
+        Self::following(settings, pressure::is_tight(), now)
     }
 
-    fn following(settings: &Settings, mut is_tight: watch::Receiver<bool>) -> Self {
+    fn following(settings: &Settings, mut is_tight: watch::Receiver<bool>, now: Instant) -> Self {
         let Settings { stream_window: initial, round_trip, keeps_queue_short, .. } = *settings;
-        let current = if *is_tight.borrow_and_update() { next_window(initial, 0, 0) } else { initial };
-        let (meter, measured_since) = (ConnectionMeter::default(), Instant::now());
-        Self {
+        let begins_tight = *is_tight.borrow_and_update();
+        let mut window = Self {
             initial,
             round_trip,
             keeps_queue_short,
             full: initial,
-            current,
-            wanted: current,
+            current: initial,
+            phase: Phase::Fixed,
             is_tight,
-            meter,
-            measured_since,
-        }
+            meter: ConnectionMeter::default(),
+            measured_since: now,
+        };
+        window.settle(if begins_tight { window.smallest() } else { initial }, begins_tight);
+        window
     }
 
     pub(super) fn current(&self) -> u32 {
         self.current
     }
 
+    fn smallest(&self) -> u32 {
+        next_window(self.initial, 0, 0)
+    }
+
     /// Resolves when [`StreamWindow::update`] is due.
     pub(super) fn changed(&self) -> impl Future<Output = ()> + use<> {
-        let (mut is_tight, meter) = (self.is_tight.clone(), self.meter.clone());
-        let (has_failed, was_tight) = (self.wanted != self.current, *is_tight.borrow());
-        let is_resting = self.current == if was_tight { next_window(self.initial, 0, 0) } else { self.initial };
-        let is_measuring = was_tight || !self.round_trip.is_zero();
+        let mut is_tight = self.is_tight.clone();
+        let meter = self.meter.clone();
+        let phase = self.phase;
         let due = async move {
-            if is_resting && !has_failed {
-                meter.has_read_enough().await;
-                if was_tight {
-                    return;
+            let delay = match phase {
+                Phase::Fixed => std::future::pending().await,
+                Phase::Resting => {
+                    meter.has_read_enough().await;
+                    INTERVAL
                 }
-            }
+                Phase::Smallest => return meter.has_read_enough().await,
+                Phase::Measuring => INTERVAL,
+                Phase::Retrying(_) => RETRY_INTERVAL,
+            };
             // Boxed, because most connections never need it.
-            Box::pin(sleep(if has_failed { RETRY_INTERVAL } else { INTERVAL })).await;
+            Box::pin(sleep(delay)).await;
         };
         async move {
             tokio::select! {
-                () = due, if has_failed || is_measuring => {}
+                () = due => {}
                 // The sender is never dropped.
                 _ = is_tight.changed() => {}
             }
@@ -85,26 +107,45 @@ impl StreamWindow {
     }
 
     /// Tells the connection its new window, by `set`.
-    pub(super) fn update(&mut self, set: impl FnOnce(u32) -> Result<(), h2::Error>) {
+    pub(super) fn update(&mut self, now: Instant, set: impl FnOnce(u32) -> Result<(), h2::Error>) {
         let is_tight = *self.is_tight.borrow_and_update();
-        if self.wanted == self.current {
-            let elapsed = std::mem::replace(&mut self.measured_since, Instant::now()).elapsed().max(INTERVAL);
-            let read = u128::from(self.meter.take_read());
-            let read_in =
-                |time: Duration| u64::try_from(read * time.as_millis() / elapsed.as_millis()).unwrap_or(u64::MAX);
-            let (round_trip, streams) = (self.round_trip, self.meter.readers());
-            let (bytes_per_second, shares_with_bulk) =
-                (read_in(Duration::from_secs(1)), self.keeps_queue_short && !self.meter.is_light());
-            let demand = WindowDemand { bytes_per_second, round_trip, streams, shares_with_bulk };
-            self.full = window_for_path(self.initial, self.full, &demand);
-            self.wanted = next_window(self.full, self.current, read_in(INTERVAL));
+        let while_tight = match self.phase {
+            Phase::Retrying(size) => size,
+            Phase::Fixed | Phase::Resting | Phase::Smallest | Phase::Measuring => self.measure(now),
+        };
+        let size = if is_tight { while_tight } else { self.full };
+        if size == self.current || set(size).is_ok() {
+            self.settle(size, is_tight);
+        } else {
+            self.phase = Phase::Retrying(size);
         }
-        if !is_tight {
-            self.wanted = self.full;
-        }
-        if self.wanted != self.current && set(self.wanted).is_ok() {
-            self.current = self.wanted;
-        }
+    }
+
+    /// Ends an interval. Updates the full size, and returns the size for tight memory.
+    fn measure(&mut self, now: Instant) -> u32 {
+        let elapsed = now.duration_since(self.measured_since).max(INTERVAL);
+        self.measured_since = now;
+        let read = u128::from(self.meter.take_read());
+        let read_in = |time: Duration| u64::try_from(read * time.as_millis() / elapsed.as_millis()).unwrap_or(u64::MAX);
+        let demand = WindowDemand {
+            bytes_per_second: read_in(Duration::from_secs(1)),
+            round_trip: self.round_trip,
+            streams: self.meter.readers(),
+            shares_with_bulk: self.keeps_queue_short && !self.meter.is_light(),
+        };
+        self.full = window_for_path(self.initial, self.full, &demand);
+        next_window(self.full, self.current, read_in(INTERVAL))
+    }
+
+    /// The connection has this size now.
+    fn settle(&mut self, size: u32, is_tight: bool) {
+        self.current = size;
+        self.phase = match is_tight {
+            true if size == self.smallest() => Phase::Smallest,
+            false if self.round_trip.is_zero() => Phase::Fixed,
+            false if size == self.initial => Phase::Resting,
+            _ => Phase::Measuring,
+        };
     }
 
     /// Drives a client's connection to its end.
@@ -117,7 +158,7 @@ impl StreamWindow {
                 result = &mut *connection => return result,
                 () = crate::io::when_woken::when_woken(self.changed()) => {}
             }
-            self.update(|window| connection.set_initial_window_size(window));
+            self.update(Instant::now(), |window| connection.set_initial_window_size(window));
         }
     }
 }
@@ -142,7 +183,7 @@ mod tests {
         let follow = async {
             loop {
                 window.changed().await;
-                window.update(|_| Ok(()));
+                window.update(Instant::now(), |_| Ok(()));
             }
         };
         tokio::select! {
@@ -155,7 +196,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn on_a_long_path_a_window_grows_while_it_is_read_quickly() {
         let is_tight = watch::Sender::new(false);
-        let mut window = StreamWindow::following(&settings(250), is_tight.subscribe());
+        let mut window = StreamWindow::following(&settings(250), is_tight.subscribe(), Instant::now());
         for (bytes, kib) in [(100 << 10, 4096), (10 << 20, 32_768), (0, 4096), (10 << 20, 32_768)] {
             assert_eq!(after(&mut window, bytes).await, kib);
         }
@@ -166,13 +207,26 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn while_memory_is_tight_only_connections_that_are_read_keep_their_windows() {
         let is_tight = watch::Sender::new(false);
-        let mut old = StreamWindow::following(&settings(0), is_tight.subscribe());
+        let mut old = StreamWindow::following(&settings(0), is_tight.subscribe(), Instant::now());
         assert_eq!(after(&mut old, 0).await, 4096);
         is_tight.send_replace(true);
         assert_eq!((after(&mut old, 1 << 20).await, after(&mut old, 1000).await), (4096, 64));
-        let mut new = StreamWindow::following(&settings(0), is_tight.subscribe());
+        let mut new = StreamWindow::following(&settings(0), is_tight.subscribe(), Instant::now());
         assert_eq!((new.current() >> 10, after(&mut new, 1 << 20).await), (64, 4096));
         is_tight.send_replace(false);
         assert_eq!(after(&mut old, 0).await, 4096);
+    }
+
+    #[test]
+    fn a_size_that_the_connection_refuses_is_tried_again() {
+        let is_tight = watch::Sender::new(true);
+        let now = Instant::now();
+        let mut window = StreamWindow::following(&settings(40), is_tight.subscribe(), now);
+        assert_eq!(window.phase, Phase::Smallest);
+        is_tight.send_replace(false);
+        window.update(now, |_| Err(h2::Reason::INTERNAL_ERROR.into()));
+        assert_eq!((window.phase, window.current()), (Phase::Retrying(4 << 20), 64 << 10));
+        window.update(now + RETRY_INTERVAL, |_| Ok(()));
+        assert_eq!((window.phase, window.current()), (Phase::Resting, 4 << 20));
     }
 }

@@ -3,25 +3,19 @@
 use std::io::{self, IoSlice};
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
-use std::time::Duration;
 
 use bytes::{Buf, Bytes};
 use mesh::transport::{Carrier, Handover, HandoverError, NextRead, Trailer};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio::net::TcpStream;
-use tokio::time::{Instant, Sleep, sleep_until};
+use tokio::time::Instant;
 
 use super::negotiation::{DialLane, Negotiation, Outcome};
 use super::offers::LaneOffer;
-use super::socket::Lane;
-use crate::io::copy::{ChunkBuffer, ChunkStream, Pipe, abort_tcp};
+use super::phase::{LaneState, Phase};
+use crate::io::copy::{ChunkBuffer, ChunkStream, Pipe};
 use crate::overload::SHED;
 use crate::transport::hbone::H2Io;
-
-/// How long the lane is still read after a failure. A reset on the stream can overtake the last bytes on the lane.
-const LAST_BYTES_TIMEOUT: Duration = Duration::from_secs(1);
-/// How long the trailer may take after the lane has ended.
-const TRAILER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The stream on which a flow begins.
 pub trait LaneStream: ChunkStream {
@@ -53,15 +47,9 @@ pub trait LaneObserver: Send {
 pub struct Laned<S> {
     stream: S,
     handover: Handover,
-    negotiation: Option<Box<Negotiation>>,
-    /// Set from the move until the flow has failed for good.
-    lane: Option<Lane>,
+    phase: Phase,
     /// What is left to write of the trailer.
     trailer: Bytes,
-    /// The first failure since the flow began to move.
-    failure: Option<(io::ErrorKind, String)>,
-    /// When the lane is given up.
-    deadline: Option<Pin<Box<Sleep>>>,
     /// Whether reads are large, so that reading ahead would only add a copy.
     is_relayed: bool,
     observer: Option<Box<dyn LaneObserver>>,
@@ -70,18 +58,17 @@ pub struct Laned<S> {
 impl<S: LaneStream> Laned<S> {
     /// Wraps a stream. `handover` has counted the bytes of the flow that have already passed.
     pub fn new(stream: S, handover: Handover) -> Self {
-        let (negotiation, lane, trailer, failure, deadline, is_relayed, observer) = Default::default();
-        Self { stream, handover, negotiation, lane, trailer, failure, deadline, is_relayed, observer }
+        Self { stream, handover, phase: Phase::OnStream, trailer: Bytes::new(), is_relayed: false, observer: None }
     }
 
     /// Moves the flow when the peer claims the offer.
     pub fn await_claim(&mut self, offer: LaneOffer) {
-        self.negotiation = Some(Box::new(Negotiation::Offered(offer)));
+        self.phase = Phase::Negotiating(Box::new(Negotiation::Offered(offer)));
     }
 
     /// Claims the peer's offer when the flow becomes busy.
     pub fn dial_when_busy(&mut self, dial: DialLane) {
-        self.negotiation = Some(Box::new(Negotiation::watching(dial)));
+        self.phase = Phase::Negotiating(Box::new(Negotiation::watching(dial)));
     }
 
     /// Reports to `observer` from now on.
@@ -96,28 +83,28 @@ impl<S: LaneStream> Laned<S> {
 
     /// Makes a later drop discard what the kernel has not sent on the lane.
     pub fn abort(&self) {
-        self.lane.iter().for_each(|lane| abort_tcp(lane.socket.get_ref()));
+        self.phase.abort();
     }
 
     /// Continues the handover and watches the stream. Fails once nothing more can be read.
     fn upkeep(&mut self, cx: &mut Context<'_>) -> io::Result<()> {
         self.negotiate(cx);
-        if let Some(lane) = &self.lane {
+        if let Some(lane) = self.phase.lane() {
             let is_shed = lane.share.poll_shed(cx).is_ready();
             if let Err(error) = self.watch_stream(cx) {
-                self.fail(&error);
+                self.phase.fail(&error, Instant::now());
             }
             if is_shed {
-                self.give_up(&io::Error::new(io::ErrorKind::ConnectionAborted, SHED));
-            } else if self.deadline.as_mut().is_some_and(|deadline| deadline.as_mut().poll(cx).is_ready()) {
-                self.give_up(&broken(HandoverError::Truncated));
+                self.phase.give_up(&io::Error::new(io::ErrorKind::ConnectionAborted, SHED));
+            } else if self.phase.is_overdue(cx) {
+                self.phase.give_up(&broken(HandoverError::Truncated));
             }
         }
-        if self.lane.is_none() { self.check() } else { Ok(()) }
+        if self.phase.lane().is_none() { self.phase.check() } else { Ok(()) }
     }
 
     fn negotiate(&mut self, cx: &mut Context<'_>) {
-        let Some(negotiation) = &mut self.negotiation else { return };
+        let Phase::Negotiating(negotiation) = &mut self.phase else { return };
         let outcome = match negotiation.poll(cx, &mut self.handover) {
             Poll::Ready(outcome) => outcome,
             Poll::Pending if self.handover.next_write().is_some() => return,
@@ -126,12 +113,12 @@ impl<S: LaneStream> Laned<S> {
                 Poll::Pending => return,
             },
         };
-        self.negotiation = None;
+        self.phase = Phase::OnStream;
         // The other direction may wait for the answer, or on the stream.
         cx.waker().wake_by_ref();
         match outcome {
             Ok(Outcome::Moved(lane)) => {
-                self.lane = Some(lane);
+                self.phase = Phase::OnLane(lane, LaneState::Open);
                 self.observer.iter_mut().for_each(|observer| observer.moved());
             }
             Ok(Outcome::Stayed) => {}
@@ -139,7 +126,7 @@ impl<S: LaneStream> Laned<S> {
                 tracing::debug!(%error, "cannot connect a lane; the flow stays on its stream");
                 self.observer.iter_mut().for_each(|observer| observer.cannot_connect());
             }
-            Err(error) => self.give_up(&io::Error::new(io::ErrorKind::ConnectionReset, format!("lane: {error}"))),
+            Err(error) => self.phase.give_up(&io::Error::new(io::ErrorKind::ConnectionReset, format!("lane: {error}"))),
         }
     }
 
@@ -156,7 +143,7 @@ impl<S: LaneStream> Laned<S> {
                 continue;
             }
             self.handover.stream_ended().map_err(broken)?;
-            self.deadline.take_if(|_| self.failure.is_none());
+            self.phase.trailer_arrived();
             // A read may be waiting on the lane, where nothing more will arrive.
             cx.waker().wake_by_ref();
         }
@@ -169,49 +156,31 @@ impl<S: LaneStream> Laned<S> {
         Ok(())
     }
 
-    /// Ends writing now, and reading soon.
-    fn fail(&mut self, error: &io::Error) {
-        if self.failure.is_none() {
-            self.failure = Some((error.kind(), error.to_string()));
-            self.deadline = Some(Box::pin(sleep_until(Instant::now() + LAST_BYTES_TIMEOUT)));
-        }
-    }
-
-    /// Ends both directions now.
-    fn give_up(&mut self, error: &io::Error) {
-        self.failure.get_or_insert_with(|| (error.kind(), error.to_string()));
-        self.abort();
-        (self.lane, self.deadline) = (None, None);
-    }
-
-    fn check(&self) -> io::Result<()> {
-        self.failure.as_ref().map_or(Ok(()), |(kind, message)| Err(io::Error::new(*kind, message.clone())))
-    }
-
     /// Counts the result of a read. Pending at the end of the lane, which says nothing until the trailer has come.
     fn note_read(&mut self, cx: &Context<'_>, carrier: Carrier, read: io::Result<usize>) -> Poll<io::Result<()>> {
         let counted = match (read, carrier) {
             (Ok(0), Carrier::Stream) => self.handover.stream_ended().map_err(broken),
-            (Ok(0), Carrier::Lane) => match self.check().and_then(|()| self.handover.lane_ended().map_err(broken)) {
-                Ok(()) => {
-                    if self.deadline.is_none() {
-                        self.deadline = Some(Box::pin(sleep_until(Instant::now() + TRAILER_TIMEOUT)));
-                        cx.waker().wake_by_ref();
+            (Ok(0), Carrier::Lane) => {
+                match self.phase.check().and_then(|()| self.handover.lane_ended().map_err(broken)) {
+                    Ok(()) => {
+                        if self.phase.lane_ended(Instant::now()) {
+                            cx.waker().wake_by_ref();
+                        }
+                        return Poll::Pending;
                     }
-                    return Poll::Pending;
+                    failed => failed,
                 }
-                failed => failed,
-            },
+            }
             (Ok(count), _) => self.handover.read(count).map_err(broken).map(|()| {
-                self.negotiation.iter_mut().for_each(|negotiation| negotiation.count(count));
+                self.phase.count(count);
                 self.observer.iter_mut().for_each(|observer| observer.received(carrier, count));
             }),
             (Err(error), _) => Err(error),
         };
         if let Err(error) = &counted
-            && self.lane.is_some()
+            && self.phase.lane().is_some()
         {
-            self.give_up(error);
+            self.phase.give_up(error);
         }
         Poll::Ready(counted)
     }
@@ -225,25 +194,26 @@ impl<S: LaneStream> Laned<S> {
         to_lane: impl FnOnce(&mut TcpStream, &mut Context<'_>, B) -> Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
         let carrier = ready!(self.poll_writable(cx))?;
-        let count = match &mut self.lane {
+        let count = match self.phase.lane_mut() {
             None => ready!(to_stream(&mut self.stream, cx, bytes))?,
             Some(_) if self.handover.has_finished() => return Poll::Ready(Err(io::ErrorKind::BrokenPipe.into())),
-            Some(lane) => ready!(to_lane(lane.socket.get_mut(), cx, bytes)).inspect_err(|error| self.fail(error))?,
+            Some(lane) => ready!(to_lane(lane.socket.get_mut(), cx, bytes))
+                .inspect_err(|error| self.phase.fail(error, Instant::now()))?,
         };
         self.handover.wrote(count);
-        self.negotiation.iter_mut().for_each(|negotiation| negotiation.count(count));
+        self.phase.count(count);
         self.observer.iter_mut().for_each(|observer| observer.sent(carrier, count));
         Poll::Ready(Ok(count))
     }
 
     fn poll_writable(&mut self, cx: &mut Context<'_>) -> Poll<io::Result<Carrier>> {
-        self.upkeep(cx).and_then(|()| self.check())?;
+        self.upkeep(cx).and_then(|()| self.phase.check())?;
         self.handover.next_write().map_or(Poll::Pending, |carrier| Poll::Ready(Ok(carrier)))
     }
 
     /// Where to read. A direction that is complete ends cleanly, whatever has happened since.
     fn source(&mut self, cx: &mut Context<'_>) -> io::Result<NextRead> {
-        let has_read_ahead = self.lane.as_ref().is_some_and(|lane| !lane.socket.is_empty());
+        let has_read_ahead = self.phase.lane().is_some_and(|lane| !lane.socket.is_empty());
         let upkeep = if has_read_ahead { Ok(()) } else { self.upkeep(cx) };
         match self.handover.next_read() {
             NextRead::End => Ok(NextRead::End),
@@ -262,7 +232,7 @@ impl<S: LaneStream> AsyncRead for Laned<S> {
         if buffer.remaining() == 0 {
             return Poll::Ready(Ok(()));
         }
-        let (carrier, read) = match (this.source(cx)?, &mut this.lane) {
+        let (carrier, read) = match (this.source(cx)?, this.phase.lane_mut()) {
             (NextRead::End, _) => return Poll::Ready(Ok(())),
             (NextRead::Wait, _) | (NextRead::Lane, None) => return Poll::Pending,
             (NextRead::Stream, _) => (Carrier::Stream, ready!(Pin::new(&mut this.stream).poll_read(cx, buffer))),
@@ -308,7 +278,7 @@ impl<S: LaneStream> AsyncWrite for Laned<S> {
     }
 
     fn is_write_vectored(&self) -> bool {
-        self.lane.is_some() || self.stream.is_write_vectored()
+        self.phase.lane().is_some() || self.stream.is_write_vectored()
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, cx: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -331,7 +301,7 @@ impl<S: LaneStream> AsyncWrite for Laned<S> {
 impl<S: LaneStream> ChunkStream for Laned<S> {
     fn poll_read_chunk(&mut self, cx: &mut Context<'_>, buffer: &mut ChunkBuffer) -> Poll<io::Result<Bytes>> {
         self.is_relayed = true;
-        if self.lane.is_some() || self.source(cx)? != NextRead::Stream {
+        if self.phase.lane().is_some() || self.source(cx)? != NextRead::Stream {
             return buffer.poll_read(cx, self);
         }
         let chunk = ready!(self.stream.poll_read_chunk(cx, buffer))?;
@@ -358,15 +328,15 @@ impl<S: LaneStream> ChunkStream for Laned<S> {
     }
 
     fn can_fill_pipe(&self) -> bool {
-        self.handover.next_read() == NextRead::Lane && self.lane.as_ref().is_some_and(|lane| lane.socket.is_empty())
+        self.handover.next_read() == NextRead::Lane && self.phase.lane().is_some_and(|lane| lane.socket.is_empty())
     }
 
     fn can_drain_pipe(&self) -> bool {
-        self.lane.is_some()
+        self.phase.lane().is_some()
     }
 
     fn poll_fill_pipe(&mut self, cx: &mut Context<'_>, pipe: &mut Pipe) -> Poll<io::Result<usize>> {
-        let (NextRead::Lane, Some(lane)) = (self.source(cx)?, &self.lane) else { return Poll::Ready(Ok(0)) };
+        let (NextRead::Lane, Some(lane)) = (self.source(cx)?, self.phase.lane()) else { return Poll::Ready(Ok(0)) };
         match ready!(pipe.poll_fill(cx, lane.socket.get_ref())) {
             Ok(0) => Poll::Ready(Ok(0)),
             read => self.note_read(cx, Carrier::Lane, read).map_ok(|()| pipe.len()),
