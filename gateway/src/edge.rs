@@ -14,6 +14,7 @@ mod directory;
 mod forwarded;
 mod listener_state;
 mod listeners;
+mod misdirected;
 mod requests;
 mod responses;
 mod servers;

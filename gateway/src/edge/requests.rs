@@ -1,12 +1,13 @@
 //! Requests at a port of a Gateway, and mesh peers on the port that serves all ports.
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue, Request, Response, StatusCode};
 use identity::PeerIdentity;
-use mesh::model::{Denial, Listener, Reason, ServerProtocol, ServerTlsMode, View};
+use mesh::model::{Denial, Reason, ServerProtocol, ServerTlsMode, View};
 use mesh::request::{
-    HeadRules, HttpRequest, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value,
+    Claims, HeadRules, HttpRequest, InboundPeer, PortScope, client_scheme, edit_response_headers, parse_value,
 };
 use proxy::error::flag;
 use proxy::http::body::Body;
@@ -17,18 +18,19 @@ use proxy::http::serve;
 use proxy::io::listen::{self, Lifecycle};
 use proxy::io::stream::{BoxFuture, BoxedStream};
 use proxy::outbound::{PolicyVerdict, RequestContext, gateway_source};
-use proxy::overload::{Cost, Share};
-use proxy::policy::enforcer::{ConnectionRefusal, DownstreamInfo, FlowContent, OpenFlow, Refusal};
+use proxy::overload::{Cost, OverShare, Share};
+use proxy::policy::enforcer::{Admission, ConnectionRefusal, DownstreamInfo, FlowContent, OpenFlow, Refusal};
 use proxy::policy::open_flow::TunnelWatch;
-use proxy::records::access::{ClosedBy, Downstream, Record, Reporter};
+use proxy::records::access::{ClosedBy, Downstream, OpenRecord, Record, Reporter};
 use proxy::request::{self, Entry, Sender, StartedRequest};
 use proxy::transport::hbone::Incoming;
 use proxy::transport::peers::{self, PeerHandler};
 use tokio::net::TcpListener;
 
 use super::connection_info::ConnectionInfo;
+use super::misdirected::Misdirected;
 use super::responses::{self, ResponsePlan};
-use super::servers::{is_misdirected, listener};
+use super::servers::listener;
 use super::{Edge, client_auth, forwarded};
 
 impl Edge {
@@ -107,58 +109,30 @@ impl Edge {
                 "the gateway has not received its configuration yet",
             ));
         };
-        let policy = &workload.config.inbound;
         let client = forwarded::set_forwarded_headers(request.headers_mut(), connection.source, scheme, hops);
-        let remote_ip = Some(client);
-        record.update(|record| {
-            record.set_request(&request);
-            record.set_downstream_address(Some(connection.source), remote_ip);
-        });
-        if let Err(error) = record.admit(&self.life.shares, share, gateway_source(connection.peer.as_deref(), client)) {
+        if let Err(error) = self.charge_client(&mut record, &request, share, connection, client) {
             return record.refuse_overload(&error, reply::is_grpc(request.headers()));
         }
-        let own = self.credentials.svid();
-        match (&connection.peer, &connection.certificate) {
-            (Some(peer), _) => headers::rewrite_xfcc(request.headers_mut(), own.as_ref().map(|svid| svid.id()), peer),
-            (None, Some(certificate)) => {
-                request.headers_mut().insert(headers::XFCC, certificate.clone());
-            }
-            (None, None) => {}
-        }
+        self.forward_client_certificate(request.headers_mut(), connection);
         let host = host(authority.as_str());
-        let authenticated = listener(&view, connection.port)
-            .is_none_or(|listener| client_auth::satisfies_client_auth(connection, listener, &host));
-        if !authenticated {
-            return misdirected(reply::is_grpc(request.headers())).respond(record);
+        let listener = listener(&view, connection.port);
+        if let Some(misdirected) = listener.and_then(|listener| Misdirected::check(listener, connection, &host)) {
+            return misdirected.respond(record, reply::is_grpc(request.headers()));
         }
-        if listener(&view, connection.port).is_some_and(|listener| is_misdirected(listener, connection, &host)) {
-            record.update(|record| record.response_code_details = "misdirected".into());
-            let (text, grpc) = ("another listener serves this host", reply::is_grpc(request.headers()));
-            return record.local_reply(reply::text_or_grpc(StatusCode::MISDIRECTED_REQUEST, text, grpc));
-        }
-        let translates = |listener: &Listener| listener.translates_grpc_web(&host);
         let grpc_web =
-            GrpcWeb::of(request.headers()).filter(|_| listener(&view, connection.port).is_some_and(translates));
+            GrpcWeb::of(request.headers()).filter(|_| listener.is_some_and(|it| it.translates_grpc_web(&host)));
         if let Some(grpc_web) = &grpc_web {
             request = grpc_web.request(request);
         }
-        let downstream = DownstreamInfo { scheme, ..connection.facts(remote_ip) };
-        let response = match self.guard.admit(policy, &downstream, &mut request).await {
-            Ok(admission) => {
-                if request.headers().contains_key(http::header::UPGRADE) {
-                    let content = FlowContent::tunnel(&request, admission.claims.clone());
-                    let flow = OpenFlow { downstream: downstream.clone(), port: None, content };
-                    TunnelWatch::attach(&mut request, self.reauthorizer.until_denied(&view, flow));
-                }
-                let policy_verdict = PolicyVerdict { reasons: admission.reasons, audit: admission.audit };
-                let request_context = RequestContext {
-                    claims: admission.claims,
-                    scheme,
-                    ..connection.request_context(remote_ip, policy_verdict)
-                };
-                let started = StartedRequest { request, authority, record };
-                let mut response = self.outbound.gateway_request(started, request_context).await;
-                admission.response_headers.apply(response.headers_mut());
+        let downstream = DownstreamInfo { scheme, ..connection.facts(Some(client)) };
+        let response = match self.guard.admit(&workload.config.inbound, &downstream, &mut request).await {
+            Ok(Admission { response_headers, claims, reasons, audit }) => {
+                self.reauthorize_upgrade(&mut request, &view, &downstream, claims.as_ref());
+                let verdict = PolicyVerdict { reasons, audit };
+                let context = RequestContext { claims, scheme, ..connection.request_context(Some(client), verdict) };
+                let mut response =
+                    self.outbound.gateway_request(StartedRequest { request, authority, record }, context).await;
+                response_headers.apply(response.headers_mut());
                 response
             }
             Err(refusal) => refusal.respond(record),
@@ -166,6 +140,46 @@ impl Edge {
         match grpc_web {
             Some(grpc_web) => grpc_web.response(response),
             None => response,
+        }
+    }
+
+    /// Records who has sent a request, and counts it in that client's share.
+    fn charge_client(
+        &self,
+        record: &mut OpenRecord,
+        request: &Request<Body>,
+        share: Share,
+        connection: &ConnectionInfo,
+        client: IpAddr,
+    ) -> Result<(), OverShare> {
+        record.update(|record| {
+            record.set_request(request);
+            record.set_downstream_address(Some(connection.source), Some(client));
+        });
+        record.admit(&self.life.shares, share, gateway_source(connection.peer.as_deref(), client))
+    }
+
+    fn forward_client_certificate(&self, headers: &mut HeaderMap, connection: &ConnectionInfo) {
+        if let Some(peer) = &connection.peer {
+            let own = self.credentials.svid();
+            headers::rewrite_xfcc(headers, own.as_ref().map(|svid| svid.id()), peer);
+        } else if let Some(certificate) = &connection.certificate {
+            headers.insert(headers::XFCC, certificate.clone());
+        }
+    }
+
+    /// An upgraded connection outlives its request, so it must end when a policy no longer allows it.
+    fn reauthorize_upgrade(
+        &self,
+        request: &mut Request<Body>,
+        view: &Arc<View>,
+        downstream: &DownstreamInfo,
+        claims: Option<&Arc<Claims>>,
+    ) {
+        if request.headers().contains_key(http::header::UPGRADE) {
+            let content = FlowContent::tunnel(request, claims.cloned());
+            let flow = OpenFlow { downstream: downstream.clone(), port: None, content };
+            TunnelWatch::attach(request, self.reauthorizer.until_denied(view, flow));
         }
     }
 
@@ -230,15 +244,6 @@ impl Edge {
     }
 }
 
-/// The client may retry on another connection (RFC 9110 §15.5.20).
-fn misdirected(grpc: bool) -> Refusal {
-    let denial = Denial::MtlsRequired;
-    let text = "this host requires client authentication that this connection lacks";
-    let response = reply::denied(StatusCode::MISDIRECTED_REQUEST, denial, text, grpc);
-    let (details, reasons) = ("misdirected".into(), vec![Reason::Denied { denial }]);
-    Refusal { response, denial, flag: flag::NONE, details, reasons, audit: false }
-}
-
 /// For a mesh peer that names a port which the gateway does not serve, or not to the peer's cluster.
 fn unknown_port(grpc: bool) -> Refusal {
     let denial = Denial::UnknownPort;
@@ -257,7 +262,7 @@ fn host(authority: &str) -> String {
 struct MeshConnection {
     edge: Arc<Edge>,
     source: std::net::SocketAddr,
-    destination_ip: Option<std::net::IpAddr>,
+    destination_ip: Option<IpAddr>,
 }
 
 impl MeshConnection {

@@ -60,76 +60,93 @@ impl<K: Eq + Hash + Clone, C: Pooled> Pool<K, C> {
             return self.get_with_policy(key, policy, || dial(Vec::new())).await;
         };
         let slot = self.slot(key);
-        let (began, mut caller) = (
-            Instant::now(),
-            RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false },
-        );
-        // The result of this caller's own dial.
-        let mut own_dial: Option<oneshot::Receiver<Result<Lease<C>, UpstreamError>>> = None;
-        let start = |guard: DialGuard<C>, result_sender: Option<oneshot::Sender<Result<Lease<C>, UpstreamError>>>| {
-            let known: Vec<String> = {
-                let state = lock(&guard.slot.state);
-                let pods = spread::pods_if_too_few(&state, request.pods, Instant::now());
-                pods.into_iter().flatten().map(str::to_owned).collect()
-            };
-            let (dialling, ended) = (dial(known.clone()), request.ended.clone());
-            tokio::spawn(async move {
-                let ends = || Err(UpstreamError::connect("shutting down"));
-                let dialled = match ended.run_until_cancelled(dialling).await.unwrap_or_else(ends) {
-                    Ok(connection) => {
-                        if known.iter().any(|pod| pod == connection.pod()) {
-                            lock(&guard.slot.state).found_no_new_pod = Some(Instant::now());
-                        }
-                        let member = guard.slot.admit(&policy, connection);
-                        Ok(result_sender.as_ref().map(|_| guard.slot.lease(&member)))
-                    }
-                    Err(error) => {
-                        tracing::debug!(%error, "a connection could not be dialled");
-                        guard.slot.fail(&error);
-                        Err(error)
-                    }
-                };
-                drop(guard);
-                // If the caller has found another one, or is gone, the connection stays in the pool.
-                result_sender.zip(dialled.transpose()).map(|(sender, dialled)| sender.send(dialled));
-            });
-        };
-        loop {
+        let began = Instant::now();
+        let mut caller = RequestTraits { short: request.short_request, has_own_dial: false, waited_too_long: false };
+        let mut own_dial = None;
+        let (lease, dial_ahead) = loop {
             let changed = slot.changed.notified();
             tokio::pin!(changed);
             changed.as_mut().enable();
             match try_acquire(request, preconnect, &slot, caller, began) {
-                PreconnectStep::Use(lease, more) => {
-                    more.into_iter().for_each(|guard| start(guard, None));
-                    return Ok(lease);
-                }
+                PreconnectStep::Use(lease, dial_ahead) => break (lease, dial_ahead),
                 PreconnectStep::Dial(guard) => {
-                    let (result_sender, result_receiver) = oneshot::channel();
-                    (own_dial, caller.has_own_dial) = (Some(result_receiver), true);
-                    start(guard, Some(result_sender));
+                    let (sender, receiver) = oneshot::channel();
+                    own_dial = Some(receiver);
+                    caller.has_own_dial = true;
+                    start_dial(request, &dial, guard, Some(sender));
                 }
                 PreconnectStep::Fail(error) => return Err(error),
-                PreconnectStep::Wait => {
-                    let dialled = async {
-                        match &mut own_dial {
-                            Some(own) => own.await,
-                            None => std::future::pending().await,
-                        }
-                    };
-                    tokio::select! {
-                        biased;
-                        dialled = dialled => {
-                            let lease = dialled.unwrap_or_else(|_| Err(UpstreamError::connect("shutting down")))?;
-                            preconnect_more(&policy, preconnect, &slot).into_iter().for_each(|guard| start(guard, None));
-                            return Ok(lease);
-                        }
-                        () = changed => {}
-                        () = tokio::time::sleep(DIAL_WAIT), if !caller.waited_too_long => caller.waited_too_long = true,
-                    }
-                }
+                PreconnectStep::Wait => tokio::select! {
+                    biased;
+                    dialled = result_of(&mut own_dial) => break (dialled?, preconnect_more(&policy, preconnect, &slot)),
+                    () = changed => {}
+                    () = tokio::time::sleep(DIAL_WAIT), if !caller.waited_too_long => caller.waited_too_long = true,
+                },
             }
+        };
+        if let Some(guard) = dial_ahead {
+            start_dial(request, &dial, guard, None);
         }
+        Ok(lease)
     }
+}
+
+type Dialled<C> = Result<Lease<C>, UpstreamError>;
+
+/// Dials in a task of its own, and adds the connection to the pool. `caller` gets the first lease.
+fn start_dial<C: Pooled, F: Future<Output = Result<C, UpstreamError>> + Send + 'static>(
+    request: &PoolRequest<'_>,
+    dial: impl Fn(Vec<String>) -> F,
+    guard: DialGuard<C>,
+    caller: Option<oneshot::Sender<Dialled<C>>>,
+) {
+    let avoided = pods_to_avoid(&guard.slot, request.pods);
+    let dialling = request.ended.clone().run_until_cancelled_owned(dial(avoided.clone()));
+    let policy = request.policy;
+    tokio::spawn(async move {
+        let dialled = dialling.await.unwrap_or_else(shutting_down);
+        let member = record_dial(&guard.slot, &policy, &avoided, dialled);
+        let Some(caller) = caller else { return };
+        let lease = member.map(|member| guard.slot.lease(&member));
+        drop(guard);
+        // If the caller has found another one, or is gone, the connection stays in the pool.
+        let _ = caller.send(lease);
+    });
+}
+
+fn pods_to_avoid<C: Pooled>(slot: &Slot<C>, healthy_pods: usize) -> Vec<String> {
+    let state = lock(&slot.state);
+    let known = spread::pods_if_too_few(&state, healthy_pods, Instant::now());
+    known.into_iter().flatten().map(str::to_owned).collect()
+}
+
+/// Adds a new connection to its slot, or notes the failure there.
+fn record_dial<C: Pooled>(
+    slot: &Arc<Slot<C>>,
+    policy: &Policy,
+    avoided: &[String],
+    dialled: Result<C, UpstreamError>,
+) -> Result<Arc<PooledConnection<C>>, UpstreamError> {
+    let connection = dialled.inspect_err(|error| {
+        tracing::debug!(%error, "a connection could not be dialled");
+        slot.fail(error);
+    })?;
+    if avoided.iter().any(|pod| pod == connection.pod()) {
+        lock(&slot.state).found_no_new_pod = Some(Instant::now());
+    }
+    Ok(slot.admit(policy, connection))
+}
+
+/// Never resolves for a caller without a dial of its own.
+async fn result_of<C: Pooled>(own_dial: &mut Option<oneshot::Receiver<Dialled<C>>>) -> Dialled<C> {
+    match own_dial {
+        Some(dial) => dial.await.unwrap_or_else(|_| shutting_down()),
+        None => std::future::pending().await,
+    }
+}
+
+fn shutting_down<T>() -> Result<T, UpstreamError> {
+    Err(UpstreamError::connect("shutting down"))
 }
 
 fn try_acquire<C: Pooled>(
