@@ -26,9 +26,14 @@ impl Backoff {
 
     /// How long to wait before the next attempt.
     pub fn next_delay(&mut self, rng: &mut impl RngExt) -> Duration {
-        let delay = self.limit.mul_f64(rng.random_range(0.5..1.0));
-        self.limit = (self.limit * 2).min(self.longest);
-        delay
+        self.next_limit().mul_f64(rng.random_range(0.5..1.0))
+    }
+
+    /// The upper end of the next delay, for a caller that applies its own jitter.
+    pub fn next_limit(&mut self) -> Duration {
+        let limit = self.limit;
+        self.limit = (limit * 2).min(self.longest);
+        limit
     }
 }
 

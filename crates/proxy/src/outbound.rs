@@ -52,7 +52,7 @@ use crate::io::listen::{Lifecycle, ListenerLimits};
 use crate::per_view::PerView;
 use crate::policy::enforcer::PendingChecks;
 use crate::records::access::{Party, Record, Recorder, WorkloadMetadata};
-use crate::transport::balance::{Backoff, LoadTable};
+use crate::transport::balance::{FailureTable, LoadTable};
 use crate::transport::hbone::HboneConnection;
 use crate::transport::http2::WatchedConnections;
 use crate::transport::pool::dial::{LocalKey, RemoteKey};
@@ -104,7 +104,7 @@ struct Engine {
     config: OutboundConfig,
     limits: ListenerLimits,
     load: LoadTable<TargetKey>,
-    backoff: Backoff<TargetKey>,
+    backoff: FailureTable<TargetKey>,
     refusing_pods: RefusingPods,
     /// HTTP to sidecars in the local cluster.
     local: Pool<LocalKey, HttpConnection>,
@@ -175,7 +175,7 @@ async fn sweep_pools(engine: Weak<Engine>, watched: Arc<WatchedConnections>, end
 impl Outbound {
     /// Starts the engine; no connection is made before one is needed.
     pub fn start(config: OutboundConfig) -> Self {
-        let (paths, backoff) = (Paths::default(), Backoff::default());
+        let (paths, backoff) = (Paths::default(), FailureTable::default());
         let (remote, directory) = (Arc::new(Pool::new(Policy::REMOTE)), config.directory.clone());
         let remote_flows = RemoteFlows::new();
         let pools = (Arc::downgrade(&remote), Arc::downgrade(&remote_flows.shared));

@@ -5,7 +5,7 @@ use std::sync::{Arc, Weak};
 use super::TargetKey;
 use super::paths::Paths;
 use super::remote_flows::FlowConnection;
-use crate::transport::balance::Backoff;
+use crate::transport::balance::FailureTable;
 use crate::transport::pool::Pool;
 use crate::transport::pool::dial::RemoteKey;
 use crate::transport::pool::gateways::OnPathEvent;
@@ -17,7 +17,7 @@ type WeakPool<C> = Weak<Pool<RemoteKey, C>>;
 /// Connections to a pod that is no longer ready leave their pools, and UDP flows to it end.
 pub(super) fn on_path_event(
     paths: Paths,
-    backoff: Backoff<TargetKey>,
+    backoff: FailureTable<TargetKey>,
     (requests, flows): (WeakPool<HttpConnection>, WeakPool<FlowConnection>),
 ) -> OnPathEvent {
     Arc::new(move |gateway, event| {
@@ -67,7 +67,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_path_that_goes_down_ends_its_connections_and_one_that_comes_back_lets_its_cluster_be_tried() {
-        let (paths, backoff) = (Paths::default(), Backoff::default());
+        let (paths, backoff) = (Paths::default(), FailureTable::default());
         let on_event = on_path_event(paths.clone(), backoff.clone(), (Weak::new(), Weak::new()));
         let event =
             |usable| PathEvent { path: "to-west".into(), cluster: "west".into(), usable, ..PathEvent::default() };

@@ -5,6 +5,7 @@ use std::hash::Hash;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
+use backoff::Backoff;
 use foldhash::fast::RandomState;
 
 /// Requests and connections in flight per candidate. Candidates without any take no memory.
@@ -62,12 +63,12 @@ impl<K: Eq + Hash + Clone> Drop for LoadGuard<K> {
 }
 
 /// The first and the longest backoff of a candidate.
-const BACKOFF: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(10));
+const BACKOFF: Backoff = Backoff::new(Duration::from_secs(1), Duration::from_secs(10));
 
 /// Candidates that could not be connected to, and until when others are preferred. Each failure in a row doubles the time;
 /// one success resets it.
 #[derive(Debug)]
-pub(crate) struct Backoff<K>(Arc<Mutex<Failures<K>>>);
+pub(crate) struct FailureTable<K>(Arc<Mutex<Failures<K>>>);
 
 type Failures<K> = HashMap<K, Failing, RandomState>;
 
@@ -76,8 +77,7 @@ type Failures<K> = HashMap<K, Failing, RandomState>;
 struct Failing {
     /// The end of its backoff.
     until: Instant,
-    /// How many backoffs it has had in a row.
-    failures: u32,
+    backoff: Backoff,
     /// The first and the last of its latest failures, between which there was no [`SERIES_GAP`].
     series: (Instant, Instant),
 }
@@ -85,19 +85,19 @@ struct Failing {
 /// A candidate that was not tried for this long may have recovered and failed again meanwhile.
 const SERIES_GAP: Duration = Duration::from_secs(2);
 
-impl<K> Clone for Backoff<K> {
+impl<K> Clone for FailureTable<K> {
     fn clone(&self) -> Self {
         Self(self.0.clone())
     }
 }
 
-impl<K: Eq + Hash> Default for Backoff<K> {
+impl<K: Eq + Hash> Default for FailureTable<K> {
     fn default() -> Self {
         Self(Arc::default())
     }
 }
 
-impl<K: Eq + Hash> Backoff<K> {
+impl<K: Eq + Hash> FailureTable<K> {
     fn lock(&self) -> MutexGuard<'_, Failures<K>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -121,15 +121,13 @@ impl<K: Eq + Hash> Backoff<K> {
     pub(crate) fn record_failure(&self, key: K) {
         let now = Instant::now();
         let mut table = self.lock();
-        let Failing { until, failures, series: (first, last) } =
-            table.entry(key).or_insert(Failing { until: now, failures: 0, series: (now, now) });
+        let Failing { until, backoff, series: (first, last) } =
+            table.entry(key).or_insert(Failing { until: now, backoff: BACKOFF, series: (now, now) });
         if now.duration_since(std::mem::replace(last, now)) > SERIES_GAP {
             *first = now;
         }
         if now >= *until {
-            let time = BACKOFF.0.saturating_mul(1 << (*failures).min(5)).min(BACKOFF.1);
-            *until = now + time.mul_f64(0.8 + 0.4 * rand::random::<f64>());
-            *failures += 1;
+            *until = now + backoff.next_limit().mul_f64(0.8 + 0.4 * rand::random::<f64>());
         }
     }
 
@@ -161,7 +159,7 @@ mod tests {
 
     #[test]
     fn a_candidate_is_in_backoff_until_it_succeeds() {
-        let backoff = Backoff::default();
+        let backoff = FailureTable::default();
         backoff.record_failure("a");
         assert!(backoff.is_backing_off(&"a") && !backoff.is_backing_off(&"b"));
         assert!(backoff.has_unresolved_failure(&"a") && !backoff.has_unresolved_failure(&"b"));
@@ -171,7 +169,7 @@ mod tests {
 
     #[test]
     fn retry_now_ends_the_backoff_of_a_candidate() {
-        let backoff = Backoff::default();
+        let backoff = FailureTable::default();
         backoff.record_failure("a");
         backoff.record_failure("b");
         backoff.retry_now(|key| *key == "a");

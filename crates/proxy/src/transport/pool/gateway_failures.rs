@@ -4,14 +4,14 @@ use std::net::SocketAddr;
 
 use mesh::model::{ClusterName, ServiceName};
 
-use crate::transport::balance::Backoff;
+use crate::transport::balance::FailureTable;
 
 /// Gateways are known by their HBONE addresses. Clones share the records.
 #[derive(Clone, Default)]
 pub(super) struct GatewayFailures {
-    failures: Backoff<(SocketAddr, ClusterName)>,
+    failures: FailureTable<(SocketAddr, ClusterName)>,
     /// By service, because a frozen server looks the same as a stalled gateway.
-    stalls: Backoff<(SocketAddr, ClusterName, ServiceName)>,
+    stalls: FailureTable<(SocketAddr, ClusterName, ServiceName)>,
 }
 
 impl GatewayFailures {
