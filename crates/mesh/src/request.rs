@@ -21,6 +21,7 @@ mod header_values;
 mod http1_scanner;
 mod http2_bounds;
 mod inspection;
+mod mirror;
 mod multiplexing;
 mod outlier;
 mod path;
@@ -37,6 +38,7 @@ mod stale_target;
 mod strftime;
 mod telemetry;
 mod token_keys;
+mod udp_eviction;
 mod upstream_wait;
 
 pub use address_family::{in_other_family, order_addresses};
@@ -66,6 +68,7 @@ pub use header_values::{cookie_values, list_contains, list_elements, parse_value
 pub use http1_scanner::{HTTP2_PREFACE, Http1Scanner, Scanned};
 pub use http2_bounds::{HTTP2_BOUNDS, Http2Bounds, PrematureResets, RESET_BURST_MAX};
 pub use inspection::{needs_host_header, needs_sni};
+pub use mirror::{mirror_authority, mirror_version};
 pub use multiplexing::{
     CandidateConnection, MultiplexingLimits, RequestTraits, SelectionStep, ShortRequestHead, is_short_request,
     select_connection, select_shared_connection, should_dial_ahead,
@@ -98,4 +101,5 @@ pub use stale_target::{StaleTarget, pause_after_stale_target, propagation_time};
 pub use strftime::{rfc3339, rfc3339_ascii};
 pub use telemetry::{AttributeValue, Attributes, write_json_entry, write_text_entry};
 pub use token_keys::{KeyType, without_secret_keys};
+pub use udp_eviction::udp_flows_to_evict;
 pub use upstream_wait::{NoHealthyUpstream, UpstreamWait, wait_for_healthy_upstream};

@@ -11,7 +11,7 @@ use http::uri::{Authority, Scheme};
 use http::{Request, Version, request};
 use http_body_util::BodyExt;
 use mesh::model::Destination;
-use mesh::request::RouteDecision;
+use mesh::request::{RouteDecision, mirror_authority, mirror_version};
 
 use super::Outbound;
 use super::context::IngressKind;
@@ -32,13 +32,9 @@ impl Outbound {
         body: &Replay,
     ) {
         for destination in &decision.mirrors {
-            let mut mirrors = decision.rule.iter().flat_map(|rule| &rule.mirrors);
-            let keeps_authority =
-                mirrors.any(|mirror| mirror.keeps_authority && mirror.destination.host == destination.host);
-            let authority = if keeps_authority { authority.clone() } else { shadow(authority) };
-            // The version that a client negotiated with a gateway says nothing about the server.
-            let is_negotiated = matches!(ingress, IngressKind::Gateway(_)) && !reply::is_grpc(&head.headers);
-            let version = if is_negotiated { Version::HTTP_11 } else { head.version };
+            let authority = mirror_authority(decision, destination, authority);
+            let is_at_gateway = matches!(ingress, IngressKind::Gateway(_));
+            let version = mirror_version(head.version, is_at_gateway, reply::is_grpc(&head.headers));
             self.mirror_to(decision, destination, head, (&authority, version), body);
         }
     }
@@ -86,23 +82,5 @@ impl Outbound {
         // Draining does not wait for copies: nobody needs the response.
         let ended = self.0.config.life.ended.clone();
         tokio::spawn(async move { ended.run_until_cancelled(task).await });
-    }
-}
-
-/// `reviews:9080` becomes `reviews-shadow:9080`, as Envoy does.
-fn shadow(authority: &Authority) -> Authority {
-    let port = authority.port_u16().map(|port| format!(":{port}")).unwrap_or_default();
-    format!("{}-shadow{port}", authority.host()).parse().unwrap_or_else(|_| authority.clone())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn copies_are_marked_by_their_host() {
-        for (authority, expected) in [("reviews:9080", "reviews-shadow:9080"), ("a.example", "a.example-shadow")] {
-            assert_eq!(shadow(&Authority::from_static(authority)), expected);
-        }
     }
 }

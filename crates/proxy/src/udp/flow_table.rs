@@ -1,6 +1,5 @@
 //! The open UDP flows of one socket: those of a workload, or those of a gateway's clients.
 
-use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::hash::Hash;
 use std::io;
@@ -10,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use mesh::request::udp_flows_to_evict;
 use nix::sys::socket::{setsockopt, sockopt};
 use tokio::sync::mpsc::{self, error::TrySendError};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
@@ -140,36 +140,14 @@ impl<K: Eq + Hash + Clone> FlowTable<K> {
             return;
         }
         self.open.retain(|_, flow| !flow.queue.is_closed());
-        // A sixteenth at once, so that a workload with a new socket for each query does not cause a search for each.
-        let excess = self.open.len().saturating_sub(self.max_flows - self.max_flows.div_ceil(16));
-        let flows = self.open.iter().map(|(key, flow)| (flow.client, flow.last_sent, key.clone())).collect();
-        in_order_of_eviction(flows).take(excess).for_each(|key| drop(self.open.remove(&key)));
+        let flows = self.open.iter().map(|(key, flow)| (flow.client, flow.last_sent.into_std(), key.clone())).collect();
+        udp_flows_to_evict(flows, self.max_flows).for_each(|key| drop(self.open.remove(&key)));
     }
-}
-
-/// A flow goes the earlier, the more flows its client has that were used more recently.
-fn in_order_of_eviction<K>(mut flows: Vec<(IpAddr, Instant, K)>) -> impl Iterator<Item = K> {
-    flows.sort_unstable_by_key(|(_, last_sent, _)| Reverse(*last_sent));
-    let mut counts: HashMap<IpAddr, usize> = HashMap::new();
-    let rank = |(client, last_sent, key)| {
-        let newer = *counts.entry(client).and_modify(|count| *count += 1).or_default();
-        (Reverse(newer), last_sent, key)
-    };
-    let mut ranked: Vec<_> = flows.into_iter().map(rank).collect();
-    ranked.sort_unstable_by_key(|(newer, last_sent, _)| (*newer, *last_sent));
-    ranked.into_iter().map(|(.., key)| key)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_client_with_many_flows_loses_its_own_before_the_older_flow_of_another() {
-        let (start, quiet, busy) = (Instant::now(), IpAddr::from([10, 0, 0, 1]), IpAddr::from([10, 0, 0, 2]));
-        let flow = |second: u64| (if second == 0 { quiet } else { busy }, start + Duration::from_secs(second), second);
-        assert_eq!(Vec::from_iter(in_order_of_eviction((0..5).map(flow).collect())), [1, 2, 3, 0, 4]);
-    }
 
     #[test]
     fn a_queue_takes_a_burst_of_small_datagrams_and_all_queues_together_are_bounded() {
