@@ -200,11 +200,18 @@ mod tests {
     use std::sync::Mutex;
     use std::task::Waker;
 
+    use identity::{DUMMY_SERVER_NAME, PeerPolicy};
+    use quinn::congestion::CubicConfig;
+    use quinn::{ClientConfig, Endpoint, EndpointConfig, ServerConfig, TokioRuntime, TransportConfig};
+
     use super::*;
+    use crate::tests::world::Trust;
 
     /// Records the packets of each call, after it has refused some calls.
     #[derive(Debug, Default)]
     struct Kernel {
+        /// Where the packets go on to.
+        real: Option<Arc<dyn AsyncUdpSocket>>,
         refusals: Mutex<usize>,
         calls: Mutex<Vec<Vec<Vec<u8>>>>,
     }
@@ -227,24 +234,28 @@ mod tests {
             }
             let packets = transmit.contents.chunks(transmit.segment_size.unwrap_or(usize::MAX));
             self.calls.lock().unwrap().push(packets.map(<[u8]>::to_vec).collect());
-            Ok(())
+            self.real.as_ref().map_or(Ok(()), |real| real.try_send(transmit))
         }
 
         fn create_io_poller(self: Arc<Self>) -> Pin<Box<dyn UdpPoller>> {
-            Box::pin(NeverWritable)
+            self.real.clone().map_or(Box::pin(NeverWritable), AsyncUdpSocket::create_io_poller)
         }
 
         fn poll_recv(
             &self,
-            _: &mut Context<'_>,
-            _: &mut [IoSliceMut<'_>],
-            _: &mut [RecvMeta],
+            cx: &mut Context<'_>,
+            buffers: &mut [IoSliceMut<'_>],
+            meta: &mut [RecvMeta],
         ) -> Poll<io::Result<usize>> {
-            Poll::Pending
+            self.real.as_ref().unwrap().poll_recv(cx, buffers, meta)
         }
 
         fn local_addr(&self) -> io::Result<SocketAddr> {
-            Err(io::ErrorKind::Unsupported.into())
+            self.real.as_ref().unwrap().local_addr()
+        }
+
+        fn max_receive_segments(&self) -> usize {
+            64
         }
 
         fn max_transmit_segments(&self) -> usize {
@@ -301,5 +312,40 @@ mod tests {
     fn a_full_socket_buffer_loses_nothing() {
         assert_eq!(calls(&[FULL; 5], 3), [40, 10]);
         assert_eq!(calls(&[FULL, (1, 50, 2), FULL], 3), [10, 1, 10]);
+    }
+
+    /// The other tests imitate how quinn sends. This one fails if a new version of quinn sends differently.
+    #[tokio::test]
+    async fn the_sends_of_quinn_are_joined() {
+        let trust = Trust::new();
+        let crypto = trust.west_gateway().quic_server_config(PeerPolicy::AnyKnown, &[api::TUNNEL_ALPN]).unwrap();
+        let server = Endpoint::server(ServerConfig::with_crypto(crypto), ([127, 0, 0, 1], 0).into()).unwrap();
+        let socket = TokioRuntime.wrap_udp_socket(UdpSocket::bind("127.0.0.1:0").unwrap()).unwrap();
+        let kernel = Arc::new(Kernel { real: Some(socket), ..Kernel::default() });
+        let socket = Arc::new(JoiningSocket(kernel.clone()));
+        let runtime = Arc::new(JoiningRuntime(Arc::new(TokioRuntime)));
+        let client = Endpoint::new_with_abstract_socket(EndpointConfig::default(), None, socket, runtime).unwrap();
+        let crypto = trust.east_gateway().quic_client_config(PeerPolicy::AnyKnown, &[api::TUNNEL_ALPN]).unwrap();
+        let mut congestion = CubicConfig::default();
+        congestion.initial_window(4 << 20);
+        let mut transport = TransportConfig::default();
+        transport.congestion_controller_factory(Arc::new(congestion));
+        let mut config = ClientConfig::new(crypto);
+        config.transport_config(Arc::new(transport));
+        let sent: Vec<u8> = (0..251).cycle().take(2 << 20).collect();
+        let send = async {
+            let connecting = client.connect_with(config, server.local_addr().unwrap(), DUMMY_SERVER_NAME).unwrap();
+            let connection = connecting.await.unwrap();
+            connection.open_uni().await.unwrap().write_all(&sent).await.unwrap();
+            connection
+        };
+        let receive = async {
+            let connection = server.accept().await.unwrap().await.unwrap();
+            connection.accept_uni().await.unwrap().read_to_end(sent.len()).await.unwrap()
+        };
+        let (_open, received) = tokio::join!(send, receive);
+        assert!(received == sent);
+        let largest = kernel.calls.lock().unwrap().iter().map(Vec::len).max().unwrap();
+        assert!(largest > 2 * QUINN_SEGMENTS, "at most {largest} packets were sent in one call");
     }
 }
