@@ -3,6 +3,10 @@
 //! A claim is a file `<n>` under `$TMPDIR/isthmus-fleets-<uid>`, made with `O_EXCL` under an exclusive lock. It names the
 //! fleet's directory, its instance id and the process that claimed it. A claim is stale, and may be taken over, when that
 //! process is gone, no process has the instance id, and the fleet has no clusters of kind.
+//!
+//! Other users and shells can have other directories, so a fleet on loopback also has a [`machine_lock`].
+
+mod machine_lock;
 
 use std::fs::{File, OpenOptions};
 use std::io::Write;
@@ -48,11 +52,27 @@ pub fn registry() -> PathBuf {
 
 /// Claims the first free block for a fleet.
 pub fn claim(registry: &Path, directory: &Path, instance: &str) -> Result<Claim> {
+    claim_first(registry, directory, instance, |_| Ok(true))
+}
+
+/// As [`claim`], and also against fleets of other registries, until the fleet is taken down. Needs a tokio runtime.
+pub fn claim_for_machine(registry: &Path, directory: &Path, instance: &str) -> Result<Claim> {
+    claim_first(registry, directory, instance, |block| machine_lock::acquire(block, instance))
+}
+
+fn claim_first(
+    registry: &Path,
+    directory: &Path,
+    instance: &str,
+    confirm: impl Fn(u8) -> Result<bool>,
+) -> Result<Claim> {
     let _lock = lock(registry)?;
     for block in BLOCKS {
-        if let Some(claim) = claim_if_free(registry, directory, instance, block)? {
+        let Some(claim) = claim_if_free(registry, directory, instance, block)? else { continue };
+        if confirm(block)? {
             return Ok(claim);
         }
+        std::fs::remove_file(registry.join(block.to_string())).context("cannot give up a claim")?;
     }
     Err(Hint::error("no address block is free", "stop a fleet with `hubctl fleet down`"))
 }
@@ -115,11 +135,11 @@ fn is_stale(claim: &Claim) -> bool {
     !has_clusters && !claim.claimant.is_alive() && processes_of_instance(&claim.instance).is_empty()
 }
 
-/// Another user may run a fleet there: each user has a separate directory of claims.
+/// A fleet of another registry may be there. That of an older release has no lock, and only its listeners show it.
 fn is_free(block: u8) -> bool {
     let hub = (Ipv4Addr::new(127, block, 0, 1), port::HUB_API);
     let agent = (Ipv4Addr::new(127, block, 1, 1), port::DISCOVERY);
-    TcpListener::bind(hub).is_ok() && TcpListener::bind(agent).is_ok()
+    !machine_lock::is_held(block) && TcpListener::bind(hub).is_ok() && TcpListener::bind(agent).is_ok()
 }
 
 /// Opens the registry, which must be ours (its parent may be writable by everyone), and locks it.

@@ -125,7 +125,10 @@ fn create(request: &UpRequest) -> Result<Fleet> {
         return Err(Hint::error(format!("{} is not empty", directory.display()), hint));
     }
     let instance = format!("{:032x}", rand::random::<u128>());
-    let claim = block::claim(&request.registry, &directory, &instance)?;
+    let claim = match request.file.ground {
+        NetworkMode::Loopback => block::claim_for_machine(&request.registry, &directory, &instance)?,
+        NetworkMode::Netns | NetworkMode::Kind => block::claim(&request.registry, &directory, &instance)?,
+    };
     let plan = Plan::new(&request.file, claim.block);
     let layout = Layout::new(directory);
     let state = State { instance, binaries: request.binaries.clone(), registry: request.registry.clone(), plan };
@@ -133,6 +136,9 @@ fn create(request: &UpRequest) -> Result<Fleet> {
         .and_then(|()| write_atomic(&layout.starting(), b""))
         .and_then(|()| write_json(&layout.state(), &state));
     if let Err(error) = written {
+        for holder in crate::process::processes_of_instance(&state.instance) {
+            holder.signal(rustix::process::Signal::KILL)?;
+        }
         block::release(&request.registry, claim.block, &state.instance)?;
         return Err(error);
     }

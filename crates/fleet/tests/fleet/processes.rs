@@ -182,3 +182,22 @@ fn claims_are_exclusive_until_they_are_stale() {
     block::release(&registry, fourth.block, "instance-d").expect("released");
     assert_eq!(block::claims(&registry).len(), 1);
 }
+
+#[tokio::test]
+async fn fleets_of_different_registries_get_different_blocks_before_either_listens() {
+    let temporary = tempfile::tempdir().expect("a directory");
+    let claims = ["a", "b"].map(|name| {
+        let registry = temporary.path().join(name);
+        let instance = format!("{name}-{}", std::process::id());
+        // The other tests expect the first blocks to stay as they are.
+        for block in 16..200 {
+            block::claim_block(&registry, &registry, "other", block).expect("the registry");
+        }
+        (block::claim_for_machine(&registry, &registry.join("fleet"), &instance).expect("a block"), registry)
+    });
+    for (claim, registry) in &claims {
+        let downed = down(&claim.directory, registry, Duration::from_secs(5)).await.expect("down");
+        assert_eq!(downed.ended, 1, "the holder of the lock");
+    }
+    assert_ne!(claims[0].0.block, claims[1].0.block);
+}
