@@ -82,7 +82,7 @@ async fn total(admin: SocketAddr, name: &str) -> u64 {
     String::from_utf8_lossy(&page).lines().filter_map(value).sum()
 }
 
-/// Every kind of misbehaviour at once, each from another source. The result keeps the flows open.
+/// Every kind of misbehavior at once, each from another source. The result keeps the flows open.
 async fn misbehave(scenario: &Scenario, edge: SocketAddr) -> impl Sized {
     let visitor = |number: u8| Visitor::new(edge, [127, 9, number, 1]);
     let leaky = |host: &str| Dial::Service(scenario.proxy("east/leaky"), host.to_owned(), 9000);
@@ -144,12 +144,12 @@ async fn check_limit(mebibytes: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn quick_no_misbehaviour_kills_a_small_proxy_or_fails_another_client() {
+async fn quick_no_misbehavior_kills_a_small_proxy_or_fails_another_client() {
     Box::pin(check_limit(256)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_misbehaviour_kills_a_proxy_with_the_default_limit_or_fails_another_client() {
+async fn no_misbehavior_kills_a_proxy_with_the_default_limit_or_fails_another_client() {
     Box::pin(check_limit(1024)).await;
 }
 

@@ -36,7 +36,7 @@ async fn a_request_that_a_remote_pod_no_longer_takes_goes_to_another_pod() {
     let client = Client::start(&world, view);
     assert_eq!(post_during(&client, async {}).await, "old");
     let new = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("new").await).await;
-    gateway.behaviour.send_replace(Behaviour::Pipe((new.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::Pipe((new.ip, MTLS_PORT).into()));
     leave_service(&old);
     assert_eq!(post_during(&client, async {}).await, "new");
 }
@@ -45,7 +45,7 @@ async fn a_request_that_a_remote_pod_no_longer_takes_goes_to_another_pod() {
 async fn a_request_whose_only_group_is_gone_waits_for_the_next_view() {
     let world = World::new();
     let (_old, gateway, view) = west(&world, Protocol::Http, http_app("old").await).await;
-    gateway.behaviour.send_replace(Behaviour::Deny(Denial::NoEndpoint));
+    gateway.behavior.send_replace(Behavior::Deny(Denial::NoEndpoint));
     let new = Server::start_meshed(&world, "east", "reviews", Protocol::Http, http_app("new").await).await;
     let client = Client::start(&world, view.clone());
     let change = async {

@@ -31,7 +31,7 @@ async fn echo_after(failure: Failure) -> (Option<String>, u32, u32) {
         tokio::io::copy(&mut reading, &mut writing).await.unwrap();
     });
     let bad = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let gateway = Gateway::start(&world, "gateway-1", Behaviour::Pipe(bad.local_addr().unwrap())).await;
+    let gateway = Gateway::start(&world, "gateway-1", Behavior::Pipe(bad.local_addr().unwrap())).await;
     let view = ViewBuilder::cluster("east").import("reviews", Protocol::Tcp).gateway("gateway-1", gateway.address);
     let client = Client::start(&world, view);
     let mut flow = TcpStream::connect(client.capture("reviews").await).await.unwrap();
@@ -39,7 +39,7 @@ async fn echo_after(failure: Failure) -> (Option<String>, u32, u32) {
     flow.shutdown().await.unwrap();
 
     let (first, _) = bad.accept().await.unwrap();
-    gateway.behaviour.send_replace(Behaviour::Pipe((good.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::Pipe((good.ip, MTLS_PORT).into()));
     let first = first.into_std().unwrap();
     // So that no reset of the socket overtakes an alert.
     let kept_open = (failure == Failure::Distrusts).then(|| first.try_clone().unwrap());

@@ -30,7 +30,7 @@ fn with_field(value: HeaderValue) -> Request<Body> {
 async fn pair(cluster: &str, protocol: Protocol, app: SocketAddr) -> (Client, ViewBuilder, impl Sized + use<>) {
     let world = World::new();
     let server = Server::start_meshed(&world, cluster, "reviews", protocol, app).await;
-    let gateway = Gateway::start(&world, "gateway-1", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+    let gateway = Gateway::start(&world, "gateway-1", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
     let view = match cluster {
         "east" => ViewBuilder::cluster("east").local("reviews", protocol, &[server.ip]),
         _ => ViewBuilder::cluster("east").import("reviews", protocol).gateway("gateway-1", gateway.address),

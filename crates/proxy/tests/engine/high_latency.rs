@@ -23,8 +23,8 @@ impl HighLatencyMesh {
     async fn new(protocol: Protocol, app: std::net::SocketAddr) -> Self {
         let world = World::new();
         let server = Server::start_meshed(&world, "west", "reviews", protocol, app).await;
-        let behaviour = Behaviour::Latency(ONE_WAY_DELAY, (server.ip, MTLS_PORT).into());
-        let gateway = Gateway::start(&world, "gateway-1", behaviour).await;
+        let behavior = Behavior::Latency(ONE_WAY_DELAY, (server.ip, MTLS_PORT).into());
+        let gateway = Gateway::start(&world, "gateway-1", behavior).await;
         let view = ViewBuilder::cluster("east").import("reviews", protocol).gateway("gateway-1", gateway.address);
         let client = Client::start(&world, view);
         Self { client, _gateway: gateway, _server: server, _world: world }

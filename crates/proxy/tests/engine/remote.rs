@@ -22,7 +22,7 @@ pub(crate) async fn west(
     app: std::net::SocketAddr,
 ) -> (Server, Gateway, ViewBuilder) {
     let server = Server::start_meshed(world, "west", "reviews", protocol, app).await;
-    let gateway = Gateway::start(world, "gateway-1", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+    let gateway = Gateway::start(world, "gateway-1", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
     let view = ViewBuilder::cluster("east").import("reviews", protocol).gateway("gateway-1", gateway.address);
     (server, gateway, view)
 }
@@ -55,7 +55,7 @@ async fn remote_clients_leave_a_terminating_pod_while_it_still_serves() {
     let ask = async || json(&client.http1("reviews", post("/", "x")).await)["app"].clone();
     assert_eq!(ask().await, "old");
     let new = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("new").await).await;
-    gateway.behaviour.send_replace(Behaviour::Pipe((new.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::Pipe((new.ip, MTLS_PORT).into()));
     old.life.terminating.cancel();
     // By their age alone, connections are replaced later than this.
     let moved = async { while ask().await != "new" {} };
@@ -76,7 +76,7 @@ async fn a_retry_does_not_return_to_a_remote_pod_whose_application_has_ended() {
     assert_eq!(tokio::join!(client.http1("reviews", get("/")), answers_once).0.status(), 204);
 
     let new = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("new").await).await;
-    gateway.behaviour.send_replace(Behaviour::Pipe((new.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::Pipe((new.ip, MTLS_PORT).into()));
     let response = client.http1("reviews", post("/", "x")).await;
     assert_eq!(response.status(), 200, "{response:?}");
     assert_eq!(json(&response)["app"], "new");
@@ -132,7 +132,7 @@ async fn opaque_flows_survive_a_blackhole_between_clusters() {
     let (server, gateway, view) = west(&world, Protocol::Tcp, app).await;
     // Longer than the timeout for an unresponsive sidecar of the local cluster.
     let (from, lasts) = (Duration::from_secs(1), Duration::from_secs(9));
-    gateway.behaviour.send_replace(Behaviour::BlackHole(from, lasts, (server.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::BlackHole(from, lasts, (server.ip, MTLS_PORT).into()));
     let client = Client::start(&world, view);
     let mut stream = TcpStream::connect(client.capture("reviews").await).await.unwrap();
     let (begun, mut echoed) = (std::time::Instant::now(), [0]);
@@ -173,8 +173,8 @@ async fn traffic_fails_over_to_the_other_cluster_and_comes_back_without_losing_a
 async fn another_gateway_is_used_when_one_is_gone_or_has_no_path() {
     let world = World::new();
     let (server, gone, view) = west(&world, Protocol::Http, http_app("west").await).await;
-    let lost = Gateway::start(&world, "gateway-2", Behaviour::Deny(Denial::ClusterUnreachable)).await;
-    let good = Gateway::start(&world, "gateway-3", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+    let lost = Gateway::start(&world, "gateway-2", Behavior::Deny(Denial::ClusterUnreachable)).await;
+    let good = Gateway::start(&world, "gateway-3", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
     gone.life.drain(Duration::ZERO).await;
     let view = view.gateway("gateway-2", lost.address).gateway("gateway-3", good.address);
     let client = Client::start(&world, view);
@@ -188,8 +188,8 @@ async fn a_long_round_trip_is_not_taken_for_a_failed_gateway() {
     let world = World::new();
     let (server, first, view) = west(&world, Protocol::Http, http_app("west").await).await;
     // A round trip between clusters that is longer than the timeout for one gateway while there is another.
-    let late = Behaviour::DelayedAccept(Duration::from_secs(3), (server.ip, MTLS_PORT).into());
-    first.behaviour.send_replace(late.clone());
+    let late = Behavior::DelayedAccept(Duration::from_secs(3), (server.ip, MTLS_PORT).into());
+    first.behavior.send_replace(late.clone());
     let (mut view, mut others) = (view, Vec::new());
     for name in ["gateway-2", "gateway-3", "gateway-4"] {
         let other = Gateway::start(&world, name, late.clone()).await;
@@ -207,14 +207,14 @@ async fn a_long_round_trip_is_not_taken_for_a_failed_gateway() {
 async fn a_request_waits_for_a_path_when_no_gateway_has_one() {
     let world = World::new();
     let (server, first, view) = west(&world, Protocol::Http, http_app("west").await).await;
-    let lost = Behaviour::Deny(Denial::ClusterUnreachable);
-    first.behaviour.send_replace(lost.clone());
+    let lost = Behavior::Deny(Denial::ClusterUnreachable);
+    first.behavior.send_replace(lost.clone());
     let second = Gateway::start(&world, "gateway-2", lost).await;
     let client = Client::start(&world, view.gateway("gateway-2", second.address));
     let (begun, outage) = (std::time::Instant::now(), Duration::from_secs(2));
     let recovery = async {
         tokio::time::sleep(outage).await;
-        second.behaviour.send_replace(Behaviour::Pipe((server.ip, MTLS_PORT).into()));
+        second.behavior.send_replace(Behavior::Pipe((server.ip, MTLS_PORT).into()));
     };
     let (answer, ()) = tokio::join!(client.http1("reviews", post("/", "x")), recovery);
     assert_eq!(answer.status(), 200, "{answer:?}");
@@ -224,10 +224,10 @@ async fn a_request_waits_for_a_path_when_no_gateway_has_one() {
 #[tokio::test]
 async fn waiting_for_a_path_is_limited_by_the_connect_timeout() {
     let world = World::new();
-    let (limit, lost) = (Duration::from_secs(1), Behaviour::DenyOnce(Denial::ClusterUnreachable));
+    let (limit, lost) = (Duration::from_secs(1), Behavior::DenyOnce(Denial::ClusterUnreachable));
     for protocol in [Protocol::Http, Protocol::Tcp] {
         let (_server, first, view) = west(&world, protocol, http_app("west").await).await;
-        first.behaviour.send_replace(lost.clone());
+        first.behavior.send_replace(lost.clone());
         let second = Gateway::start(&world, "gateway-2", lost.clone()).await;
         let pool = ConnectionPool { connect_timeout: limit, ..ConnectionPool::default() };
         let view = with_policy(view.gateway("gateway-2", second.address), TrafficPolicy { pool, ..Default::default() });
@@ -254,7 +254,7 @@ async fn requests_move_to_another_gateway_when_one_drains() {
     let (server, draining, view) = west(&world, Protocol::Http, http_app("west").await).await;
     let client = Client::start(&world, view.clone());
     assert_eq!(client.http1("reviews", post("/", "x")).await.status(), 200);
-    let other = Gateway::start(&world, "gateway-2", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+    let other = Gateway::start(&world, "gateway-2", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
     client.view.send_replace(Arc::new(view.gateway("gateway-2", other.address).0));
     draining.life.draining.cancel();
     let moved = async {
@@ -270,7 +270,7 @@ async fn requests_move_to_another_gateway_when_one_drains() {
 async fn the_reason_of_a_denial_is_returned_to_the_client() {
     let world = World::new();
     let (_server, gateway, view) = west(&world, Protocol::Http, http_app("west").await).await;
-    gateway.behaviour.send_replace(Behaviour::Deny(Denial::NotExported));
+    gateway.behavior.send_replace(Behavior::Deny(Denial::NotExported));
     let client = Client::start(&world, view);
     let response = client.http1("reviews", get("/")).await;
     assert_eq!(response.headers()["x-isthmus-denial"], "not-exported");
@@ -279,7 +279,7 @@ async fn the_reason_of_a_denial_is_returned_to_the_client() {
     assert!(record.error.unwrap().contains("west/gateway-1"));
 }
 
-/// The response to a request whose paths go down. A spare connection that was dialled before the gateway's behaviour
+/// The response to a request whose paths go down. A spare connection that was dialled before the gateway's behavior
 /// changed still goes to the stuck server, and the request may use it: that goes down, too. The interval grows, so that
 /// a response gets enough time.
 async fn response_after_failures(
@@ -309,7 +309,7 @@ async fn a_request_on_a_path_that_goes_down_is_retried_elsewhere() {
         tokio::task::yield_now().await;
     }
     let good = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("good").await).await;
-    first.behaviour.send_replace(Behaviour::Pipe((good.ip, MTLS_PORT).into()));
+    first.behavior.send_replace(Behavior::Pipe((good.ip, MTLS_PORT).into()));
     while first.events.receiver_count() == 0 {
         tokio::task::yield_now().await;
     }
@@ -360,7 +360,7 @@ async fn a_request_survives_paths_that_go_down_one_after_the_other() {
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
     }
-    first.behaviour.send_replace(Behaviour::Pipe((good.ip, MTLS_PORT).into()));
+    first.behavior.send_replace(Behavior::Pipe((good.ip, MTLS_PORT).into()));
     let response = response_after_failures(waiting, goes_down).await;
     assert_eq!(json(&response)["app"], "good");
 }
@@ -384,7 +384,7 @@ async fn requests_leave_a_path_that_is_superseded_and_those_in_flight_continue()
     let slow = tokio::spawn(async move { collect(http1(at, get("/slow")).await).await });
     has_arrived.wait_for(|arrived| *arrived).await.unwrap();
     let new = Server::start_meshed(&world, "west", "reviews", Protocol::Http, http_app("over QUIC").await).await;
-    gateway.behaviour.send_replace(Behaviour::Pipe((new.ip, MTLS_PORT).into()));
+    gateway.behavior.send_replace(Behavior::Pipe((new.ip, MTLS_PORT).into()));
     while gateway.events.receiver_count() == 0 {
         tokio::task::yield_now().await;
     }
@@ -402,7 +402,7 @@ async fn a_tunnel_that_is_about_to_end_gets_no_new_requests() {
     for (millis, is_kept) in [(0, true), (3_600_000, true), (1, false)] {
         let world = World::new();
         let (server, gateway, view) = west(&world, Protocol::Http, http_app("west").await).await;
-        gateway.behaviour.send_replace(Behaviour::Expiring(millis, (server.ip, MTLS_PORT).into()));
+        gateway.behavior.send_replace(Behavior::Expiring(millis, (server.ip, MTLS_PORT).into()));
         let client = Client::start(&world, view);
         let flows = || gateway.flows.load(Ordering::Relaxed);
         assert_eq!(client.http1("reviews", get("/")).await.status(), 200);

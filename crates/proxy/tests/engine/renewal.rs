@@ -73,7 +73,7 @@ impl Flow {
         let (web, reviews) = (Identity::new(world, "east", "web", ttl), Identity::new(world, cluster, "reviews", ttl));
         let view = ViewBuilder::cluster(cluster).workload("reviews", protocol, MtlsMode::Strict);
         let server = Server::start(reviews.credentials(), view, listener.local_addr().unwrap(), address()).await;
-        let gateway = Gateway::start(world, "g", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+        let gateway = Gateway::start(world, "g", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
         let view = match cluster {
             "east" => ViewBuilder::cluster("east").local("reviews", protocol, &[server.ip]),
             _ => ViewBuilder::cluster("east").import("reviews", protocol).gateway("g", gateway.address),

@@ -85,7 +85,7 @@ async fn check_echo(client: &Client, host: String) {
 async fn datagrams_cross_clusters_under_the_clients_own_identity() {
     let world = World::new();
     let server = Server::start_meshed(&world, "west", "reviews", Protocol::Udp, echo().await).await;
-    let gateway = Gateway::start(&world, "gateway-1", Behaviour::Pipe((server.ip, MTLS_PORT).into())).await;
+    let gateway = Gateway::start(&world, "gateway-1", Behavior::Pipe((server.ip, MTLS_PORT).into())).await;
     let view = ViewBuilder::cluster("east").import("reviews", Protocol::Udp).gateway("gateway-1", gateway.address);
     let client = Client::start(&world, view);
     check_echo(&client, service("reviews").clusterset_host()).await;

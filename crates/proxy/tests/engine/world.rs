@@ -498,7 +498,7 @@ pub(crate) fn json(response: &Response<Bytes>) -> serde_json::Value {
 
 /// What a fake gateway does with flows.
 #[derive(Clone)]
-pub(crate) enum Behaviour {
+pub(crate) enum Behavior {
     /// Pipes to this sidecar.
     Pipe(SocketAddr),
     /// Pipes to this sidecar after this delay.
@@ -518,19 +518,19 @@ pub(crate) enum Behaviour {
 /// A local gateway that pipes to a sidecar of the other cluster, as source and destination gateway in one.
 pub(crate) struct Gateway {
     pub(crate) address: SocketAddr,
-    pub(crate) behaviour: watch::Sender<Behaviour>,
+    pub(crate) behavior: watch::Sender<Behavior>,
     pub(crate) events: broadcast::Sender<PathEvent>,
     pub(crate) life: Lifecycle,
-    /// Flows that were accepted, and those that reached [`Behaviour::DenyOnce`].
+    /// Flows that were accepted, and those that reached [`Behavior::DenyOnce`].
     pub(crate) flows: Arc<AtomicU32>,
 }
 
 impl Gateway {
-    pub(crate) async fn start(world: &World, name: &'static str, behaviour: Behaviour) -> Self {
+    pub(crate) async fn start(world: &World, name: &'static str, behavior: Behavior) -> Self {
         let credentials = world.credentials("east", &SpiffeId::system(td("east"), "gateway").unwrap());
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let address = listener.local_addr().unwrap();
-        let (behaviour, current) = watch::channel(behaviour);
+        let (behavior, current) = watch::channel(behavior);
         let events = broadcast::channel(8).0;
         let life = Lifecycle::default();
         let flows = Arc::new(AtomicU32::new(0));
@@ -554,9 +554,9 @@ impl Gateway {
                     let drain = drain.clone();
                     let settings = hbone::Settings::default();
                     let serve = hbone::serve(tls, &settings, drain, move |incoming| {
-                        let behaviour = current.borrow().clone();
+                        let behavior = current.borrow().clone();
                         let (events, count) = (sender.subscribe(), count.clone());
-                        async move { serve_flow(name, incoming, behaviour, events, &count).await }
+                        async move { serve_flow(name, incoming, behavior, events, &count).await }
                     });
                     tokio::select! {
                         _ = serve => {}
@@ -565,14 +565,14 @@ impl Gateway {
                 });
             }
         });
-        Self { address, behaviour, events, life, flows }
+        Self { address, behavior, events, life, flows }
     }
 }
 
 async fn serve_flow(
     name: &str,
     incoming: hbone::Incoming,
-    behaviour: Behaviour,
+    behavior: Behavior,
     mut events: broadcast::Receiver<PathEvent>,
     flows: &AtomicU32,
 ) {
@@ -590,21 +590,21 @@ async fn serve_flow(
         let value = tunnel::to_header_value(&Reply { reply: Some(reply) }).unwrap();
         vec![(HeaderName::from_static(api::TUNNEL_REPLY), value)]
     };
-    match behaviour {
-        Behaviour::Deny(denial) | Behaviour::DenyOnce(denial) => {
-            if matches!(behaviour, Behaviour::DenyOnce(_)) && flows.fetch_add(1, Ordering::Relaxed) > 0 {
+    match behavior {
+        Behavior::Deny(denial) | Behavior::DenyOnce(denial) => {
+            if matches!(behavior, Behavior::DenyOnce(_)) && flows.fetch_add(1, Ordering::Relaxed) > 0 {
                 std::future::pending::<()>().await;
             }
             let denied = Denied { reason: denial.as_str().into(), message: "no".into(), by: "west/gateway-1".into() };
             let headers = reply_header(reply::Reply::Denied(denied));
             incoming.refuse(http::StatusCode::SERVICE_UNAVAILABLE, headers);
         }
-        Behaviour::Pipe(to)
-        | Behaviour::DelayedAccept(_, to)
-        | Behaviour::Latency(_, to)
-        | Behaviour::BlackHole(_, _, to)
-        | Behaviour::Expiring(_, to) => {
-            if let Behaviour::DelayedAccept(delay, _) = behaviour {
+        Behavior::Pipe(to)
+        | Behavior::DelayedAccept(_, to)
+        | Behavior::Latency(_, to)
+        | Behavior::BlackHole(_, _, to)
+        | Behavior::Expiring(_, to) => {
+            if let Behavior::DelayedAccept(delay, _) = behavior {
                 tokio::time::sleep(delay).await;
             }
             let Ok(mut server) = TcpStream::connect(to).await else {
@@ -617,16 +617,16 @@ async fn serve_flow(
                 endpoint: "reviews-west-1".into(),
                 path: format!("{name}-to-west"),
                 source_gateway: name.into(),
-                usable_for_ms: if let Behaviour::Expiring(millis, _) = behaviour { millis } else { 0 },
+                usable_for_ms: if let Behavior::Expiring(millis, _) = behavior { millis } else { 0 },
                 ..Accepted::default()
             };
             flows.fetch_add(1, Ordering::Relaxed);
-            if let Behaviour::Latency(delay, _) = behaviour {
+            if let Behavior::Latency(delay, _) = behavior {
                 return relay_with_latency(incoming, reply_header(reply::Reply::Accepted(accepted)), server, delay)
                     .await;
             }
             let mut io = incoming.accept(reply_header(reply::Reply::Accepted(accepted))).unwrap();
-            let outcome = pipe(&mut io, &mut server, &behaviour).await;
+            let outcome = pipe(&mut io, &mut server, &behavior).await;
             if outcome.error.is_some() {
                 proxy::io::copy::abort_tcp(&server);
             }
@@ -635,10 +635,10 @@ async fn serve_flow(
 }
 
 /// Copies in both directions, except during a blackhole.
-async fn pipe(io: &mut hbone::H2Io, server: &mut TcpStream, behaviour: &Behaviour) -> proxy::io::copy::CopyOutcome {
+async fn pipe(io: &mut hbone::H2Io, server: &mut TcpStream, behavior: &Behavior) -> proxy::io::copy::CopyOutcome {
     let copy = proxy::io::copy::copy_bidirectional(io, server, None);
     tokio::pin!(copy);
-    if let Behaviour::BlackHole(from, lasts, _) = behaviour {
+    if let Behavior::BlackHole(from, lasts, _) = behavior {
         tokio::select! {
             outcome = copy.as_mut() => return outcome,
             () = tokio::time::sleep(*from) => tokio::time::sleep(*lasts).await,

@@ -26,9 +26,9 @@ type Records = Arc<Mutex<Vec<String>>>;
 /// Longer than the interval of the keep-alive probes on captured connections.
 pub(crate) const LATE_ANSWER_AFTER: Duration = Duration::from_secs(30);
 
-/// The behaviour of an application.
+/// The behavior of an application.
 #[derive(Debug, Clone, Copy)]
-enum AppBehaviour {
+enum AppBehavior {
     /// Returns the request, with the header that has the client's identity.
     Request,
     /// Sends one line first, and closes.
@@ -46,7 +46,7 @@ enum AppBehaviour {
 }
 
 /// The applications of a pod, by port.
-pub(crate) struct Apps(Vec<(u16, AppBehaviour)>);
+pub(crate) struct Apps(Vec<(u16, AppBehavior)>);
 
 impl Apps {
     pub(crate) fn none() -> Self {
@@ -54,27 +54,27 @@ impl Apps {
     }
 
     pub(crate) fn server() -> Self {
-        let (request, banner) = (AppBehaviour::Request, AppBehaviour::Banner);
+        let (request, banner) = (AppBehavior::Request, AppBehavior::Banner);
         Self(vec![
             (9080, request),
             (7777, request),
             (7778, request),
             (3306, banner),
             (7000, banner),
-            (7100, AppBehaviour::ClientAddress),
-            (7101, AppBehaviour::ClientAddressLine),
-            (7200, AppBehaviour::LateAnswer),
-            (15020, AppBehaviour::Fixed("admin")),
+            (7100, AppBehavior::ClientAddress),
+            (7101, AppBehavior::ClientAddressLine),
+            (7200, AppBehavior::LateAnswer),
+            (15020, AppBehavior::Fixed("admin")),
         ])
     }
 
     pub(crate) fn outside() -> Self {
         Self(vec![
-            (8080, AppBehaviour::Request),
-            (80, AppBehaviour::Request),
-            (2525, AppBehaviour::Banner),
-            (7200, AppBehaviour::LateAnswer),
-            (3128, AppBehaviour::Proxy),
+            (8080, AppBehavior::Request),
+            (80, AppBehavior::Request),
+            (2525, AppBehavior::Banner),
+            (7200, AppBehavior::LateAnswer),
+            (3128, AppBehavior::Proxy),
         ])
     }
 }
@@ -104,7 +104,7 @@ impl Pod {
             enter(&namespace);
             let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
             runtime.block_on(async move {
-                apps.0.into_iter().for_each(|(port, behaviour)| serve(port, behaviour));
+                apps.0.into_iter().for_each(|(port, behavior)| serve(port, behavior));
                 let keep = setup.map(|known| sidecar(host, known, written));
                 ready.send(()).unwrap();
                 let _stopped = stopped.await;
@@ -193,30 +193,30 @@ fn sidecar(host: TestHost, setup: SidecarSetup, records: Records) -> watch::Send
     keep
 }
 
-fn serve(port: u16, behaviour: AppBehaviour) {
+fn serve(port: u16, behavior: AppBehavior) {
     for listener in listen_on_all_addresses(port).unwrap() {
-        tokio::spawn(accept(listener, behaviour));
+        tokio::spawn(accept(listener, behavior));
     }
 }
 
-async fn accept(listener: TcpListener, behaviour: AppBehaviour) {
+async fn accept(listener: TcpListener, behavior: AppBehavior) {
     while let Ok((stream, _)) = listener.accept().await {
         tokio::spawn(async move {
             // A client may close at any time.
-            let _gone = answer(stream, behaviour).await;
+            let _gone = answer(stream, behavior).await;
         });
     }
 }
 
-async fn answer(mut stream: TcpStream, behaviour: AppBehaviour) -> std::io::Result<()> {
-    match behaviour {
-        AppBehaviour::Banner => {
+async fn answer(mut stream: TcpStream, behavior: AppBehavior) -> std::io::Result<()> {
+    match behavior {
+        AppBehavior::Banner => {
             stream.write_all(b"banner\n").await?;
             stream.shutdown().await?;
             // Until the client has read it.
             stream.read_to_end(&mut Vec::new()).await.map(drop)
         }
-        AppBehaviour::Request => loop {
+        AppBehavior::Request => loop {
             let Some(head) = head(&mut stream).await? else { return Ok(()) };
             if head.to_ascii_lowercase().contains("upgrade: websocket") {
                 stream.write_all(b"HTTP/1.1 101 Go on\r\nconnection: upgrade\r\nupgrade: websocket\r\n\r\n").await?;
@@ -225,24 +225,24 @@ async fn answer(mut stream: TcpStream, behaviour: AppBehaviour) -> std::io::Resu
             }
             respond(&mut stream, &head).await?;
         },
-        AppBehaviour::ClientAddress => {
+        AppBehavior::ClientAddress => {
             let client = stream.peer_addr()?.ip().to_string();
             while head(&mut stream).await?.is_some() {
                 respond(&mut stream, &client).await?;
             }
             Ok(())
         }
-        AppBehaviour::ClientAddressLine => stream.write_all(format!("{}\n", stream.peer_addr()?.ip()).as_bytes()).await,
-        AppBehaviour::LateAnswer => {
+        AppBehavior::ClientAddressLine => stream.write_all(format!("{}\n", stream.peer_addr()?.ip()).as_bytes()).await,
+        AppBehavior::LateAnswer => {
             stream.read_to_end(&mut Vec::new()).await?;
             tokio::time::sleep(LATE_ANSWER_AFTER).await;
             stream.write_all(b"done").await
         }
-        AppBehaviour::Fixed(text) => {
+        AppBehavior::Fixed(text) => {
             head(&mut stream).await?;
             respond(&mut stream, text).await
         }
-        AppBehaviour::Proxy => {
+        AppBehavior::Proxy => {
             let request = head(&mut stream).await?.unwrap_or_default();
             assert!(request.starts_with("CONNECT example.invalid:80 "), "{request}");
             stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await?;
