@@ -23,7 +23,7 @@ mkdir "$context/programs"
 for program in isthmus-hub isthmus-agent isthmus-gateway isthmus-sidecar isthmus-dns isthmus-cni isthmus-playground; do
   if [ ! -x "$built/$program" ]; then
     echo "error: $built has no $program" >&2
-    echo "hint: cargo build --workspace --release, or pass the directory of another build" >&2
+    echo "hint: cargo build --release --package isthmus --features binaries, or pass the directory of another build" >&2
     exit 1
   fi
   "$strip" -o "$context/programs/$program" "$built/$program"

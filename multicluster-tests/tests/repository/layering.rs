@@ -182,3 +182,13 @@ fn libraries_point_down_only() {
         assert!(extra.is_empty(), "{library} depends on {extra:?}");
     }
 }
+
+#[test]
+fn released_binaries_have_no_test_clock() {
+    let mut tree = fleet::executable::cargo();
+    tree.current_dir(crate::sources::root()).args(["tree", "--offline", "--edges=normal,features", "--invert=tokio"]);
+    let output = tree.args(BINARIES.map(|name| format!("--package={name}"))).output().expect("cargo runs");
+    let features = String::from_utf8_lossy(&output.stdout);
+    assert!(features.contains("tokio feature \"net\""), "{}", String::from_utf8_lossy(&output.stderr));
+    assert!(!features.contains("test-util"), "hint: enable tokio's test-util only in [dev-dependencies]");
+}
