@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use percent_encoding::percent_decode_str;
+
 use crate::model::PathNormalization;
 
 impl PathNormalization {
@@ -23,7 +25,8 @@ pub fn normalize_path(path: &str, normalization: PathNormalization) -> Option<Co
     if !merges && !path.contains(['%', '\\']) && !path.contains("/.") {
         return Some(Cow::Borrowed(path));
     }
-    let path = remove_dot_segments(&percent_decode(path, normalization == PathNormalization::DecodeAndMergeSlashes)?);
+    let path =
+        remove_dot_segments(&decode_unreserved(path, normalization == PathNormalization::DecodeAndMergeSlashes)?);
     Some(Cow::Owned(if normalization.merges_slashes() { merge_slashes(&path) } else { path }))
 }
 
@@ -40,19 +43,21 @@ pub fn normalize_target(target: &str, normalization: PathNormalization) -> Optio
 
 /// Decodes unreserved characters (RFC 3986 §2.3), and turns backslashes as browsers do. `None` when that creates a new
 /// escape: `%%341` must not reach an application as `%41`, which it reads as `A`.
-fn percent_decode(path: &str, slashes: bool) -> Option<String> {
+fn decode_unreserved(path: &str, slashes: bool) -> Option<String> {
     let mut out = String::with_capacity(path.len());
     let mut rest = path;
     while let Some(at) = rest.find(['%', '\\']) {
         out.push_str(&rest[..at]);
         let (special, after) = rest.split_at(at + 1);
+        let from_special = &rest[at..];
         rest = after;
         if special.ends_with('\\') {
             out.push('/');
             continue;
         }
-        let escaped = after.get(..2);
-        if slashes && escaped.is_some_and(|hex| hex.eq_ignore_ascii_case("2f") || hex.eq_ignore_ascii_case("5c")) {
+        // An invalid escape yields its `%`, which is reserved and therefore stays.
+        let escaped = percent_decode_str(from_special).next();
+        if slashes && matches!(escaped, Some(b'/' | b'\\')) {
             out.push('/');
             rest = &after[2..];
             continue;
@@ -76,10 +81,7 @@ fn ends_in_escape(text: &str) -> bool {
     bare.ends_with('%')
 }
 
-fn unreserved(hex: &str) -> Option<char> {
-    // `from_str_radix` would accept a sign.
-    let digits = hex.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let byte = u8::from_str_radix(hex, 16).ok().filter(|_| digits)?;
+fn unreserved(byte: u8) -> Option<char> {
     (byte.is_ascii_alphanumeric() || b"-._~".contains(&byte)).then_some(char::from(byte))
 }
 

@@ -9,6 +9,7 @@ use bytes::Bytes;
 use http::header::{CONTENT_TYPE, DATE, RETRY_AFTER};
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use mesh::model::CollectorProtocol;
+use percent_encoding::percent_decode;
 use prost::Message as _;
 
 use super::protocol::GRPC_PREFIX;
@@ -127,7 +128,7 @@ fn interpret_grpc(reply: &Reply) -> Result<Accepted, Failure> {
         "8" => asked.map_or(Retry::Never, Retry::After),
         _ => Retry::Never,
     };
-    let message = fields.get("grpc-message").map(|message| percent_decoded(message.as_bytes()));
+    let message = fields.get("grpc-message").map(|message| percent_decode(message.as_bytes()).decode_utf8_lossy());
     Err(Failure::rejected(&format!("has gRPC status {code}"), &message.unwrap_or_default(), retry))
 }
 
@@ -135,21 +136,6 @@ fn interpret_grpc(reply: &Reply) -> Result<Accepted, Failure> {
 fn decode_details(value: &HeaderValue) -> Option<Status> {
     let bytes = STANDARD_NO_PAD.decode(String::from_utf8_lossy(value.as_bytes()).trim_end_matches('=')).ok()?;
     Status::decode(&bytes[..]).ok()
-}
-
-fn percent_decoded(mut rest: &[u8]) -> String {
-    let digit = |byte: &u8| char::from(*byte).to_digit(16).and_then(|digit| u8::try_from(digit).ok());
-    let mut bytes = Vec::with_capacity(rest.len());
-    while let [first, after @ ..] = rest {
-        let escaped = match rest {
-            [b'%', high, low, after @ ..] => digit(high).zip(digit(low)).map(|(high, low)| (high << 4 | low, after)),
-            _ => None,
-        };
-        let (byte, after) = escaped.unwrap_or((*first, after));
-        bytes.push(byte);
-        rest = after;
-    }
-    String::from_utf8_lossy(&bytes).into_owned()
 }
 
 /// OTLP's response to an export of traces or logs.
