@@ -47,11 +47,12 @@ impl Resources {
 
     /// Checks that the resources are valid for a container.
     pub fn check(&self) -> Result<(), ResourcesError> {
-        if let Some(value) = self.requests.values().chain(self.limits.values()).find(|it| quantity(it).is_none()) {
+        if let Some(value) = self.requests.values().chain(self.limits.values()).find(|it| quantity::parse(it).is_none())
+        {
             return Err(ResourcesError::Quantity(value.clone()));
         }
         let is_above = |(name, request): &(&String, &String)| {
-            self.limits.get(*name).is_some_and(|limit| quantity(request) > quantity(limit))
+            self.limits.get(*name).is_some_and(|limit| quantity::parse(request) > quantity::parse(limit))
         };
         self.requests.iter().find(is_above).map_or(Ok(()), |(name, _)| Err(ResourcesError::AboveLimit(name.clone())))
     }
@@ -62,7 +63,7 @@ impl Resources {
 pub(crate) fn part_of_pod_memory(of_pod: Option<&ResourceRequirements>, own: &Value) -> Option<Value> {
     const LEAST_MEBIBYTES: f64 = 32.0;
     let limit = of_pod?.limits.as_ref()?.get("memory").filter(|_| own["limits"]["memory"].is_null())?;
-    let mebibytes = (quantity(&limit.0)? / 4.0 / f64::from(1 << 20)).max(LEAST_MEBIBYTES);
+    let mebibytes = (quantity::parse(&limit.0)? / 4.0 / f64::from(1 << 20)).max(LEAST_MEBIBYTES);
     Some(json!({"name": "ISTHMUS_POD_MEMORY_SHARE", "value": format!("{mebibytes:.0}Mi")}))
 }
 
@@ -86,13 +87,13 @@ impl Resources {
     fn apply_overrides(&mut self, overrides: &ResourceRequirements) {
         for (name, request) in overrides.requests.iter().flatten() {
             self.requests.insert(name.clone(), request.0.clone());
-            if self.limits.get(name).is_some_and(|limit| quantity(&request.0) > quantity(limit)) {
+            if self.limits.get(name).is_some_and(|limit| quantity::parse(&request.0) > quantity::parse(limit)) {
                 self.limits.remove(name);
             }
         }
         for (name, limit) in overrides.limits.iter().flatten() {
             self.limits.insert(name.clone(), limit.0.clone());
-            if self.requests.get(name).is_some_and(|request| quantity(request) > quantity(&limit.0)) {
+            if self.requests.get(name).is_some_and(|request| quantity::parse(request) > quantity::parse(&limit.0)) {
                 self.requests.remove(name);
             }
         }
@@ -113,7 +114,9 @@ pub(crate) fn resources(
         }
         for (name, quantities) in names.into_iter().zip([&mut requests, &mut limits]) {
             match annotations.get(name) {
-                Some(value) if quantity(value).is_some() => quantities.insert(resource.to_owned(), value.clone()),
+                Some(value) if quantity::parse(value).is_some() => {
+                    quantities.insert(resource.to_owned(), value.clone())
+                }
                 Some(value) => return Err(Refusal::Quantity { annotation: name, value: value.clone() }),
                 None => quantities.remove(resource),
             };
@@ -124,23 +127,6 @@ pub(crate) fn resources(
         resources.apply_overrides(overrides);
     }
     Ok(json!({"requests": resources.requests, "limits": resources.limits}))
-}
-
-/// The value of what Kubernetes reads as a quantity: a number with a suffix or an exponent.
-fn quantity(text: &str) -> Option<f64> {
-    const DECIMAL: [&str; 10] = ["n", "u", "m", "", "k", "M", "G", "T", "P", "E"];
-    const BINARY: [&str; 6] = ["Ki", "Mi", "Gi", "Ti", "Pi", "Ei"];
-    let end = text.find(|character: char| !character.is_ascii_digit() && character != '.').unwrap_or(text.len());
-    let (number, suffix) = text.split_at(end);
-    let decimal = (-3..).zip(DECIMAL).find(|(_, known)| *known == suffix).map(|(power, _)| 3 * power);
-    match decimal.or_else(|| suffix.strip_prefix(['e', 'E'])?.parse::<i8>().ok().map(i32::from)) {
-        // Parsed as a whole, so that 100m equals 0.1.
-        Some(exponent) => format!("{number}e{exponent}").parse().ok(),
-        None => {
-            let (power, _) = (1..).zip(BINARY).find(|(_, known)| *known == suffix)?;
-            Some(number.parse::<f64>().ok()? * 1024_f64.powi(power))
-        }
-    }
 }
 
 #[cfg(test)]
@@ -171,12 +157,6 @@ mod tests {
 
     #[test]
     fn what_is_no_quantity_is_refused_by_name() {
-        for text in ["1", "0.5", "100m", "1e3", "2E6", "1E", "64Mi", "1.5G"] {
-            assert!(quantity(text).is_some(), "{text}");
-        }
-        for other in ["", "m", "much", "-1", "1 Gi", "64MB", "1ee3", "."] {
-            assert_eq!(quantity(other), None, "{other}");
-        }
         let refused = annotated("{sidecar.istio.io/proxyMemory: 64MB}").unwrap_err().to_string();
         assert!(
             refused.starts_with("metadata.annotations[sidecar.istio.io/proxyMemory]: invalid value \"64MB\""),

@@ -36,7 +36,7 @@ struct Setting {
 impl Setting {
     fn from_environment(variable: &'static str) -> Option<Self> {
         let text = std::env::var(variable).ok().filter(|text| !text.is_empty())?;
-        let Some(bytes) = parse_quantity(&text).filter(|bytes| *bytes >= LIMIT_MIN) else {
+        let Some(bytes) = quantity::parse_bytes(&text).filter(|bytes| *bytes >= LIMIT_MIN) else {
             let hint = "expected at least 16Mi, as a number with a unit, such as 512Mi or 1.5Gi";
             tracing::warn!(value = text, hint, "{variable} is not valid and has no effect");
             return None;
@@ -143,24 +143,6 @@ fn left_by_others(limit: u64, statistics: &Path, own_statistics: Option<&Path>) 
     limit.saturating_sub(of_others - of_others % (limit / 16).max(1)).max(limit / 8)
 }
 
-/// A decimal number of bytes with one of Kubernetes' suffixes, or with none.
-fn parse_quantity(text: &str) -> Option<u64> {
-    let (number, suffix) = text.split_at(text.find(|it: char| !it.is_ascii_digit() && it != '.').unwrap_or(text.len()));
-    let unit: u128 = match suffix {
-        "" => 1,
-        "k" => 1000,
-        "M" => 1_000_000,
-        "G" => 1_000_000_000,
-        "Ki" => 1 << 10,
-        "Mi" => 1 << 20,
-        "Gi" => 1 << 30,
-        _ => return None,
-    };
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let scaled = [whole, fraction].concat().parse::<u128>().ok()?.checked_mul(unit)?;
-    u64::try_from(scaled / 10_u128.checked_pow(u32::try_from(fraction.len()).ok()?)?).ok()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -195,18 +177,6 @@ mod tests {
         assert_eq!(limit(v2, &[("pod/memory.max", 6000)], Some(1024)), (1024, false));
         assert_eq!(limit(v1, &[("memory/memory.limit_in_bytes", 128)], None), (128, false));
         assert_eq!(limit(v1, &[("memory/pod/proxy/memory.limit_in_bytes", 1 << 42)], None), (4096, false));
-    }
-
-    #[test]
-    fn a_quantity_is_a_number_with_a_unit() {
-        for (text, bytes) in
-            [("1.5Gi", 1536 * MIB), ("512Mi", 512 * MIB), ("2G", 2_000_000_000), ("268435456", 256 * MIB)]
-        {
-            assert_eq!(parse_quantity(text), Some(bytes));
-        }
-        for text in ["", "Mi", ".Gi", "1.5.0Gi", "512MB", "512m", "-1", "99999999999999Gi"] {
-            assert_eq!(parse_quantity(text), None, "{text}");
-        }
     }
 
     #[test]

@@ -64,11 +64,12 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_path_to_error",
         "thiserror",
     ];
-    const OF_INJECTION: [&str; 10] = [
+    const OF_INJECTION: [&str; 11] = [
         "humantime",
         "ipnet",
         "isthmus-canonical-labels",
         "isthmus-capture-options",
+        "isthmus-quantity",
         "json-patch",
         "k8s-openapi",
         "serde",
@@ -76,8 +77,9 @@ fn pure_crates_know_no_runtime_no_network_and_no_randomness() {
         "serde_json",
         "thiserror",
     ];
-    let allowed: [(&str, &[&str]); 5] = [
+    let allowed: [(&str, &[&str]); 6] = [
         ("isthmus-canonical-labels", &[]),
+        ("isthmus-quantity", &[]),
         ("isthmus-mesh", &OF_MODEL),
         ("isthmus-hub-state", &OF_MODEL),
         ("isthmus-capture-options", &OF_INJECTION),
@@ -124,10 +126,10 @@ fn heavy_dependencies_stay_where_the_design_puts_them() {
 #[test]
 fn libraries_point_down_only() {
     // What each shared library may use of this workspace; binaries may use any library.
-    let below: [(&str, &[&str]); 23] = [
+    let below: [(&str, &[&str]); 24] = [
         ("isthmus-mesh", &[]),
         ("isthmus-admin-api", &["isthmus-mesh"]),
-        ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh"]),
+        ("isthmus-telemetry", &["isthmus-admin-api", "isthmus-dial", "isthmus-mesh", "isthmus-quantity"]),
         ("isthmus-hub-state", &["isthmus-mesh"]),
         ("isthmus-federation-crds", &["isthmus-mesh"]),
         ("isthmus-config", &["isthmus-canonical-labels", "isthmus-federation-crds", "isthmus-mesh"]),
@@ -139,7 +141,8 @@ fn libraries_point_down_only() {
         ("isthmus-http1-client", &[]),
         ("isthmus-capture-options", &[]),
         ("isthmus-canonical-labels", &[]),
-        ("isthmus-injection", &["isthmus-canonical-labels", "isthmus-capture-options"]),
+        ("isthmus-quantity", &[]),
+        ("isthmus-injection", &["isthmus-canonical-labels", "isthmus-capture-options", "isthmus-quantity"]),
         ("isthmus-hub-client", &["isthmus-api", "isthmus-backoff", "isthmus-identity", "isthmus-mesh"]),
         // ADR 5: every process next to a captured workload opens sockets through one crate.
         ("isthmus-dial", &[]),
