@@ -7,7 +7,7 @@ use mesh::model::{
 };
 use serde::Serialize;
 
-use crate::commands::explain::report::details::{destinations, faults};
+use crate::commands::explain::report::details::{destinations, faults, tcp_destinations};
 
 /// One rule.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -101,8 +101,7 @@ fn object_rows(host: &str, routes: &HostRoutes) -> Vec<RouteRow> {
         )
     });
     let tcp = routes.tcp.iter().map(|rule| {
-        // An invalid backend has no status to answer a connection with.
-        let action = destinations(&rule.destinations).replace("500 (", "reject (");
+        let action = tcp_destinations(&rule.destinations);
         row(rule.origin.to_string(), rule.matches.iter().map(tcp_match).collect(), action, &rule.destinations)
     });
     http.chain(tls).chain(tcp).collect()
@@ -249,5 +248,18 @@ mod tests {
                 "default/reviews: everything -> reviews.default.svc.cluster.local subset v1 (90), reviews.default.svc.cluster.local subset v2 (10)",
             ]
         );
+    }
+
+    #[test]
+    fn a_tcp_rule_rejects_only_for_its_invalid_backends() {
+        let object = json!({"kind": "TCPRoute", "namespace": "default", "name": "db"});
+        let destinations = json!([
+            {"destination": {"host": {"cluster": "default/db"}, "port": 8500}, "weight": 3},
+            {"destination": {"host": {"unresolved": "no port 500 (TCP)"}}, "weight": 1},
+        ]);
+        let rule = json!({"origin": {"object": object, "path": "spec.rules[0]"}, "destinations": destinations});
+        let routes = from_value(json!({"origin": object, "gateways": ["mesh"], "tcp": [rule]})).unwrap();
+        let rows = object_rows("default/db", &routes);
+        assert_eq!(rows[0].action, "db.default.svc.cluster.local:8500 (3), reject (no port 500 (TCP)) (1)");
     }
 }

@@ -105,10 +105,22 @@ fn shares(rule: &HttpRule) -> Option<String> {
 
 /// Destinations of a rule, with their weights if there are several.
 pub(in crate::commands) fn destinations(weighted_destinations: &[WeightedDestination]) -> String {
+    with_weights(weighted_destinations, destination)
+}
+
+/// Like [`destinations`], for a TCP rule. An invalid backend has no status to answer a connection with.
+pub(in crate::commands) fn tcp_destinations(weighted_destinations: &[WeightedDestination]) -> String {
+    with_weights(weighted_destinations, |backend| match &backend.host {
+        Host::Unresolved(why) => format!("reject ({why})"),
+        _ => destination(backend),
+    })
+}
+
+fn with_weights(weighted_destinations: &[WeightedDestination], describe: fn(&Destination) -> String) -> String {
     let weighted = weighted_destinations.len() > 1;
     let place = |place: &WeightedDestination| match weighted {
-        true => format!("{} ({})", destination(&place.destination), place.weight),
-        false => destination(&place.destination),
+        true => format!("{} ({})", describe(&place.destination), place.weight),
+        false => describe(&place.destination),
     };
     weighted_destinations.iter().map(place).collect::<Vec<_>>().join(", ")
 }
